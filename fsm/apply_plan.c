@@ -8,6 +8,22 @@
 
 /* --- begin --- */
 
+static enum fsm_code check_kind(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_kind *kind)
+{
+    const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
+    bool needs_reign = kind->precondition == FSM_NEEDS_REIGN;
+    bool needs_master = needs_reign || kind->precondition == FSM_NEEDS_MASTER;
+
+    if (kind->precondition != FSM_NEEDS_NOTHING && !fsm_cluster_is_managed(cluster)) {
+        return FSM_REFUSE(a, FSM_INVALID, "cluster %s is not enrolled yet", cluster->name);
+    }
+    if ((needs_master && c->to != cluster->master) || (needs_reign && fsm_reign_current(cluster) == NULL)) {
+        return FSM_REFUSE(a, FSM_INVALID, "%s: %s is not the master of %s", fsm_plan_kind_name(c->kind),
+                          fsm_server_name(cluster, c->to), cluster->name);
+    }
+    return kind->check(a, cluster);
+}
+
 static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
@@ -26,7 +42,7 @@ static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *
     if (fsm_brake_check(a, cluster) != FSM_OK || fsm_ring_check(a, cluster) != FSM_OK) return FSM_UNSAFE;
     kind = fsm_kind_find(c->kind);
     if (kind == NULL) return FSM_REFUSE(a, FSM_INVALID, "no such kind of plan");
-    if (kind->is_for_ndb == (cluster->flavour == FLAVOUR_NDB)) return kind->check(a, cluster);
+    if (kind->is_for_ndb == (cluster->flavour == FLAVOUR_NDB)) return check_kind(a, cluster, kind);
     return FSM_REFUSE(a, FSM_INVALID, "a cluster of flavour %s has no plan %s", fsm_flavour_name(cluster->flavour),
                       fsm_plan_kind_name(c->kind));
 }

@@ -17,6 +17,14 @@ enum fsm_lock {
     FSM_LOCK_CHANNEL = 1 << 1, /* The replication channel of 'from'. */
 };
 
+/* What must hold for a plan to begin, before the check of its kind. */
+enum fsm_precondition {
+    FSM_NEEDS_ENROLMENT = 0, /* The cluster is managed. */
+    FSM_NEEDS_MASTER,        /* Also, 'to' is its master. */
+    FSM_NEEDS_REIGN,         /* Also, the reign of that master is listed. */
+    FSM_NEEDS_NOTHING,
+};
+
 enum fsm_plan_server { FSM_PLAN_FROM = 1 << 0, FSM_PLAN_TO = 1 << 1, FSM_PLAN_ACKER = 1 << 2,
                        FSM_PLAN_PARTNERS = 1 << 3 };
 
@@ -53,7 +61,8 @@ struct fsm_kind {
     const struct fsm_kind_step *steps; /* In the order in which the plan walks through them. */
     uint8_t steps_n;
 
-    /* Checks whether it may begin. Called when no other plan runs on the cluster. */
+    enum fsm_precondition precondition;
+    /* Checks whether it may begin. Called when that holds, and no other plan runs on the cluster. */
     enum fsm_code (*check)(struct fsm_apply *a, const struct fsm_cluster *cluster);
     /* Changes the cluster as the plan begins. NULL: nothing. */
     void (*begin)(struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan);

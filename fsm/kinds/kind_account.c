@@ -21,6 +21,7 @@ const struct fsm_kind fsm_kind_account = {
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
+    .precondition = FSM_NEEDS_MASTER,
     .check = check,
     .describe = describe,
 };

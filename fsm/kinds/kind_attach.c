@@ -6,9 +6,6 @@
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
-    enum fsm_code code = fsm_check_protection(a, cluster);
-
-    if (code != FSM_OK) return code;
     if (cluster->durability != DURABILITY_ASYNC && fsm_reign_current(cluster)->k == 0) {
         return FSM_REFUSE(a, FSM_INVALID, "attach: commits of %s wait for no acker", cluster->name);
     }
@@ -89,6 +86,7 @@ const struct fsm_kind fsm_kind_attach = {
     .servers = FSM_PLAN_TO | FSM_PLAN_ACKER,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
+    .precondition = FSM_NEEDS_REIGN,
     .check = check,
     .describe = describe,
     .invariant = invariant,

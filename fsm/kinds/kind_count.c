@@ -7,10 +7,8 @@
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     unsigned k = a->command->u.plan_begin.k, declared = fsm_acks(cluster->acks_n);
-    enum fsm_code code = fsm_check_protection(a, cluster);
-
-    if (code != FSM_OK) return code;
     const struct fsm_reign *reign = fsm_reign_current(cluster);
+
     if (k == 0 || reign->k == 0 || k > declared || k > fsm_set_count(reign->ackers)) {
         return FSM_REFUSE(a, FSM_INVALID, "count: commits of %s cannot wait for %u ackers", cluster->name, k);
     }
@@ -69,6 +67,7 @@ const struct fsm_kind fsm_kind_count = {
     .servers = FSM_PLAN_TO,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
+    .precondition = FSM_NEEDS_REIGN,
     .check = check,
     .begin = begin,
     .describe = describe,

@@ -6,19 +6,6 @@
 #include "fsm/kinds/kind_parts.h"
 #include "lib/base/mutant.h"
 
-enum fsm_code fsm_check_protection(struct fsm_apply *a, const struct fsm_cluster *cluster)
-{
-    const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
-    enum fsm_code code = fsm_check_enrolled(a, cluster);
-
-    if (code != FSM_OK) return code;
-    if (c->to != cluster->master || fsm_reign_current(cluster) == NULL) {
-        return FSM_REFUSE(a, FSM_INVALID, "%s: %s is not the master of %s", fsm_plan_kind_name(c->kind),
-                          fsm_server_name(cluster, c->to), cluster->name);
-    }
-    return FSM_OK;
-}
-
 const char *fsm_protection_invariant(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
 {
     const struct fsm_reign *current = fsm_reign_current(cluster);
@@ -30,9 +17,6 @@ const char *fsm_protection_invariant(const struct fsm_cluster *cluster, const st
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
-    enum fsm_code code = fsm_check_protection(a, cluster);
-
-    if (code != FSM_OK) return code;
     if (cluster->durability == DURABILITY_LOSSLESS) {
         return FSM_REFUSE(a, FSM_UNSAFE, "%s is lossless: its commits wait for an acker", cluster->name);
     }
@@ -72,6 +56,7 @@ const struct fsm_kind fsm_kind_degrade = {
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
+    .precondition = FSM_NEEDS_REIGN,
     .check = check,
     .begin = begin,
     .describe = describe,

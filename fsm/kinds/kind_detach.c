@@ -7,10 +7,8 @@
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     uint8_t server = a->command->u.plan_begin.from;
-    enum fsm_code code = fsm_check_protection(a, cluster);
-
-    if (code != FSM_OK) return code;
     const struct fsm_reign *reign = fsm_reign_current(cluster);
+
     if (!fsm_set_has(reign->ackers, server)) {
         return FSM_REFUSE(a, FSM_INVALID, "detach: %s is no acker", fsm_server_name(cluster, server));
     }
@@ -58,6 +56,7 @@ const struct fsm_kind fsm_kind_detach = {
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
+    .precondition = FSM_NEEDS_REIGN,
     .check = check,
     .describe = describe,
 };

@@ -103,6 +103,7 @@ const struct fsm_kind fsm_kind_enrol = {
     .moves_mode = true,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
+    .precondition = FSM_NEEDS_NOTHING,
     .check = check,
     .describe = describe,
 };

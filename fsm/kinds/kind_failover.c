@@ -13,9 +13,7 @@
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
-    enum fsm_code code = fsm_check_enrolled(a, cluster);
 
-    if (code != FSM_OK) return code;
     if (c->from != cluster->master) {
         return FSM_REFUSE(a, FSM_INVALID, "failover of %s: %s is not its master", cluster->name,
                           fsm_server_name(cluster, c->from));

@@ -21,13 +21,7 @@ static enum fsm_code check_acker(struct fsm_apply *a, const struct fsm_cluster *
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
-    enum fsm_code code = fsm_check_enrolled(a, cluster);
 
-    if (code != FSM_OK) return code;
-    if (c->to != cluster->master) {
-        return FSM_REFUSE(a, FSM_INVALID, "follow: %s is not the master of %s", fsm_server_name(cluster, c->to),
-                          cluster->name);
-    }
     if (!fsm_server_is(cluster, c->from, SERVER_MEMBER) || c->from == cluster->master ||
         cluster->servers[c->from].maintenance) {
         return FSM_REFUSE(a, FSM_INVALID, "follow: %s is not a replica of %s", fsm_server_name(cluster, c->from),
@@ -90,6 +84,7 @@ const struct fsm_kind fsm_kind_follow = {
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
+    .precondition = FSM_NEEDS_MASTER,
     .check = check,
     .describe = describe,
     .invariant = invariant,

@@ -10,7 +10,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     if (from >= cluster->servers_n || !fsm_doubt_halts(cluster, from)) {
         return FSM_REFUSE(a, FSM_INVALID, "halt: %s may replicate", fsm_server_name(cluster, from));
     }
-    return fsm_check_enrolled(a, cluster);
+    return FSM_OK;
 }
 
 static void describe(const struct fsm_step_context *s)

@@ -9,9 +9,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
 {
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
     const struct fsm_cluster *to = NULL;
-    enum fsm_code code = fsm_check_enrolled(a, cluster);
 
-    if (code != FSM_OK) return code;
     if (c->from >= cluster->servers_n || cluster->servers[c->from].maintenance) {
         return FSM_REFUSE(a, FSM_INVALID, "link: %s is no server that a plan may change",
                           fsm_server_name(cluster, c->from));

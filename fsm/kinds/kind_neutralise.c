@@ -26,7 +26,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
         return FSM_REFUSE(a, FSM_INVALID, "neutralise: %s is not a replica of %s", fsm_server_name(cluster, c->from),
                           fsm_server_name(cluster, c->to));
     }
-    return fsm_check_enrolled(a, cluster);
+    return FSM_OK;
 }
 
 static void describe(const struct fsm_step_context *s)

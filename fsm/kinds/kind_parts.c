@@ -3,11 +3,6 @@
 
 #include <string.h>
 
-enum fsm_code fsm_check_enrolled(struct fsm_apply *a, const struct fsm_cluster *cluster)
-{
-    return cluster->epoch != 0 ? FSM_OK : FSM_REFUSE(a, FSM_INVALID, "cluster %s is not enrolled yet", cluster->name);
-}
-
 enum fsm_code fsm_check_replica(struct fsm_apply *a, const struct fsm_cluster *cluster, uint8_t server)
 {
     const char *name = fsm_server_name(cluster, server);

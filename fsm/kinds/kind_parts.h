@@ -13,8 +13,6 @@
     } while (0)
 
 /* --- the beginning of a plan --- */
-/* The cluster has a master already, as all kinds but ENROL need it. */
-enum fsm_code fsm_check_enrolled(struct fsm_apply *a, const struct fsm_cluster *cluster);
 /* 'server' is a replica that a plan may change and rely on. */
 enum fsm_code fsm_check_replica(struct fsm_apply *a, const struct fsm_cluster *cluster, uint8_t server);
 /* The acker of the command is none, or a server other than the new master. */
@@ -58,9 +56,7 @@ void fsm_revoke_enact(const struct fsm_step_context *s);
 /* True when 'reign' is fenced by what the ended step found, without accepting loss. */
 bool fsm_revoke_is_proven(const struct fsm_step_context *s, const struct fsm_reign *reign);
 
-/* --- DEGRADE, PROTECT, ATTACH, DETACH --- */
-/* The plan changes the protection of the current master. */
-enum fsm_code fsm_check_protection(struct fsm_apply *a, const struct fsm_cluster *cluster);
+/* --- DEGRADE, PROTECT --- */
 /* While it runs no acker counts. */
 const char *fsm_protection_invariant(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
 

@@ -5,9 +5,7 @@
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
-    enum fsm_code code = fsm_check_protection(a, cluster);
 
-    if (code != FSM_OK) return code;
     if (cluster->durability == DURABILITY_ASYNC) {
         return FSM_REFUSE(a, FSM_UNSAFE, "%s is async: it has no acker", cluster->name);
     }
@@ -81,6 +79,7 @@ const struct fsm_kind fsm_kind_protect = {
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
+    .precondition = FSM_NEEDS_REIGN,
     .check = check,
     .begin = begin,
     .describe = describe,

@@ -19,13 +19,7 @@ bool fsm_rejoin_is_listed(const struct fsm_cluster *cluster, uint8_t server, boo
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
-    enum fsm_code code = fsm_check_enrolled(a, cluster);
 
-    if (code != FSM_OK) return code;
-    if (c->to != cluster->master) {
-        return FSM_REFUSE(a, FSM_INVALID, "rejoin: %s is not the master of %s", fsm_server_name(cluster, c->to),
-                          cluster->name);
-    }
     if (!fsm_server_is(cluster, c->from, SERVER_QUARANTINED) || cluster->servers[c->from].maintenance ||
         cluster->servers[c->from].identity[0] == '\0') {
         return FSM_REFUSE(a, FSM_INVALID, "rejoin: %s is not a quarantined server of %s",
@@ -118,6 +112,7 @@ const struct fsm_kind fsm_kind_rejoin = {
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
+    .precondition = FSM_NEEDS_MASTER,
     .check = check,
     .describe = describe,
     .may_follow = may_follow,

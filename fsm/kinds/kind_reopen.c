@@ -8,9 +8,7 @@
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
-    enum fsm_code code = fsm_check_protection(a, cluster);
 
-    if (code != FSM_OK) return code;
     if (c->from != c->to || cluster->reigns_n != 1 || cluster->reigns[0].started_s[c->to] == 0) {
         return FSM_REFUSE(a, FSM_UNSAFE, "reopen: only a failover can open %s", fsm_server_name(cluster, c->to));
     }
@@ -18,7 +16,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
         return FSM_REFUSE(a, FSM_UNSAFE, "reopen: %s is %s, and opens %s an acker", cluster->name,
                           fsm_durability_name(cluster->durability), c->acker == FSM_SERVER_NONE ? "with" : "without");
     }
-    if (c->acker != FSM_SERVER_NONE) code = fsm_check_replica(a, cluster, c->acker);
+    enum fsm_code code = c->acker != FSM_SERVER_NONE ? fsm_check_replica(a, cluster, c->acker) : FSM_OK;
     return code == FSM_OK ? fsm_check_partners(a, cluster, c->to, c->acker, c->partners) : code;
 }
 
@@ -122,6 +120,7 @@ const struct fsm_kind fsm_kind_reopen = {
     .moves_mode = true,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
+    .precondition = FSM_NEEDS_REIGN,
     .check = check,
     .describe = describe,
     .may_follow = may_follow,

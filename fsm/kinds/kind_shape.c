@@ -4,9 +4,8 @@
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
-    enum fsm_code code = fsm_check_enrolled(a, cluster);
+    enum fsm_code code = fsm_check_replica(a, cluster, c->from);
 
-    if (code == FSM_OK) code = fsm_check_replica(a, cluster, c->from);
     if (code != FSM_OK || c->to == cluster->master) return code;
     if (!cluster->replicas_from_backup || c->to != cluster->backup || c->from == c->to) {
         return FSM_REFUSE(a, FSM_INVALID, "shape: %s is not declared to follow %s", fsm_server_name(cluster, c->from),

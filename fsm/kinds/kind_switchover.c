@@ -12,9 +12,8 @@
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
-    enum fsm_code code = fsm_check_enrolled(a, cluster);
+    enum fsm_code code = fsm_check_replica(a, cluster, c->to);
 
-    if (code == FSM_OK) code = fsm_check_replica(a, cluster, c->to);
     if (code == FSM_OK && c->acker != c->from) code = fsm_check_replica(a, cluster, c->acker);
     if (code != FSM_OK) return code;
     if (c->from != cluster->master || c->accept_loss) {

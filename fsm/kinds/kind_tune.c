@@ -9,7 +9,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
         return FSM_REFUSE(a, FSM_INVALID, "tune: %s is not a member of %s", fsm_server_name(cluster, from),
                           cluster->name);
     }
-    return fsm_check_enrolled(a, cluster);
+    return FSM_OK;
 }
 
 static void describe(const struct fsm_step_context *s)
