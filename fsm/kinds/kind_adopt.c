@@ -15,12 +15,6 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return fsm_check_replica(a, cluster, c->to);
 }
 
-static void describe(const struct fsm_step_context *s)
-{
-    FSM_SAY(s->a, aim_master, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
-    FSM_SAY(s->a, aim_in_place_of, FSM_NAME_OF(s, from));
-}
-
 static fsm_set revoke_needs(const struct fsm_step_context *s)
 {
     return fsm_set_one(s->plan->to) | fsm_set_one(s->c->acker);
@@ -63,10 +57,7 @@ static void enact_revoke(const struct fsm_step_context *s)
     const struct fsm_plan *plan = s->plan;
 
     fsm_revoke_enact(s);
-    cluster->master = plan->to;
-    cluster->backup = plan->acker;
-    cluster->epoch = plan->epoch;
-    fsm_verify_note_promoted(s->a, cluster);
+    fsm_reign_take_over(s);
     fsm_reign_begin(s, FSM_SERVER_NONE);
     fsm_strays_list(cluster, plan);
     cluster->reigns[0].opened = true;
@@ -105,6 +96,6 @@ const struct fsm_kind fsm_kind_adopt = {
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
     .check = check,
-    .describe = describe,
+    .describe = fsm_describe_aim,
     .must_go_on = must_go_on,
 };

@@ -22,11 +22,6 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return FSM_OK;
 }
 
-static void describe(const struct fsm_step_context *s)
-{
-    FSM_SAY(s->a, aim_master, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
-}
-
 static fsm_set prepare_needs(const struct fsm_step_context *s)
 {
     return fsm_set_one(s->plan->to);
@@ -105,5 +100,5 @@ const struct fsm_kind fsm_kind_enrol = {
     .steps_n = ARRAY_LEN(steps),
     .precondition = FSM_NEEDS_NOTHING,
     .check = check,
-    .describe = describe,
+    .describe = fsm_describe_aim,
 };

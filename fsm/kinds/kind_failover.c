@@ -32,13 +32,6 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return FSM_OK;
 }
 
-static void describe(const struct fsm_step_context *s)
-{
-    FSM_SAY(s->a, aim_master, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
-    if (s->plan->from == s->plan->to) FSM_SAY(s->a, aim_again);
-    else FSM_SAY(s->a, aim_in_place_of, FSM_NAME_OF(s, from));
-}
-
 static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c)
 {
     enum fsm_step next = c->next;
@@ -330,10 +323,7 @@ static void enact_open_done(const struct fsm_step_context *s)
     struct text text = TEXT_ON(buffer);
 
     fsm_lease_replace(s->cluster, s->plan->fence);
-    s->cluster->master = s->plan->to;
-    s->cluster->backup = s->plan->acker;
-    s->cluster->epoch = s->plan->epoch;
-    if (s->plan->from != s->plan->to) fsm_verify_note_promoted(s->a, s->cluster);
+    fsm_reign_take_over(s);
     keep_given_up(s, epoch_before);
     describe_replaced(s, &text);
     if (s->plan->from != s->plan->to && !MUTANT(demote_unseen)) {
@@ -437,7 +427,7 @@ const struct fsm_kind fsm_kind_failover = {
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
     .check = check,
-    .describe = describe,
+    .describe = fsm_describe_aim,
     .may_follow = may_follow,
     .holds_reigns = holds_reigns,
     .undo = undo,

@@ -132,6 +132,21 @@ void fsm_reign_prove(const struct fsm_step_context *s)
     else fsm_say(s->a, &(struct phrase_use){.code = why});
 }
 
+void fsm_reign_take_over(const struct fsm_step_context *s)
+{
+    s->cluster->master = s->plan->to;
+    s->cluster->backup = s->plan->acker;
+    s->cluster->epoch = s->plan->epoch;
+    if (s->plan->from != s->plan->to) fsm_verify_note_promoted(s->a, s->cluster);
+}
+
+void fsm_describe_aim(const struct fsm_step_context *s)
+{
+    FSM_SAY(s->a, aim_master, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
+    if (s->plan->from == s->plan->to) FSM_SAY(s->a, aim_again);
+    else if (s->plan->from != FSM_SERVER_NONE) FSM_SAY(s->a, aim_in_place_of, FSM_NAME_OF(s, from));
+}
+
 void fsm_describe_choice(const struct fsm_step_context *s)
 {
     FSM_SAY(s->a, choice, FSM_NAME_OF(s, to), FSM_NAMES(s->a, s->cluster, fsm_plan_ackers(s->plan)));

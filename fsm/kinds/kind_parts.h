@@ -40,8 +40,11 @@ void fsm_reign_begin(const struct fsm_step_context *s, uint8_t acker);
 void fsm_note_degraded(const struct fsm_step_context *s);
 /* Marks the reign of the plan as lossless from the command's position on, or records why it is not (A7). */
 void fsm_reign_prove(const struct fsm_step_context *s);
+/* The cluster gets the master, the backup and the epoch of the plan. */
+void fsm_reign_take_over(const struct fsm_step_context *s);
 
 /* --- texts of steps --- */
+void fsm_describe_aim(const struct fsm_step_context *s);    /* Of a plan that begins a reign. */
 void fsm_describe_choice(const struct fsm_step_context *s); /* Master and acker. */
 void fsm_describe_ackers(const struct fsm_step_context *s);
 void fsm_describe_proof(const struct fsm_step_context *s);

@@ -29,12 +29,6 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return fsm_check_partners(a, cluster, c->to, c->acker, c->partners);
 }
 
-static void describe(const struct fsm_step_context *s)
-{
-    FSM_SAY(s->a, aim_master, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
-    FSM_SAY(s->a, aim_in_place_of, FSM_NAME_OF(s, from));
-}
-
 static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c)
 {
     switch ((int)plan->step) {
@@ -93,10 +87,7 @@ static void begin_open(const struct fsm_step_context *s)
     fsm_strays_list(s->cluster, plan);
     fsm_reign_prove(s);
     fsm_reign_find(s->cluster, plan->epoch)->opened = true;
-    s->cluster->master = plan->to;
-    s->cluster->backup = plan->acker;
-    s->cluster->epoch = plan->epoch;
-    fsm_verify_note_promoted(s->a, s->cluster);
+    fsm_reign_take_over(s);
     fsm_roles_set(s->cluster);
 }
 
@@ -189,7 +180,7 @@ const struct fsm_kind fsm_kind_switchover = {
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
     .check = check,
-    .describe = describe,
+    .describe = fsm_describe_aim,
     .may_follow = may_follow,
     .undo = undo,
     .must_go_on = must_go_on,
