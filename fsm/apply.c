@@ -30,6 +30,23 @@ struct fsm_cluster *fsm_apply_cluster(struct fsm_apply *a, const char *name)
     return &a->state->clusters[fsm_cluster_index(a->state, cluster)];
 }
 
+struct fsm_cluster *fsm_apply_server(struct fsm_apply *a, const char *cluster_name, const char *name, uint8_t *server)
+{
+    struct fsm_cluster *cluster = fsm_apply_cluster(a, cluster_name);
+
+    if (cluster == NULL) return NULL;
+    *server = fsm_server_find(cluster, name);
+    if (*server != FSM_SERVER_NONE) return cluster;
+    (void)FSM_REFUSE(a, FSM_NOT_FOUND, "cluster %s has no server \"%s\"", cluster_name, name);
+    return NULL;
+}
+
+enum fsm_code fsm_refuse_busy(struct fsm_apply *a, const struct fsm_cluster *cluster)
+{
+    return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s: wait until it ends", (unsigned long long)cluster->plan,
+                      cluster->name);
+}
+
 struct fsm_plan *fsm_apply_running(struct fsm_state *state, const struct fsm_cluster *cluster)
 {
     const struct fsm_plan *plan = fsm_plan_find(state, cluster->plan);
@@ -75,15 +92,11 @@ enum fsm_code fsm_server_release(struct fsm_apply *a, struct fsm_cluster *cluste
 enum fsm_code fsm_apply_server_state(struct fsm_apply *a)
 {
     const struct fsm_cmd_server_state *c = &a->command->u.server_state;
-    struct fsm_cluster *cluster = fsm_apply_cluster(a, c->cluster);
+    uint8_t server = FSM_SERVER_NONE;
+    struct fsm_cluster *cluster = fsm_apply_server(a, c->cluster, c->server, &server);
     enum fsm_code code;
-    uint8_t server;
 
     if (cluster == NULL) return FSM_NOT_FOUND;
-    server = fsm_server_find(cluster, c->server);
-    if (server == FSM_SERVER_NONE) {
-        return FSM_REFUSE(a, FSM_NOT_FOUND, "cluster %s has no server \"%s\"", cluster->name, c->server);
-    }
     if (c->state <= fsm_server_state_none || c->state >= fsm_server_state_count) {
         return FSM_REFUSE(a, FSM_INVALID, "unknown server state");
     }

@@ -255,10 +255,7 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
         FSM_TEXT_SET(a->result->text, "nothing is new");
         return FSM_OK;
     }
-    if (cluster->plan != 0) {
-        return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s: wait until it ends", (unsigned long long)cluster->plan,
-                          cluster->name);
-    }
+    if (cluster->plan != 0) return fsm_refuse_busy(a, cluster);
     code = check_change(a, cluster, spec);
     if (code != FSM_OK) return code;
     bool is_same = is_in_force(cluster, spec), has_new_roles = false;
@@ -325,10 +322,7 @@ enum fsm_code fsm_apply_cluster_remove(struct fsm_apply *a)
     struct fsm_cluster *cluster = fsm_apply_cluster(a, a->command->u.cluster_remove.cluster);
 
     if (cluster == NULL) return FSM_NOT_FOUND;
-    if (cluster->plan != 0) {
-        return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s: wait until it ends", (unsigned long long)cluster->plan,
-                          cluster->name);
-    }
+    if (cluster->plan != 0) return fsm_refuse_busy(a, cluster);
     if (fsm_channels_check_removal(a, cluster) != FSM_OK) return FSM_UNSAFE;
     FSM_RECORD(a, cluster, cluster_removed);
     a->result->value = fsm_token_at(a->state, a->index); /* The settings of its servers are restored under it (S3). */

@@ -235,10 +235,7 @@ enum fsm_code fsm_apply_server_change(struct fsm_apply *a)
     struct change x = {.a = a, .c = c, .cluster = fsm_apply_cluster(a, c->cluster)};
 
     if (x.cluster == NULL) return FSM_NOT_FOUND;
-    if (x.cluster->plan != 0) {
-        return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s: wait until it ends", (unsigned long long)x.cluster->plan,
-                          c->cluster);
-    }
+    if (x.cluster->plan != 0) return fsm_refuse_busy(a, x.cluster);
     if (x.cluster->epoch == 0 && !(x.cluster->flavour == FLAVOUR_NDB && c->act == SERVER_ACT_MOVE)) {
         return FSM_REFUSE(a, FSM_INVALID, "%s is not enrolled yet: correct its file, then regent cluster remove and "
                           "regent cluster add", c->cluster);

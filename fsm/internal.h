@@ -23,6 +23,12 @@ struct fsm_apply {
         (enum fsm_code)(code);                                                                                        \
     })
 
+/* Returns from the calling check when 'condition' is broken. */
+#define HOLDS(condition, what)                                                                                        \
+    do {                                                                                                              \
+        if (!(condition)) return (what);                                                                              \
+    } while (0)
+
 /* Copies 's' and fills the rest of 'to' with zeros, so that equal texts are equal bytes (S4). */
 void fsm_text_set(char *to, size_t size, const char *s);
 #define FSM_TEXT_SET(array, s) fsm_text_set((array), sizeof(array), (s))
@@ -43,6 +49,10 @@ void fsm_dedup_add(struct fsm_state *state, struct fsm_request_id id, const stru
 
 /* The writable form of fsm_cluster_find(), or NULL with a text in the result. */
 struct fsm_cluster *fsm_apply_cluster(struct fsm_apply *a, const char *name);
+/* The same for a cluster and the place of one of its servers. */
+struct fsm_cluster *fsm_apply_server(struct fsm_apply *a, const char *cluster_name, const char *name, uint8_t *server);
+/* Refuses because a plan runs on 'cluster'. */
+enum fsm_code fsm_refuse_busy(struct fsm_apply *a, const struct fsm_cluster *cluster);
 /* The plan that runs on 'cluster', or NULL. */
 struct fsm_plan *fsm_apply_running(struct fsm_state *state, const struct fsm_cluster *cluster);
 /* "db1", or "(none)" for FSM_SERVER_NONE. An event that may name no server uses FSM_NAMES(). */

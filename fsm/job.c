@@ -226,13 +226,10 @@ static enum fsm_code confirm(const struct change *x)
 enum fsm_code fsm_apply_job(struct fsm_apply *a)
 {
     const struct fsm_cmd_job *c = &a->command->u.job;
-    struct change x = {.a = a, .c = c, .cluster = fsm_apply_cluster(a, c->cluster)};
+    struct change x = {.a = a, .c = c};
 
+    x.cluster = fsm_apply_server(a, c->cluster, c->server, &x.server);
     if (x.cluster == NULL) return FSM_NOT_FOUND;
-    x.server = fsm_server_find(x.cluster, c->server);
-    if (x.server == FSM_SERVER_NONE) {
-        return FSM_REFUSE(a, FSM_NOT_FOUND, "cluster %s has no server \"%s\"", c->cluster, c->server);
-    }
     x.job = &x.cluster->servers[x.server].job;
     if (c->act == JOB_ACT_BEGIN) return begin(&x);
     if (c->act == JOB_ACT_CONFIRM) return confirm(&x);

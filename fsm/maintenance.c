@@ -118,10 +118,7 @@ static enum fsm_code check_ready(const struct change *x)
     const char *problem = fsm_maintenance_problem(x->cluster, x->server);
 
     if (x->cluster->epoch == 0) return FSM_REFUSE(x->a, FSM_INVALID, "%s is not enrolled yet", x->cluster->name);
-    if (x->cluster->plan != 0) {
-        return FSM_REFUSE(x->a, FSM_BUSY, "plan %llu runs on %s: wait until it ends",
-                          (unsigned long long)x->cluster->plan, x->cluster->name);
-    }
+    if (x->cluster->plan != 0) return fsm_refuse_busy(x->a, x->cluster);
     return problem == NULL ? FSM_OK : FSM_REFUSE(x->a, FSM_UNSAFE, "%s: %s", name_of(x), problem);
 }
 

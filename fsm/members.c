@@ -9,11 +9,6 @@
 
 #include "fsm/internal.h"
 
-#define HOLDS(condition, what)                                                                                        \
-    do {                                                                                                              \
-        if (!(condition)) return (what);                                                                              \
-    } while (0)
-
 /* The writable row of 'id', or NULL with a text in the result. */
 static struct fsm_member *find_row(struct fsm_apply *a, uint64_t id)
 {

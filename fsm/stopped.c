@@ -16,13 +16,10 @@ bool fsm_stopped_can_begin(const struct fsm_cluster *cluster, uint8_t server)
 enum fsm_code fsm_apply_stopped(struct fsm_apply *a)
 {
     const struct fsm_cmd_stopped *c = &a->command->u.stopped;
-    struct fsm_cluster *cluster = fsm_apply_cluster(a, c->cluster);
+    uint8_t server = FSM_SERVER_NONE;
+    struct fsm_cluster *cluster = fsm_apply_server(a, c->cluster, c->server, &server);
 
     if (cluster == NULL) return FSM_NOT_FOUND;
-    uint8_t server = fsm_server_find(cluster, c->server);
-    if (server == FSM_SERVER_NONE) {
-        return FSM_REFUSE(a, FSM_NOT_FOUND, "cluster %s has no server \"%s\"", c->cluster, c->server);
-    }
     bool begins = c->thread != fsm_thread_none;
     if (begins && (cluster->plan != 0 || !fsm_stopped_can_begin(cluster, server))) {
         return FSM_REFUSE(a, FSM_STALE, "%s is no replica, or a plan or a maintenance has begun", c->server);

@@ -6,12 +6,6 @@
 #include "fsm/internal.h"
 #include "fsm/kind.h"
 
-/* Returns from the calling check when 'condition' is broken. */
-#define HOLDS(condition, what)                                                                                        \
-    do {                                                                                                              \
-        if (!(condition)) return (what);                                                                              \
-    } while (0)
-
 /* --- the beginning of a plan --- */
 /* 'server' is a replica that a plan may change and rely on. */
 enum fsm_code fsm_check_replica(struct fsm_apply *a, const struct fsm_cluster *cluster, uint8_t server);
