@@ -23,9 +23,7 @@ struct screen {
 static void print_line(FILE *out, const char *first, const char *text)
 {
     if (out == NULL || text[0] == '\0') return;
-    fputs(first, out);
-    put_safe(out, text);
-    fputc('\n', out);
+    put_safe_line(out, first, text);
 }
 
 /* --- the notes --- */
@@ -169,8 +167,7 @@ static void show_failure(const struct procedure *p)
         fprintf(stderr, "the %s of %s %s: ", field(job, "kind"), field(job, "server"),
                 text_equal(field(job, "state"), "failed") ? "has failed" : "was cancelled");
     }
-    put_safe(stderr, p->text);
-    fputc('\n', stderr);
+    put_safe_line(stderr, "", p->text);
     print_lines(stderr, "  ", field_array(plan, "details"));
 }
 

@@ -20,19 +20,6 @@ enum client_code print_failure(const struct client_answer *a)
     return a->code == CLIENT_REDIRECT || a->code == CLIENT_MORE ? CLIENT_FAILED : a->code;
 }
 
-void print_lines(FILE *out, const char *first, json_t *lines)
-{
-    json_t *line;
-    size_t i;
-    json_array_foreach(lines, i, line)
-    {
-        if (!json_is_string(line)) continue;
-        fputs(first, out);
-        put_safe(out, json_string_value(line));
-        fputc('\n', out);
-    }
-}
-
 json_t *answer_json(const struct client_answer *a)
 {
     json_error_t error;

@@ -20,8 +20,6 @@ enum client_code ask_read(const struct cli *cli, struct client_request *r, json_
 
 /* Prints the text of an answer that is not OK to stderr, with the command's name. Returns its code, as an exit code. */
 enum client_code print_failure(const struct client_answer *a);
-/* Prints each string of an array behind 'first'. */
-void print_lines(FILE *out, const char *first, json_t *lines);
 
 /* The answer's JSON as an object to be released, or NULL after an error on stderr when it is no JSON object. That of
  * a failure gets "error" and "code". */

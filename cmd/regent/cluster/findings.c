@@ -114,8 +114,7 @@ struct page {
 static void put_line(const struct page *p, const char *head, const char *text)
 {
     fprintf(p->s->out, "%s%s", p->prefix, head);
-    put_safe(p->s->out, text);
-    fputc('\n', p->s->out);
+    put_safe_line(p->s->out, "", text);
 }
 
 static void put_lines(const struct page *p, const char *head, const char *text)

@@ -13,8 +13,7 @@ static void print_details(json_t *dry)
         if (i == 0) puts("\ncandidates:");
         printf("  %s  %s: ", json_is_integer(json_object_get(item, "rank")) ? field(item, "rank") : "-",
                field(item, "server"));
-        put_safe(stdout, field(item, "reason"));
-        putchar('\n');
+        put_safe_line(stdout, "", field(item, "reason"));
     }
     json_array_foreach(field_array(dry, "sql"), i, item)
     {

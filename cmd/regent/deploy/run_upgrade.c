@@ -22,13 +22,6 @@ struct upgrade {
     struct upgrade_group group;
 };
 
-static void print_line(FILE *out, const char *first, const char *text)
-{
-    fputs(first, out);
-    put_safe(out, text);
-    fputc('\n', out);
-}
-
 static bool has_failed(struct upgrade *u, int rv, const struct err *e)
 {
     if (rv != 0) (void)TEXT_COPY(u->group.why, e->text);
@@ -67,7 +60,7 @@ static void print_host(const char *first, const struct upgrade_host *host, const
     if (text_equal(host->manager, field(look->members, "leader"))) text_add(&t, "; the leader");
     if (upgrade_mastered_by(look, host) != NULL) text_add(&t, "; a master");
     if (host->is_unfinished) text_add(&t, "; an earlier upgrade has stopped here");
-    print_line(stdout, first, line);
+    put_safe_line(stdout, first, line);
 }
 
 static void print_clusters_not_ok(const struct upgrade_look *look)
@@ -79,7 +72,7 @@ static void print_clusters_not_ok(const struct upgrade_look *look)
         char line[UPGRADE_WHY_SIZE];
         struct text t = TEXT_ON(line);
         text_addf(&t, "%s is %s: %s", field(cluster, "name"), field(cluster, "state"), field(cluster, "text"));
-        if (!text_equal(field(cluster, "state"), "ok")) print_line(stdout, "Note: cluster ", line);
+        if (!text_equal(field(cluster, "state"), "ok")) put_safe_line(stdout, "Note: cluster ", line);
     }
 }
 
@@ -103,7 +96,7 @@ static enum client_code stop(struct upgrade *u, const struct upgrade_host *at)
     struct upgrade_group *g = &u->group;
     const struct upgrade_host *end = g->hosts.list + g->hosts.n;
     bool is_in_doubt = at < end && at->is_unfinished;
-    print_line(stderr, "regent: the upgrade has stopped: ", g->why);
+    put_safe_line(stderr, "regent: the upgrade has stopped: ", g->why);
     print_addresses(stderr, "  upgraded:    ", g->hosts.list, at);
     print_addresses(stderr, "\n  in doubt:    ", at, at + is_in_doubt);
     print_addresses(stderr, "\n  not touched: ", at + is_in_doubt, end);
@@ -120,7 +113,7 @@ static enum client_code stop(struct upgrade *u, const struct upgrade_host *at)
 
 static enum client_code refuse(const struct upgrade *u)
 {
-    print_line(stderr, "regent: ", u->group.why);
+    put_safe_line(stderr, "regent: ", u->group.why);
     fputs("Nothing was changed.\n", stderr);
     return u->group.code == CLIENT_NO_LEADER ? CLIENT_NO_LEADER : CLIENT_REFUSED;
 }
@@ -148,7 +141,7 @@ static bool check_all(struct upgrade *u)
     struct err e = {0};
     if (!upgrade_read(g) || has_failed(u, upgrade_find_hosts(&g->hosts, &g->now, &e), &e)) return false;
     for (struct upgrade_host *host = g->hosts.list; host < g->hosts.list + g->hosts.n; host++) {
-        print_line(stdout, "Checking ", host->address);
+        put_safe_line(stdout, "Checking ", host->address);
         if (has_failed(u, upgrade_inspect(&u->package, host, &e), &e)) return false;
     }
     if (has_failed(u, upgrade_match_hosts(&g->hosts, &e), &e)) return false;
@@ -211,7 +204,7 @@ static enum client_code upgrade_all(struct upgrade *u)
     }
     if (!upgrade_await_version(g, &version) || has_missed_an_agent(g)) return stop(u, end);
     print_addresses(stdout, "\nDone: ", g->hosts.list, end);
-    print_line(stdout, ".\nAll managers and agents run regent ", g->hosts.list[0].offered);
+    put_safe_line(stdout, ".\nAll managers and agents run regent ", g->hosts.list[0].offered);
     printf("The group runs at version %lld.\n", version);
     print_clusters_not_ok(&g->now);
     return CLIENT_OK;
@@ -241,9 +234,9 @@ enum client_code run_upgrade(const struct cli *cli)
     if (cli->json) {
         fputs("regent: `upgrade` prints no JSON: use its exit code, and `regent --json version` after it\n", stderr);
     } else if (ssh_check(cli->ssh, &e) != 0) {
-        print_line(stderr, "regent: ", e.text);
+        put_safe_line(stderr, "regent: ", e.text);
     } else if (read_package(&u->package, cli->args[0], &e) != 0) {
-        print_line(stderr, "regent: ", e.text);
+        put_safe_line(stderr, "regent: ", e.text);
         code = CLIENT_FAILED;
     } else if (start_asker(cli, &u->group.asker)) {
         code = check_and_upgrade(u, cli->dry_run);

@@ -100,8 +100,7 @@ static json_t *run_rounds(struct checkup *c, struct client_answer *a)
 static void print_line(const char *result, json_t *point, const char *node, const char *text)
 {
     printf("%-14s  %-11s  %s%s", result, field(point, "name"), node, node[0] != '\0' ? ": " : "");
-    put_safe(stdout, text);
-    putchar('\n');
+    put_safe_line(stdout, "", text);
 }
 
 static void print_report(const struct checkup *c, json_t *points)

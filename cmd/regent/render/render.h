@@ -63,11 +63,16 @@ void render_host_status(const struct style *s, json_t *status);
 /* The text, number as text or "" at 'key'; borrowed from the JSON or from a small ring of static buffers (16). */
 const char *field(json_t *object, const char *key);
 bool field_is_true(json_t *object, const char *key);
+const char *cell_of(json_t *object, const char *key); /* As field(); "-" for what is not known. */
 json_t *field_array(json_t *object, const char *key); /* Borrowed; an empty array when missing. */
 /* Names of an array with commas, or "none". In the same ring. */
 const char *field_names(json_t *object, const char *key);
 /* Writes 's' without control characters, which a server's error text could smuggle to the terminal. */
 void put_safe(FILE *out, const char *s);
+/* One line: 'first' is ours, 'text' may be a server's. */
+void put_safe_line(FILE *out, const char *first, const char *text);
+/* Prints each string of an array behind 'first'. */
+void print_lines(FILE *out, const char *first, json_t *lines);
 /* A GTID position for a table: a long one is cut behind its first domains, and says how many more. Of a MySQL set the
  * part that moves is shown: that of the master of 'cluster'. In the same ring. */
 const char *field_position(json_t *object, const char *key, json_t *cluster);
@@ -85,6 +90,8 @@ struct libscols_line;
  * with '|' carries a tree). Memory failure is MUST. */
 struct libscols_table *table_new(const struct style *s, const char *const *columns);
 struct libscols_line *table_line(struct libscols_table *t, struct libscols_line *parent, const char *const *cells);
+/* Gives a cell the colour of a state or health word. */
+void colour_cell(const struct style *s, struct libscols_line *line, size_t column, const char *word);
 /* Prints with 'indent' spaces before each line, and releases the table. */
 void table_print(const struct style *s, struct libscols_table *t, unsigned indent);
 

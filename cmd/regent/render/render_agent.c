@@ -52,16 +52,13 @@ void render_agent_lines(const struct style *s, json_t *server, const char *name)
     if (text_equal(field(job, "state"), "running") || (text_equal(field(job, "state"), "failed") && !is_healthy)) {
         describe_job(job, &t);
         fprintf(s->out, "  %s: job ", name);
-        put_safe(s->out, line);
-        fputc('\n', s->out);
+        put_safe_line(s->out, "", line);
     }
     json_array_foreach(field_array(json_object_get(server, "agent"), "problems"), i, problem)
     {
         fputs("  ", s->out);
         put_safe(s->out, name);
-        fputs(": agent: ", s->out);
-        put_safe(s->out, json_is_string(problem) ? json_string_value(problem) : "");
-        fputc('\n', s->out);
+        put_safe_line(s->out, ": agent: ", json_is_string(problem) ? json_string_value(problem) : "");
     }
 }
 

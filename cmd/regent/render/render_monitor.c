@@ -14,8 +14,7 @@ void render_alarms(const struct style *s, json_t *answer)
     json_array_foreach(field_array(answer, "alarms"), i, alarm)
     {
         fprintf(s->out, "%s  %s %s: ", short_time(field(alarm, "time")), field(alarm, "severity"), field(alarm, "id"));
-        put_safe(s->out, field(alarm, "text"));
-        fputc('\n', s->out);
+        put_safe_line(s->out, "", field(alarm, "text"));
     }
     json_int_t waiting_n = json_integer_value(json_object_get(answer, "waiting"));
     if (waiting_n > 0)

@@ -1,5 +1,4 @@
 /* Plans, events, explain, members, declarations as text. */
-#include <libsmartcols.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,8 +13,7 @@ static void put_line(FILE *out, const char *label, const char *text)
 {
     if (text[0] == '\0') return;
     fprintf(out, "%-10s ", label);
-    put_safe(out, text);
-    fputc('\n', out);
+    put_safe_line(out, "", text);
 }
 
 static void put_indented(FILE *out, const char *text)
@@ -24,11 +22,7 @@ static void put_indented(FILE *out, const char *text)
         size_t len = strcspn(text, "\n");
         char line[2048];
         snprintf(line, sizeof(line), "%.*s", (int)len, text);
-        if (len > 0) {
-            fputs("    ", out);
-            put_safe(out, line);
-            fputc('\n', out);
-        }
+        if (len > 0) put_safe_line(out, "    ", line);
         text += len + (text[len] == '\n');
     }
 }
@@ -84,8 +78,7 @@ void render_explain(const struct style *s, json_t *e)
         const char *health = field(server, "health"), *reason = field(server, "reason");
         fprintf(s->out, "    %s (%s): %s%s%s%s", field(server, "name"), field(server, "role"), colour_of(s, health),
                 health, colour_end(s), reason[0] != '\0' ? ": " : "");
-        put_safe(s->out, reason);
-        fputc('\n', s->out);
+        put_safe_line(s->out, "", reason);
     }
 }
 
@@ -104,8 +97,7 @@ void render_plans(const struct style *s, json_t *plans)
             (const char *const[]){field(p, "token"), field(p, "cluster"), field(p, "kind"), state, field(p, "step"),
                                   field(p, "from"), field(p, "to"), field(p, "epoch"), short_time(field(p, "started")),
                                   field(p, "took_ms"), field(p, "reason"), NULL});
-        const char *colour = colour_name(s, state);
-        if (colour != NULL) MUST(scols_cell_set_color(scols_line_get_cell(line, 3), colour) == 0);
+        colour_cell(s, line, 3, state);
     }
     table_print(s, t, 0);
     if (json_array_size(list) == 0) fputs("No plan has run yet.\n", s->out);
@@ -172,13 +164,6 @@ void render_plan(const struct style *s, json_t *plan)
     render_found(s, plan);
 }
 
-/* "-" for what is not known. */
-static const char *known(json_t *object, const char *key)
-{
-    const char *text = field(object, key);
-    return text[0] != '\0' ? text : "-";
-}
-
 /* The day of a time. */
 static const char *known_day(json_t *object, const char *key)
 {
@@ -200,9 +185,10 @@ void render_members(const struct style *s, json_t *members)
     {
         const char *role = is_stale ? "unknown" : field_is_true(m, "leader") ? "leader" : field(m, "role");
         table_line(t, NULL, (const char *const[]){field(m, "id"), field(m, "name"), field(m, "address"), role,
-                                                  known(m, "match_index"), known(m, "lag"), known(m, "contact_ms"),
-                                                  known(m, "version"), known_day(m, "certificate_expires"),
-                                                  known(m, "round_trip_ms"), NULL});
+                                                  cell_of(m, "match_index"), cell_of(m, "lag"),
+                                                  cell_of(m, "contact_ms"), cell_of(m, "version"),
+                                                  known_day(m, "certificate_expires"), cell_of(m, "round_trip_ms"),
+                                                  NULL});
     }
     if (is_stale)
         fprintf(s->out, "NO LEADER: this is the last state that %s knows.\n", field(members, "from"));

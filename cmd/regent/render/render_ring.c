@@ -23,8 +23,7 @@ static void put_problems(const struct style *s, json_t *list, const char *kind)
     {
         if (field(item, "problem")[0] == '\0') continue;
         fprintf(s->out, "%s %s: ", kind, field(item, "name"));
-        put_safe(s->out, field(item, "problem"));
-        fputc('\n', s->out);
+        put_safe_line(s->out, "", field(item, "problem"));
     }
 }
 
@@ -68,8 +67,7 @@ void render_channel(const struct style *s, json_t *c)
                 field(c, "source_cluster"), lag_of(c, lag));
     }
     if (field(c, "problem")[0] != '\0') fputs("\n# ", s->out);
-    put_safe(s->out, field(c, "problem"));
-    fputc('\n', s->out);
+    put_safe_line(s->out, "", field(c, "problem"));
 }
 
 /* --- the drawing --- */
@@ -148,9 +146,7 @@ static void put_lines(FILE *out, const char *head, const char *text)
         char line[2 * LINE_SIZE];
         size_t n = strcspn(text, "\n");
         (void)text_copy(line, n < sizeof(line) ? n + 1 : sizeof(line), text);
-        fputs(head, out);
-        put_safe(out, line);
-        fputc('\n', out);
+        put_safe_line(out, head, line);
         text += n + (text[n] != '\0');
     }
 }
@@ -162,8 +158,7 @@ void render_ring_findings(const struct style *s, json_t *dry)
     json_array_foreach(field_array(dry, "findings"), i, f)
     {
         fprintf(s->out, "%s: %s of %s: ", field(f, "level"), field(f, "server"), field(f, "cluster"));
-        put_safe(s->out, field(f, "why"));
-        fputc('\n', s->out);
+        put_safe_line(s->out, "", field(f, "why"));
         put_lines(s->out, "    run there:    ", field(f, "sql"));
         put_lines(s->out, "    option file:  ", field(f, "option"));
     }

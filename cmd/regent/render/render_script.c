@@ -12,8 +12,7 @@ static json_t *find_server(json_t *cluster, const char *name)
 
 static void put_position(FILE *out, json_t *server, const char *key, const char *behind)
 {
-    const char *text = field(json_object_get(json_object_get(server, "agent"), "positions"), key);
-    put_safe(out, text[0] != '\0' ? text : "-");
+    put_safe(out, cell_of(json_object_get(json_object_get(server, "agent"), "positions"), key));
     fputs(behind, out);
 }
 
@@ -23,7 +22,7 @@ static void render_pair(FILE *out, json_t *cluster, json_t *slave)
     bool runs = text_equal(field(slave, "receiver"), "running") && text_equal(field(slave, "applier"), "running");
     const char *health = field(slave, "health");
     bool is_stopped = text_equal(field(slave, "receiver"), "stopped") && text_equal(health, "maintenance");
-    put_safe(out, field(slave, "source")[0] != '\0' ? field(slave, "source") : "-");
+    put_safe(out, cell_of(slave, "source"));
     fprintf(out, "\t\t%s\t\t%s\t", field(slave, "name"), runs ? "ok" : is_stopped ? "stopped" : health);
     put_position(out, master, "log", ":");
     put_position(out, master, "log_pos", "\t");

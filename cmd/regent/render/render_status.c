@@ -1,5 +1,4 @@
 /* Status and topology, which an operator reads first. */
-#include <libsmartcols.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -51,23 +50,11 @@ static const char *word_of(json_t *server)
     return health[0] != '\0' ? health : field(server, "state");
 }
 
-static const char *lag_of(json_t *server)
-{
-    const char *lag = field(server, "lag_ms");
-    return lag[0] != '\0' ? lag : "-";
-}
-
 static const char *mode_of(json_t *server)
 {
     json_t *read_only = json_object_get(server, "read_only");
     if (!json_is_boolean(read_only)) return "-";
     return json_is_true(read_only) ? "ro" : "RW";
-}
-
-static void colour_cell(const struct style *s, struct libscols_line *line, size_t column, const char *word)
-{
-    const char *colour = colour_name(s, word);
-    if (colour != NULL) MUST(scols_cell_set_color(scols_line_get_cell(line, column), colour) == 0);
 }
 
 /* One line for each server with a problem: its name and the reason. */
@@ -81,8 +68,7 @@ static void render_reasons(const struct style *s, json_t *servers)
         bool has_doubt = json_is_object(json_object_get(server, "doubt"));
         if (reason[0] == '\0' || (strcmp(word, "ok") == 0 && !has_doubt)) continue;
         fprintf(s->out, "  %s%s: %s%s: ", colour_of(s, word), field(server, "name"), word, colour_end(s));
-        put_safe(s->out, reason);
-        fputc('\n', s->out);
+        put_safe_line(s->out, "", reason);
     }
 }
 
@@ -102,19 +88,6 @@ static void render_other_channels(const struct style *s, json_t *servers)
             fprintf(s->out, "' (receiver %s, applier %s): Regent does not manage it\n", field(channel, "receiver"),
                     field(channel, "applier"));
         }
-    }
-}
-
-static void render_notes(const struct style *s, json_t *lines, const char *label)
-{
-    json_t *line;
-    size_t i;
-    json_array_foreach(lines, i, line)
-    {
-        if (!json_is_string(line)) continue;
-        fputs(label, s->out);
-        put_safe(s->out, json_string_value(line));
-        fputc('\n', s->out);
     }
 }
 
@@ -141,8 +114,7 @@ static void render_failover(const struct style *s, json_t *cluster)
         return;
     }
     fprintf(s->out, "  failover: %snot possible now%s: ", colour_of(s, "no_master"), colour_end(s));
-    put_safe(s->out, field(now, "reason"));
-    fputc('\n', s->out);
+    put_safe_line(s->out, "", field(now, "reason"));
 }
 
 static void render_lease(const struct style *s, json_t *cluster)
@@ -166,9 +138,7 @@ void render_brakes(const struct style *s, json_t *cluster, const char *indent, c
     json_array_foreach(field_array(cluster, "brakes"), i, brake)
     {
         if (strcmp(field(brake, "text"), shown) == 0) continue;
-        fputs(indent, s->out);
-        put_safe(s->out, field(brake, "text"));
-        fputc('\n', s->out);
+        put_safe_line(s->out, indent, field(brake, "text"));
     }
 }
 
@@ -189,7 +159,8 @@ static void render_nodes(const struct style *s, json_t *cluster)
     {
         struct libscols_line *line =
             table_line(t, NULL, (const char *const[]){field(node, "name"), field(node, "address"), field(node, "role"),
-                                                      word_of(node), field(node, "source"), lag_of(node), NULL});
+                                                      word_of(node), field(node, "source"), cell_of(node, "lag_ms"),
+                                                      NULL});
         colour_cell(s, line, 3, word_of(node));
     }
     table_print(s, t, 2);
@@ -205,8 +176,7 @@ static void render_verification_line(const struct style *s, json_t *v)
         return;
     }
     fprintf(s->out, "  verification of %.19s: %s: ", short_time(field(v, "ended")), field(v, "state"));
-    put_safe(s->out, field(v, "text"));
-    fputc('\n', s->out);
+    put_safe_line(s->out, "", field(v, "text"));
 }
 
 static void render_cluster_head(const struct style *s, json_t *cluster)
@@ -227,7 +197,7 @@ static void render_cluster_head(const struct style *s, json_t *cluster)
             colour_end(s));
     if (json_integer_value(json_object_get(cluster, "acks")) > 1) fprintf(s->out, "%s of ", field(cluster, "acks"));
     fprintf(s->out, "%s\n", field_names(cluster, "ackers"));
-    render_notes(s, field_array(cluster, "caveats"), "    ");
+    print_lines(s->out, "    ", field_array(cluster, "caveats"));
     render_failover(s, cluster);
     render_brakes(s, cluster, "  ", field(json_object_get(cluster, "failover"), "reason"));
     render_possible_loss(s, cluster);
@@ -246,8 +216,8 @@ static void render_cluster(const struct style *s, json_t *cluster)
     render_cluster_head(s, cluster);
     if (is_ndb(cluster)) {
         render_nodes(s, cluster);
-        render_notes(s, field_array(cluster, "writers"), "  writers: ");
-        render_notes(s, field_array(cluster, "advice"), "  advice: ");
+        print_lines(s->out, "  writers: ", field_array(cluster, "writers"));
+        print_lines(s->out, "  advice: ", field_array(cluster, "advice"));
         return;
     }
     struct libscols_table *t = table_new(s, columns);
@@ -256,7 +226,8 @@ static void render_cluster(const struct style *s, json_t *cluster)
         const char *word = word_of(server);
         struct libscols_line *line =
             table_line(t, NULL, (const char *const[]){field(server, "name"), field(server, "address"),
-                                                      field(server, "role"), word, mode_of(server), lag_of(server),
+                                                      field(server, "role"), word, mode_of(server),
+                                                      cell_of(server, "lag_ms"),
                                                       field_position(server, "gtid", cluster), NULL});
         colour_cell(s, line, 3, word);
     }
@@ -264,8 +235,8 @@ static void render_cluster(const struct style *s, json_t *cluster)
     render_reasons(s, servers);
     json_array_foreach(servers, i, server) render_agent_lines(s, server, field(server, "name"));
     render_other_channels(s, servers);
-    render_notes(s, field_array(cluster, "writers"), "  writers: ");
-    render_notes(s, field_array(cluster, "advice"), "  advice: ");
+    print_lines(s->out, "  writers: ", field_array(cluster, "writers"));
+    print_lines(s->out, "  advice: ", field_array(cluster, "advice"));
 }
 
 void render_status(const struct style *s, json_t *status)
@@ -300,7 +271,7 @@ static struct libscols_line *tree_line(struct tree *t, struct libscols_line *par
     const char *word = word_of(server);
     struct libscols_line *line = table_line(
         t->table, parent, (const char *const[]){field(server, "name"), field(server, "role"), word, mode_of(server),
-                                                ack_of(server, cluster), lag_of(server),
+                                                ack_of(server, cluster), cell_of(server, "lag_ms"),
                                                 field_position(server, "gtid", cluster), NULL});
     colour_cell(t->style, line, 2, word);
     return line;
@@ -353,9 +324,7 @@ static void render_tree(const struct style *s, json_t *cluster)
     /* The problems of a degraded cluster follow below the tree, with their servers. */
     const char *text = field(cluster, "text");
     if (text[0] != '\0' && strcmp(state, "degraded") != 0) {
-        fputs("  ", s->out);
-        put_safe(s->out, text);
-        fputc('\n', s->out);
+        put_safe_line(s->out, "  ", text);
     }
     t.table = table_new(s, columns);
     tree_build(&t, cluster);

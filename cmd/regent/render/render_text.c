@@ -38,6 +38,12 @@ bool field_is_true(json_t *object, const char *key)
     return json_is_true(json_object_get(object, key));
 }
 
+const char *cell_of(json_t *object, const char *key)
+{
+    const char *text = field(object, key);
+    return text[0] != '\0' ? text : "-";
+}
+
 json_t *field_array(json_t *object, const char *key)
 {
     static json_t *empty;
@@ -78,6 +84,24 @@ void put_safe(FILE *out, const char *s)
         size_t n = control_length(s);
         fputc(n > 0 ? ' ' : *s, out);
         s += n > 0 ? n : 1;
+    }
+}
+
+void put_safe_line(FILE *out, const char *first, const char *text)
+{
+    fputs(first, out);
+    put_safe(out, text);
+    fputc('\n', out);
+}
+
+void print_lines(FILE *out, const char *first, json_t *lines)
+{
+    json_t *line;
+    size_t i;
+    json_array_foreach(lines, i, line)
+    {
+        if (!json_is_string(line)) continue;
+        put_safe_line(out, first, json_string_value(line));
     }
 }
 
@@ -190,6 +214,12 @@ struct libscols_line *table_line(struct libscols_table *t, struct libscols_line 
     for (size_t i = 0; i < scols_table_get_ncols(t) && cells[i] != NULL; i++)
         MUST(scols_line_set_data(line, i, cells[i]) == 0);
     return line;
+}
+
+void colour_cell(const struct style *s, struct libscols_line *line, size_t column, const char *word)
+{
+    const char *colour = colour_name(s, word);
+    if (colour != NULL) MUST(scols_cell_set_color(scols_line_get_cell(line, column), colour) == 0);
 }
 
 void table_print(const struct style *s, struct libscols_table *t, unsigned indent)

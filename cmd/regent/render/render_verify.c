@@ -5,12 +5,6 @@
 
 enum { LINE_SIZE = 2048 };
 
-static void put_line(const struct style *s, const struct text *line)
-{
-    put_safe(s->out, line->base);
-    fputc('\n', s->out);
-}
-
 static void add_key(struct text *line, json_t *d, const char *which)
 {
     bool is_composite = strchr(field(d, "key"), ',') != NULL;
@@ -58,7 +52,7 @@ static void render_list(const struct style *s, json_t *list, json_t *all_n, void
     for (size_t i = 0; i < json_array_size(list); i++) {
         struct text line = TEXT_ON(buffer);
         add(&line, json_array_get(list, i));
-        put_line(s, &line);
+        put_safe_line(s->out, "", buffer);
     }
     if (more_n > 0) fprintf(s->out, "  and %lld more; --table narrows the run\n", (long long)more_n);
 }
@@ -71,7 +65,7 @@ static void render_never_compared(const struct style *s, json_t *kinds)
         const char *kind = json_string_value(json_array_get(kinds, i));
         text_addf(&line, "%s%s", i == 0 ? "  never compared: " : ", ", kind != NULL ? kind : "");
     }
-    if (line.len > 0) put_line(s, &line);
+    if (line.len > 0) put_safe_line(s->out, "", buffer);
 }
 
 /* The advice must not repair more than the operator has seen. A name that a shell would change is left to them. */
@@ -109,7 +103,7 @@ void render_verification(const struct style *s, json_t *answer)
     }
     text_addf(&line, "verification of %s, begun %.19s: %s: %s", cluster, short_time(field(v, "began")),
               field(v, "state"), field(v, "text"));
-    put_line(s, &line);
+    put_safe_line(s->out, "", buffer);
     render_list(s, field_array(v, "differences"), json_object_get(v, "differences_n"), add_difference);
     render_list(s, field_array(v, "left_out"), json_object_get(v, "left_out_n"), add_left_out);
     render_list(s, field_array(v, "notes"), NULL, add_note);

@@ -78,8 +78,7 @@ static void print_head(json_t *json)
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
         if (field(json, keys[i])[0] == '\0') continue;
         printf("-- %-9s ", keys[i]);
-        put_safe(stdout, field(json, keys[i]));
-        putchar('\n');
+        put_safe_line(stdout, "", field(json, keys[i]));
     }
 }
 
