@@ -33,7 +33,7 @@ static void show_answer(FILE *out, json_t *note)
 {
     json_t *json = json_object_get(note, "json"), *steps = json_object_get(json, "steps"), *item;
     size_t i;
-    if (field_is_true(note, "done")) {
+    if (flag_at(note, "done")) {
         if (steps != NULL) print_lines(out, "", steps);
         else print_line(out, "", field(note, "text"));
     }
@@ -93,7 +93,7 @@ static void show_grant(FILE *out, json_t *cluster, const char *name)
     if (out == NULL || server == NULL) return;
     if (!has_acker && !text_equal(field(cluster, "durability"), "async"))
         fprintf(out, "No replica acknowledges meanwhile: writes may be lost if %s fails.\n", field(cluster, "master"));
-    if (json_is_object(failover) && !field_is_true(failover, "possible"))
+    if (json_is_object(failover) && !flag_at(failover, "possible"))
         print_line(out, "No failover is possible meanwhile: ", field(failover, "reason"));
     if (number_at(json_object_get(server, "maintenance"), "temporary_tables") == 0)
         fprintf(out, "%s may be stopped now.\n", name);
@@ -102,9 +102,9 @@ static void show_grant(FILE *out, json_t *cluster, const char *name)
 static void show_progress(struct screen *s, enum procedure_stage stage, json_t *note)
 {
     json_t *json = json_object_get(note, "json");
-    bool has_failed = s->p->code == CLIENT_FAILED && !field_is_true(note, "done"); /* show_failure() tells that. */
+    bool has_failed = s->p->code == CLIENT_FAILED && !flag_at(note, "done"); /* show_failure() tells that. */
     if (json == NULL) return;
-    if (field_is_true(json, "awaits_hook") && !s->has_named_hooks) {
+    if (flag_at(json, "awaits_hook") && !s->has_named_hooks) {
         fputs("regent: waiting for the hooks\n", stderr);
         s->has_named_hooks = true;
     }
@@ -137,7 +137,7 @@ static void show_notes(struct screen *s)
     for (; s->notes_n < json_array_size(p->notes); s->notes_n++) {
         json_t *note = json_array_get(p->notes, s->notes_n);
         enum procedure_stage stage = procedure_stage_at(p, s->notes_n), next = procedure_stage_at(p, s->notes_n + 1);
-        bool is_done = field_is_true(note, "done");
+        bool is_done = flag_at(note, "done");
         bool is_told_by_next = next == STAGE_JOB || next == STAGE_VERIFICATION || next == STAGE_ROLE;
         show_progress(s, stage, note);
         if (!is_done && p->code == CLIENT_MORE && s->notes_n + 1 == json_array_size(p->notes)) break;
@@ -153,13 +153,13 @@ static void show_failure(const struct procedure *p)
     size_t i;
     json_array_foreach(p->notes, i, note)
     {
-        if (field_is_true(note, "done") || p->code == CLIENT_UNKNOWN) continue;
+        if (flag_at(note, "done") || p->code == CLIENT_UNKNOWN) continue;
         if (procedure_stage_at(p, i) == STAGE_PLAN) plan = json_object_get(note, "json");
         if (procedure_stage_at(p, i) == STAGE_JOB) job = json_object_get(note, "json");
     }
     if (p->text[0] == '\0' && plan == NULL && job == NULL) return;
     fputs("regent: ", stderr);
-    if (field_is_true(plan, "undone")) {
+    if (flag_at(plan, "undone")) {
         fputs("no switchover: ", stderr);
     } else if (plan != NULL) {
         fprintf(stderr, "plan %s %s at step %s: ", field(plan, "token"), field(plan, "state"), field(plan, "step"));

@@ -119,7 +119,7 @@ enum client_code ask_read(const struct cli *cli, struct client_request *r, json_
     asker_fini(&k);
     if (code == CLIENT_OK || (code == CLIENT_NO_LEADER && a.json != NULL)) *json = answer_json(&a);
     /* The text of a status or of the members begins by saying whose memory it is. */
-    bool is_told = !cli->json && field_is_true(*json, "stale") && json_object_get(*json, "from") != NULL;
+    bool is_told = !cli->json && flag_at(*json, "stale") && json_object_get(*json, "from") != NULL;
     if (!is_told) code = print_failure(&a);
     client_answer_fini(&a);
     return code == CLIENT_OK && *json == NULL ? CLIENT_FAILED : code;

@@ -75,7 +75,7 @@ json_t *findings_json(const struct looked *looked)
 static bool needs_you(json_t *finding, bool only_hindering)
 {
     bool is_it = strcmp(field(finding, "level"), level_names[CHECK_YOU]) == 0;
-    return is_it && (!only_hindering || field_is_true(finding, "hinders"));
+    return is_it && (!only_hindering || flag_at(finding, "hinders"));
 }
 
 unsigned findings_count(json_t *findings, bool only_hindering)

@@ -173,12 +173,12 @@ static void print_accounts(const struct report *r)
     {
         const char *use = field(account, "use"), *group = field(account, "group");
 
-        if (!field_is_true(account, "found")) {
+        if (!flag_at(account, "found")) {
             printf("# %s account: that of the probes, there is no group [%s]\n", use, group);
             continue;
         }
         printf("# %s account: group [%s], user %s, %s password\n", use, group, field(account, "user"),
-               field_is_true(account, "has_password") ? "with a" : "without");
+               flag_at(account, "has_password") ? "with a" : "without");
     }
 }
 
@@ -271,7 +271,7 @@ static bool is_declared(const struct cli *cli, const struct fsm_cluster_spec *sp
 static void drop_local(json_t *findings)
 {
     for (size_t i = json_array_size(findings); i-- > 0;)
-        if (field_is_true(json_array_get(findings, i), "from_here")) MUST(json_array_remove(findings, i) == 0);
+        if (flag_at(json_array_get(findings, i), "from_here")) MUST(json_array_remove(findings, i) == 0);
 }
 
 bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec)

@@ -44,7 +44,7 @@ static bool take_page(struct stream *t, const struct client_answer *a, bool *mor
     }
     json_t *next = json_object_get(page, "next");
     if (json_is_integer(next)) t->request.number = (uint64_t)json_integer_value(next);
-    *more = field_is_true(page, "more");
+    *more = flag_at(page, "more");
     json_decref(page);
     (void)fflush(stdout);
     return true;

@@ -344,7 +344,7 @@ static bool lacks_positions(json_t *status)
         json_array_foreach(field_array(cluster, "servers"), j, server)
         {
             json_t *agent = json_object_get(server, "agent");
-            bool may_have = field_is_true(agent, "connected") && field_is_true(agent, "mysqld_runs");
+            bool may_have = flag_at(agent, "connected") && flag_at(agent, "mysqld_runs");
             if (may_have && !json_is_object(json_object_get(agent, "positions"))) return true;
         }
     }

@@ -85,7 +85,7 @@ static void judge_managers(struct point *p)
         const char *name = field(m, "name");
         bool is_heard = json_is_integer(json_object_get(m, "contact_ms")) &&
                         number_at(m, "contact_ms") <= CONTACT_MS;
-        if (field_is_true(m, "leader")) continue;
+        if (flag_at(m, "leader")) continue;
         if (!is_heard) {
             fail(p, name, "the leader does not hear it, so the group can lose fewer others: check regentd at %s",
                  field(m, "address"));
@@ -233,7 +233,7 @@ bool checkup_has_ackers(const struct checkup *c)
 static void judge_ackers(struct point *p)
 {
     EACH_SERVER(s, p->c) {
-        bool is_acker = field_is_true(s->status, "acker");
+        bool is_acker = flag_at(s->status, "acker");
         if (s == p->c->master) continue;
         if (is_acker && !acknowledges(s)) {
             fail(p, s->name, "it is an acker, and does not acknowledge, so commits may wait: see regent status");
@@ -262,7 +262,7 @@ static void judge_semi_sync(struct point *p)
     } else if (!c->written.was_acknowledged) {
         fail(p, name, "it has committed without an acknowledgement, so a failover could lose writes: see regent "
                       "status");
-    } else if (!field_is_true(c->cluster, "lossless")) {
+    } else if (!flag_at(c->cluster, "lossless")) {
         fail(p, name, "the managers have no proof yet that its ackers have all writes: see regent status");
     }
     text_addf(&p->text, "the row was acknowledged; ackers: %s", field_names(c->cluster, "ackers"));
@@ -357,7 +357,7 @@ static void judge_failover(struct point *p)
     } else if (!text_equal(first, backup)) {
         fail(p, backup, "it is the backup, but the dry run names %s: regent failover %s --dry-run says why", first,
              c->spec.name);
-    } else if (!field_is_true(foreseen, "possible")) {
+    } else if (!flag_at(foreseen, "possible")) {
         fail(p, NULL, "it would not happen by itself: %s",
              foreseen != NULL && !json_is_null(foreseen) ? field(foreseen, "reason") : "see regent status");
     }

@@ -81,7 +81,7 @@ static int take_servers(struct addition *a, struct err *e)
         if (text_equal(h->name, new->name)) continue;
         a->hosts_n++;
         bool works = text_equal(field(server, "health"), "ok");
-        if (!works || !field_is_true(json_object_get(server, "agent"), "connected")) continue;
+        if (!works || !flag_at(json_object_get(server, "agent"), "connected")) continue;
         if (a->model != NULL && text_equal(h->name, field(a->cluster, "master"))) continue;
         a->model = h->name;
         a->port = port;
@@ -167,7 +167,7 @@ static bool has_reported(struct addition *a)
     for (size_t i = 0; i < json_array_size(servers); i++) {
         json_t *server = json_array_get(servers, i);
         has |= text_equal(field(server, "server"), a->hosts[0].name) &&
-               field_is_true(json_object_get(server, "agent"), "connected");
+               flag_at(json_object_get(server, "agent"), "connected");
     }
     json_decref(list);
     return has;

@@ -83,7 +83,7 @@ static json_t *run_rounds(struct checkup *c, struct client_answer *a)
         }
         json_t *points = checkup_judge(c);
         int64_t waited_ms = mono_since_ms(clock_mono(), began);
-        bool may_heal = waited_ms < PATIENCE_MS && !field_is_true(c->cluster, "paused");
+        bool may_heal = waited_ms < PATIENCE_MS && !flag_at(c->cluster, "paused");
         bool may_arrive = mono_since_ms(clock_mono(), written_at) < ARRIVAL_MS;
         if (count_failed(points) == 0 || !(may_heal || may_arrive)) return points;
         json_decref(points);

@@ -145,7 +145,7 @@ static bool is_majority_at_risk(const struct upgrade_group *g, const struct upgr
 static bool wants_lease(json_t *cluster)
 {
     const char *phase = field(json_object_get(upgrade_master_of(cluster), "maintenance"), "phase");
-    if (!json_is_object(json_object_get(cluster, "lease")) || field_is_true(cluster, "paused")) return false;
+    if (!json_is_object(json_object_get(cluster, "lease")) || flag_at(cluster, "paused")) return false;
     return phase[0] == '\0' || text_equal(phase, "returning") || upgrade_is_lifted(cluster);
 }
 

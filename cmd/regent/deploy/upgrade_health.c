@@ -36,7 +36,7 @@ static bool keeps_up(json_t *member, json_int_t earlier_index)
 static bool is_member_whole(json_t *member, json_int_t earlier_index, struct text *why)
 {
     const char *trouble = NULL;
-    bool follows = !field_is_true(member, "leader");
+    bool follows = !flag_at(member, "leader");
     if (!text_equal(field(member, "role"), field(member, "want"))) trouble = "is joining, leaving or changing its role";
     else if (follows && !is_at_most(member, "contact_ms", CONTACT_MS)) trouble = "does not answer the leader";
     else if (follows && !keeps_up(member, earlier_index)) trouble = "lags behind the leader";
@@ -48,7 +48,7 @@ static bool does_agent_report(const struct upgrade_look *look, const struct upgr
 {
     json_t *server = find_named(find_named(look->status, "clusters", host->cluster), "servers", host->server);
     json_t *agent = json_object_get(server, "agent");
-    if (field_is_true(agent, "connected") && is_at_most(agent, "age_ms", REPORT_MS)) return true;
+    if (flag_at(agent, "connected") && is_at_most(agent, "age_ms", REPORT_MS)) return true;
     text_addf(why, "the agent of %s does not report: see `systemctl status regent-agent` on %s", host->server,
               host->address);
     return false;
@@ -139,13 +139,13 @@ static bool has_lease(json_t *cluster)
 
 static bool can_fail_over(json_t *cluster)
 {
-    return field_is_true(json_object_get(cluster, "failover"), "possible");
+    return flag_at(json_object_get(cluster, "failover"), "possible");
 }
 
 /* NULL: nothing is worse. */
 static const char *find_loss(json_t *old, json_t *cluster, bool is_same_judge)
 {
-    if (field_is_true(old, "lossless") && !field_is_true(cluster, "lossless")) return "is no longer lossless";
+    if (flag_at(old, "lossless") && !flag_at(cluster, "lossless")) return "is no longer lossless";
     if (has_lease(old) && !has_lease(cluster)) return "no longer has its lease";
     if (!is_same_judge) return NULL;
     if (text_equal(field(old, "state"), "ok") && !text_equal(field(cluster, "state"), "ok")) return "is no longer ok";

@@ -88,7 +88,7 @@ void render_pki(const struct style *s, json_t *pki)
     size_t i;
 
     fprintf(s->out, "%s in %s, until %.10s (%s days)%s\n", field(ca, "name"), field(pki, "dir"), field(ca, "not_after"),
-            field(ca, "days_left"), field_is_true(ca, "has_key") ? "" : "; its key is not here");
+            field(ca, "days_left"), flag_at(ca, "has_key") ? "" : "; its key is not here");
     if (json_array_size(list) == 0) {
         fputs("no certificates yet\n", s->out);
         return;

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "lib/base/text.h"
+#include "lib/json.h"
 
 struct style {
     FILE *out;
@@ -62,7 +63,6 @@ void render_host_status(const struct style *s, json_t *status);
 
 /* The text, number as text or "" at 'key'; borrowed from the JSON or from a small ring of static buffers (16). */
 const char *field(json_t *object, const char *key);
-bool field_is_true(json_t *object, const char *key);
 const char *cell_of(json_t *object, const char *key); /* As field(); "-" for what is not known. */
 json_t *field_array(json_t *object, const char *key); /* Borrowed; an empty array when missing. */
 /* Names of an array with commas, or "none". In the same ring. */

@@ -10,7 +10,7 @@ void render_actions(const struct style *s, json_t *answer)
     size_t i;
     json_array_foreach(field_array(answer, "actions"), i, action)
     {
-        const char *possible = field_is_true(action, "possible") ? "yes" : "no", *needs = field(action, "needs");
+        const char *possible = flag_at(action, "possible") ? "yes" : "no", *needs = field(action, "needs");
         if (needs[0] != '\0') possible = text_equal(needs, "discard") ? "with --discard" : "with --accept-loss";
         if (text_equal(needs, "anyway")) possible = "with --anyway";
         const char *cells[] = {field(action, "command"), field(action, "server"), possible, field(action, "reason"),

@@ -32,7 +32,7 @@ void describe_job(json_t *job, struct text *t)
     text_add(t, kind);
     if (!text_equal(state, "running")) {
         text_addf(t, " %s", text_equal(state, "finished") ? "done" : text_equal(state, "failed") ? state : "cancelled");
-        if (field_is_true(job, "retries")) text_add(t, " (it is tried again)");
+        if (flag_at(job, "retries")) text_add(t, " (it is tried again)");
         if (field(job, "text")[0] != '\0') text_addf(t, ": %s", field(job, "text"));
         return;
     }
@@ -68,8 +68,8 @@ static void add_agent(struct libscols_table *table, json_t *entry)
     char data[32], room[32], sync[32], last[64];
     struct text t = TEXT_ON(last);
     if (job != NULL) text_addf(&t, "%s %s", field(job, "kind"), field(job, "state"));
-    else text_add(&t, field_is_true(entry, "declared") ? "-" : "not declared");
-    if (!field_is_true(agent, "connected")) {
+    else text_add(&t, flag_at(entry, "declared") ? "-" : "not declared");
+    if (!flag_at(agent, "connected")) {
         (void)table_line(table, NULL, (const char *const[]){field(entry, "cluster"), field(entry, "server"),
                                                             agent != NULL ? "away" : "none", "-", "-", "-", "-", "-",
                                                             "-", last, NULL});
@@ -82,7 +82,7 @@ static void add_agent(struct libscols_table *table, json_t *entry)
     snprintf(sync, sizeof sync, "%.1f", (double)number(agent, "sync_us") / 1000);
     (void)table_line(table, NULL, (const char *const[]){field(entry, "cluster"), field(entry, "server"),
                                                         field(agent, "version"), field(agent, "mysqld_version"),
-                                                        field_is_true(agent, "mysqld_runs") ? "yes" : "no", data, room,
+                                                        flag_at(agent, "mysqld_runs") ? "yes" : "no", data, room,
                                                         sync, field(agent, "clock_ms"), last, NULL});
 }
 

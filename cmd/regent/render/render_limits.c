@@ -18,7 +18,7 @@ void render_limits(const struct style *s, json_t *answer)
     json_array_foreach(field_array(answer, "limits"), i, row)
     {
         const char *cells[] = {field(row, "name"), field(row, "used"), field(row, "value"),
-                               field_is_true(row, "default") ? "default" : "operator", field(row, "lowest"),
+                               flag_at(row, "default") ? "default" : "operator", field(row, "lowest"),
                                field(row, "ceiling"), meaning_of(field(row, "name")), NULL};
         (void)table_line(table, NULL, cells);
     }

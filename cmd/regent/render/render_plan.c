@@ -62,7 +62,7 @@ void render_explain(const struct style *s, json_t *e)
     fprintf(s->out, "%-10s %s: ", "verdict:", field(e, "verdict"));
     put_safe(s->out, field(e, "means"));
     fprintf(s->out, "\n%-10s %s\n", "acts:",
-            field_is_true(e, "acts") ? "yes, this verdict begins a plan" : "no, this verdict begins no plan");
+            flag_at(e, "acts") ? "yes, this verdict begins a plan" : "no, this verdict begins no plan");
     put_line(s->out, "now:", field(e, "next"));
     render_brakes(s, e, "           ", field(e, "next"));
     put_line(s->out, "changes:", field(e, "change"));
@@ -148,8 +148,8 @@ void render_plan(const struct style *s, json_t *plan)
         fprintf(s->out, "%-10s %s -> %s, epoch %s\n", "master:", from[0] != '\0' ? from : "none",
                 to[0] != '\0' ? to : "none", field(plan, "epoch"));
     put_line(s->out, "verdict:", field(plan, "verdict"));
-    put_line(s->out, "begun by:", field_is_true(plan, "by_operator") ? "an operator" : "the managers");
-    put_line(s->out, "loss:", field_is_true(plan, "accept_loss") ? "accepted by the operator" : "not accepted");
+    put_line(s->out, "begun by:", flag_at(plan, "by_operator") ? "an operator" : "the managers");
+    put_line(s->out, "loss:", flag_at(plan, "accept_loss") ? "accepted by the operator" : "not accepted");
     put_line(s->out, "fence:", field(plan, "fence"));
     put_line(s->out, "revoked:", field_names(plan, "revoked"));
     if (json_object_get(plan, "ackers") != NULL) put_line(s->out, "ackers:", field_names(plan, "ackers"));
@@ -180,10 +180,10 @@ void render_members(const struct style *s, json_t *members)
     json_t *list = field_array(members, "members"), *m;
     size_t i;
     struct libscols_table *t = table_new(s, columns);
-    bool is_stale = field_is_true(members, "stale");
+    bool is_stale = flag_at(members, "stale");
     json_array_foreach(list, i, m)
     {
-        const char *role = is_stale ? "unknown" : field_is_true(m, "leader") ? "leader" : field(m, "role");
+        const char *role = is_stale ? "unknown" : flag_at(m, "leader") ? "leader" : field(m, "role");
         table_line(t, NULL, (const char *const[]){field(m, "id"), field(m, "name"), field(m, "address"), role,
                                                   cell_of(m, "match_index"), cell_of(m, "lag"),
                                                   cell_of(m, "contact_ms"), cell_of(m, "version"),
@@ -200,7 +200,7 @@ void render_tokens(const struct style *s, json_t *members, const char *now)
     static const char *const columns[] = {">ID", "NAME", "ADDRESS", "EXPIRES", "STATE", NULL};
     json_t *list = field_array(members, "tokens"), *t;
     size_t i;
-    if (field_is_true(members, "stale"))
+    if (flag_at(members, "stale"))
         fprintf(s->out, "NO LEADER: this is the last state that %s knows.\n", field(members, "from"));
     if (json_array_size(list) == 0) {
         fputs("No unused tokens.\n", s->out);

@@ -80,14 +80,10 @@ static const char *origin_of(json_t *channel)
 
 static void draw_cluster(const struct style *s, json_t *ring, const char *name)
 {
-    json_t *c;
-    size_t i;
-    json_array_foreach(field_array(ring, "clusters"), i, c)
-    {
-        if (!text_equal(field(c, "name"), name)) continue;
-        if (text_equal(field(c, "state"), "in")) fprintf(s->out, "[%s]\n", name);
-        else fprintf(s->out, "[%s]  %s\n", name, field(c, "state"));
-    }
+    json_t *c = find_named(ring, "clusters", name);
+    if (c == NULL) return;
+    if (text_equal(field(c, "state"), "in")) fprintf(s->out, "[%s]\n", name);
+    else fprintf(s->out, "[%s]  %s\n", name, field(c, "state"));
 }
 
 static void draw_arrow(const struct style *s, json_t *c)

@@ -1,15 +1,6 @@
 /* The tables of the old scripts, from the JSON of `regent status`: render.h. */
 #include "cmd/regent/render/render.h"
 
-static json_t *find_server(json_t *cluster, const char *name)
-{
-    json_t *server;
-    size_t i;
-    json_array_foreach(field_array(cluster, "servers"), i, server)
-        if (text_equal(field(server, "name"), name)) return server;
-    return NULL;
-}
-
 static void put_position(FILE *out, json_t *server, const char *key, const char *behind)
 {
     put_safe(out, cell_of(json_object_get(json_object_get(server, "agent"), "positions"), key));
@@ -18,7 +9,7 @@ static void put_position(FILE *out, json_t *server, const char *key, const char 
 
 static void render_pair(FILE *out, json_t *cluster, json_t *slave)
 {
-    json_t *master = find_server(cluster, field(slave, "source")), *lag = json_object_get(slave, "lag_ms");
+    json_t *master = find_named(cluster, "servers", field(slave, "source")), *lag = json_object_get(slave, "lag_ms");
     bool runs = text_equal(field(slave, "receiver"), "running") && text_equal(field(slave, "applier"), "running");
     const char *health = field(slave, "health");
     bool is_stopped = text_equal(field(slave, "receiver"), "stopped") && text_equal(health, "maintenance");

@@ -14,7 +14,7 @@ static const char *or_none(const char *name)
 
 static void render_head(const struct style *s, json_t *status)
 {
-    if (!field_is_true(status, "stale")) {
+    if (!flag_at(status, "stale")) {
         fprintf(s->out, "leader %s, term %s, index %s\n", or_none(field(status, "leader")), field(status, "term"),
                 field(status, "index"));
         return;
@@ -96,7 +96,7 @@ static void render_forecast(const struct style *s, json_t *forecast)
     if (!json_is_object(forecast)) return; /* Older managers send none. */
     fputs("    expected outage: ", s->out);
     put_safe(s->out, field(forecast, "text"));
-    if (field_is_true(forecast, "over_budget")) {
+    if (flag_at(forecast, "over_budget")) {
         fprintf(s->out, "; %sover the failover_budget of %g s%s", colour_of(s, "degraded"),
                 json_number_value(json_object_get(forecast, "budget_ms")) / 1000, colour_end(s));
     }
@@ -108,7 +108,7 @@ static void render_failover(const struct style *s, json_t *cluster)
 {
     json_t *now = json_object_get(cluster, "failover");
     if (!json_is_object(now)) return;
-    if (field_is_true(now, "possible")) {
+    if (flag_at(now, "possible")) {
         fprintf(s->out, "  failover: possible now, %s would take over\n", field(now, "to"));
         render_forecast(s, json_object_get(now, "forecast"));
         return;
@@ -128,7 +128,7 @@ static void render_lease(const struct style *s, json_t *cluster)
         fputs(i == 0 ? ", without a leader confirmed by " : " and ", s->out);
         put_safe(s->out, json_is_string(name) ? json_string_value(name) : "?");
     }
-    fputs(field_is_true(lease, "assume_no_pause") ? "; assumed: its host is never paused\n" : "\n", s->out);
+    fputs(flag_at(lease, "assume_no_pause") ? "; assumed: its host is never paused\n" : "\n", s->out);
 }
 
 void render_brakes(const struct style *s, json_t *cluster, const char *indent, const char *shown)
@@ -190,7 +190,7 @@ static void render_cluster_head(const struct style *s, json_t *cluster)
     }
     fputc('\n', s->out);
     if (is_ndb(cluster)) return;
-    bool is_lossless = field_is_true(cluster, "lossless");
+    bool is_lossless = flag_at(cluster, "lossless");
     fprintf(s->out, "  epoch %s, master %s, backup %s, %s: %s%s%s, acknowledged by ", field(cluster, "epoch"),
             or_none(field(cluster, "master")), or_none(field(cluster, "backup")), field(cluster, "durability"),
             colour_of(s, is_lossless ? "lossless" : "not lossless"), is_lossless ? "lossless now" : "not lossless now",
@@ -260,9 +260,9 @@ struct tree {
 
 static const char *ack_of(json_t *server, json_t *cluster)
 {
-    bool on = field_is_true(server, "semi_sync");
+    bool on = flag_at(server, "semi_sync");
     if (strcmp(field(server, "name"), field(cluster, "master")) == 0) return on ? "waits" : "";
-    if (field_is_true(server, "acker")) return on ? "acks" : "acker, detached";
+    if (flag_at(server, "acker")) return on ? "acks" : "acker, detached";
     return on ? "acks, uninvited" : "";
 }
 
@@ -292,13 +292,9 @@ static void tree_add(struct tree *t, struct libscols_line *parent, size_t index,
 }
 
 /* True when it replicates from a server of this cluster: then it stands below that one. */
-static bool has_parent(const struct tree *t, json_t *server)
+static bool has_parent(json_t *cluster, json_t *server)
 {
-    json_t *other;
-    size_t i;
-    json_array_foreach(t->servers, i, other)
-        if (strcmp(field(server, "source"), field(other, "name")) == 0) return true;
-    return false;
+    return find_named(cluster, "servers", field(server, "source")) != NULL;
 }
 
 static void tree_build(struct tree *t, json_t *cluster)
@@ -309,7 +305,7 @@ static void tree_build(struct tree *t, json_t *cluster)
     json_array_foreach(t->servers, i, server)
         if (i < TREE_MAX && strcmp(field(server, "name"), field(cluster, "master")) == 0) tree_add(t, NULL, i, cluster);
     json_array_foreach(t->servers, i, server)
-        if (i < TREE_MAX && !t->shown[i] && !has_parent(t, server)) tree_add(t, NULL, i, cluster);
+        if (i < TREE_MAX && !t->shown[i] && !has_parent(cluster, server)) tree_add(t, NULL, i, cluster);
     json_array_foreach(t->servers, i, server)
         if (i < TREE_MAX && !t->shown[i]) tree_add(t, NULL, i, cluster);
 }
@@ -336,7 +332,7 @@ void render_topology(const struct style *s, json_t *status)
 {
     json_t *clusters = field_array(status, "clusters"), *cluster;
     size_t i;
-    if (field_is_true(status, "stale")) render_head(s, status);
+    if (flag_at(status, "stale")) render_head(s, status);
     json_array_foreach(clusters, i, cluster)
     {
         (is_ndb(cluster) ? render_cluster : render_tree)(s, cluster);

@@ -33,11 +33,6 @@ const char *field(json_t *object, const char *key)
     return text;
 }
 
-bool field_is_true(json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
 const char *cell_of(json_t *object, const char *key)
 {
     const char *text = field(object, key);

@@ -30,7 +30,7 @@ static void add_difference(struct text *line, json_t *d)
     } else {
         text_addf(line, "the %s differs: %s", kind, field(d, "text"));
     }
-    if (field_is_true(d, "repaired")) text_add(line, " (repaired)");
+    if (flag_at(d, "repaired")) text_add(line, " (repaired)");
 }
 
 static void add_left_out(struct text *line, json_t *one)
