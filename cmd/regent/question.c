@@ -62,6 +62,5 @@ enum client_code question_ask(const struct cli *cli, const struct question *q)
     if (code != CLIENT_OK) return code;
     fprintf(stderr, "%s %s now? [y/N] ", q->verb, q->name);
     if (fgets(answer, sizeof answer, stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y')) return CLIENT_MORE;
-    fputs("regent: nothing was done\n", stderr);
-    return CLIENT_FAILED;
+    return refuse(CLIENT_FAILED, "nothing was done");
 }

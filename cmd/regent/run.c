@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <pwd.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -13,6 +14,17 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "manager/ops/report.h"
+
+enum client_code refuse(enum client_code code, const char *format, ...)
+{
+    va_list args;
+    fputs("regent: ", stderr);
+    va_start(args, format);
+    vfprintf(stderr, format, args);
+    va_end(args);
+    fputc('\n', stderr);
+    return code;
+}
 
 enum client_code print_failure(const struct client_answer *a)
 {

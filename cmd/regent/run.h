@@ -18,6 +18,8 @@ enum client_code take_request(const struct cli *cli, struct client_request *r);
  * exit code. */
 enum client_code ask_read(const struct cli *cli, struct client_request *r, json_t **json);
 
+/* Prints a line to stderr behind "regent: ". Returns 'code'. */
+enum client_code refuse(enum client_code code, const char *format, ...) REGENT_PRINTF(2, 3);
 /* Prints the text of an answer that is not OK to stderr, with the command's name. Returns its code, as an exit code. */
 enum client_code print_failure(const struct client_answer *a);
 

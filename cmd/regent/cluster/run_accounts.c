@@ -331,8 +331,7 @@ enum client_code run_cluster_accounts(const struct cli *cli)
     struct err e = {0};
     enum client_code code = CLIENT_FAILED;
     if (cli->sql == cli->apply) {
-        fputs("regent: `cluster accounts` wants --sql, to print the statements, or --apply, to run them\n", stderr);
-        return CLIENT_USAGE;
+        return refuse(CLIENT_USAGE, "`cluster accounts` wants --sql, to print the statements, or --apply, to run them");
     }
     int rv = config_read_cluster(&job.spec, cli->args[0], &e);
     if (rv == 0 && job.spec.flavour == FLAVOUR_NDB && cli->apply) {

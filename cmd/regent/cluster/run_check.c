@@ -236,9 +236,8 @@ enum client_code run_cluster_check(const struct cli *cli)
 
     r.is_found = is_server(cli->args[0]);
     if (r.is_found && cli->credentials == NULL) {
-        fputs("regent: an address wants --credentials FILE, an option file with user and password in [client]\n",
-              stderr);
-        return CLIENT_USAGE;
+        return refuse(CLIENT_USAGE, "an address wants --credentials FILE, an option file with user and password in "
+                      "[client]");
     }
     int rv = look(cli, &r, &e);
     if (rv == 0 && cli->write != NULL) rv = write_file(&r.spec, cli->write, &e);

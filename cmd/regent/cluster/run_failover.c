@@ -59,13 +59,11 @@ enum client_code run_move(const struct cli *cli)
     if (code != CLIENT_OK) return code;
     if (cli->dry_run) return dry_run(cli, &r, stdout);
     if (!cli->yes && !isatty(STDIN_FILENO)) {
-        fputs("regent: no terminal to ask for confirmation: add --yes, or look first with --dry-run\n", stderr);
-        return CLIENT_USAGE;
+        return refuse(CLIENT_USAGE, "no terminal to ask for confirmation: add --yes, or look first with --dry-run");
     }
     /* The description names the loss. */
     if (!cli->yes || (r.op == CLIENT_ADOPT && r.accept_loss)) code = dry_run(cli, &r, stderr);
     if (code != CLIENT_OK) return code;
     if (cli->yes || confirm(cli)) return ask_change(cli, &r);
-    fputs("regent: nothing was done\n", stderr);
-    return CLIENT_FAILED;
+    return refuse(CLIENT_FAILED, "nothing was done");
 }

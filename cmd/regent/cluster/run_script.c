@@ -2,7 +2,6 @@
  * failover-repl, start-mysqld, stop-mysqld, start-slave, stop-slave, and status -a.
  *
  * Each is a request to the leader. Only those lines go to stdout; all that Regent adds goes to stderr. */
-#include <stdarg.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
@@ -15,19 +14,6 @@
 #include "lib/subprocess.h"
 
 enum { POLL_US = 50000, POSITIONS_MS = 1500, FOLLOW_MS = 30000, STOP_S = 60 };
-
-static enum client_code refuse(enum client_code code, const char *format, ...) REGENT_PRINTF(2, 3);
-
-static enum client_code refuse(enum client_code code, const char *format, ...)
-{
-    va_list args;
-    fputs("regent: ", stderr);
-    va_start(args, format);
-    vfprintf(stderr, format, args);
-    va_end(args);
-    fputc('\n', stderr);
-    return code;
-}
 
 /* --- hosts --- */
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cmd/regent/commands.h"
+#include "cmd/regent/run.h"
 #include "lib/base/text.h"
 
 #define PYTHON "/usr/bin/python3" /* Debian's, for which python3-pymysql is installed. */
@@ -29,14 +30,8 @@ static bool find_script(char path[PATH_MAX])
 enum client_code run_demo(const struct cli *cli)
 {
     char script[PATH_MAX];
-    if (cli->json) {
-        fputs("regent: `demo` does not take --json\n", stderr);
-        return CLIENT_USAGE;
-    }
-    if (!find_script(script)) {
-        fprintf(stderr, "regent: the demo needs %s, which is missing\n", script);
-        return CLIENT_FAILED;
-    }
+    if (cli->json) return refuse(CLIENT_USAGE, "`demo` does not take --json");
+    if (!find_script(script)) return refuse(CLIENT_FAILED, "the demo needs %s, which is missing", script);
     const char *flavour = cli->flavour != NULL ? cli->flavour : "mariadb";
     /* -I: the user's own modules do not take the place of ours. -B: no compiled ones are left in the installation. */
     const char *argv[7 + ARRAY_LEN(cli->args)] = {PYTHON, "-IB", script, cli->keep ? "keep" : "end",
@@ -49,7 +44,7 @@ enum client_code run_demo(const struct cli *cli)
     }
     /* A server that is installed is not named: apt would upgrade it, and restart the one that runs on this host. */
     bool has_server = strcmp(flavour, "mariadb") != 0 || access("/usr/sbin/mariadbd", X_OK) == 0;
-    fprintf(stderr, "regent: the demo needs Python%s. As root:\n    apt install python3 python3-pymysql%s\n",
-            has_server ? "" : " and a MariaDB server", has_server ? "" : " mariadb-server-core mariadb-client-core");
-    return CLIENT_FAILED;
+    return refuse(CLIENT_FAILED, "the demo needs Python%s. As root:\n    apt install python3 python3-pymysql%s",
+                  has_server ? "" : " and a MariaDB server",
+                  has_server ? "" : " mariadb-server-core mariadb-client-core");
 }

@@ -231,10 +231,7 @@ enum client_code run_host_add(const struct cli *cli)
     struct err e = {0};
     enum client_code code = CLIENT_FAILED;
     if (cli->json) (void)err_set(&e, -EINVAL, "`host add` does not take --json");
-    if (cli->json || take_new_host(&a, cli->args[0], &e) != 0) {
-        fprintf(stderr, "regent: %s\n", e.text);
-        return CLIENT_USAGE;
-    }
+    if (cli->json || take_new_host(&a, cli->args[0], &e) != 0) return refuse(CLIENT_USAGE, "%s", e.text);
     if (!take_name(cluster, cli->cluster != NULL ? cli->cluster : "") || !start_asker(cli, &a.asker)) {
         return CLIENT_USAGE;
     }

@@ -111,7 +111,7 @@ static enum client_code stop(struct upgrade *u, const struct upgrade_host *at)
     return CLIENT_FAILED;
 }
 
-static enum client_code refuse(const struct upgrade *u)
+static enum client_code refuse_upgrade(const struct upgrade *u)
 {
     put_safe_line(stderr, "regent: ", u->group.why);
     fputs("Nothing was changed.\n", stderr);
@@ -213,7 +213,7 @@ static enum client_code upgrade_all(struct upgrade *u)
 static enum client_code check_and_upgrade(struct upgrade *u, bool is_dry_run)
 {
     struct upgrade_group *g = &u->group;
-    if (!check_all(u)) return refuse(u);
+    if (!check_all(u)) return refuse_upgrade(u);
     (void)next_host(g);
     puts("The hosts, in the order of the upgrade:");
     for (unsigned i = 0; i < g->hosts.n; i++) print_host("  ", &g->hosts.list[i], &g->now);

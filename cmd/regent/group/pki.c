@@ -116,12 +116,10 @@ enum client_code run_pki_issue(const struct cli *cli)
     int rv;
 
     if (s.role == TLS_NO_ROLE) {
-        fprintf(stderr, "regent: \"%s\" is no role: manager, agent or operator\n", cli->args[0]);
-        return CLIENT_USAGE;
+        return refuse(CLIENT_USAGE, "\"%s\" is no role: manager, agent or operator", cli->args[0]);
     }
     if (!TEXT_COPY(s.name, cli->args[1])) {
-        fprintf(stderr, "regent: a name has at most %d characters\n", TLS_NAME_SIZE - 1);
-        return CLIENT_USAGE;
+        return refuse(CLIENT_USAGE, "a name has at most %d characters", TLS_NAME_SIZE - 1);
     }
     rv = join_hosts(cli, s.hosts, &e);
     if (rv != 0) return fail(rv, &e);

@@ -132,10 +132,7 @@ enum client_code show_pki(const char *dir, bool is_json)
     struct pki *p = pki_open(dir, false, &e);
     json_t *json;
 
-    if (p == NULL) {
-        fprintf(stderr, "regent: %s\n", e.text);
-        return CLIENT_FAILED;
-    }
+    if (p == NULL) return refuse(CLIENT_FAILED, "%s", e.text);
     json = pki_json(p, dir, now_s);
     if (is_json) {
         print_json(json);

@@ -9,6 +9,7 @@
 
 #include "cmd/regent/commands.h"
 #include "cmd/regent/group/log.h"
+#include "cmd/regent/run.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/file.h"
@@ -67,10 +68,7 @@ static enum client_code recover(const char *dir)
     uint64_t group_id = clock_random() | 1;
     int rc = raft_node_recover(dir, group_id, backup, &e);
     if (rc == 0) rc = raft_node_identity(dir, &now, &e);
-    if (rc != 0) {
-        fprintf(stderr, "regent: %s\n", e.text);
-        return CLIENT_FAILED;
-    }
+    if (rc != 0) return refuse(CLIENT_FAILED, "%s", e.text);
     printf("The new group has the id %016" PRIx64 " and one member. The old data is saved in %s\n"
            "Next: start regentd here; `regent status`; compare, and `regent cluster resume` each cluster; then let new "
            "managers join (`regent member add`).\n", now.group_id, backup);
@@ -82,14 +80,10 @@ enum client_code run_recover(const struct cli *cli)
     struct log_dir d;
     struct err e = {0};
     if (cli->data_dir == NULL || !cli->survivor) {
-        fputs("regent: recover wants --data-dir DIR and --survivor: a manager's own backup, disk or host is better "
-              "where there is one; see docs/recover.md\n", stderr);
-        return CLIENT_USAGE;
+        return refuse(CLIENT_USAGE, "recover wants --data-dir DIR and --survivor: a manager's own backup, disk or "
+                      "host is better where there is one; see docs/recover.md");
     }
-    if (file_check_owner(cli->data_dir, &e) != 0) {
-        fprintf(stderr, "regent: %s\n", e.text);
-        return CLIENT_FAILED;
-    }
+    if (file_check_owner(cli->data_dir, &e) != 0) return refuse(CLIENT_FAILED, "%s", e.text);
     if (!log_dir_open(&d, cli->data_dir)) return CLIENT_FAILED;
     bool is_good = d.identity.id != 0 && d.image->problem[0] == '\0';
     if (is_good) print_plan(&d);

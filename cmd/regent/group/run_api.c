@@ -14,14 +14,10 @@ enum client_code run_api_token(const struct cli *cli)
     struct text t = TEXT_ON(token);
     struct err e = {0};
     if (!config_is_name(name) || config_role_parse(role) == config_role_none) {
-        fputs("regent: `api token` wants a name of letters, digits, \".\", \"_\" and \"-\", and then viewer, operator "
-              "or admin\n", stderr);
-        return CLIENT_USAGE;
+        return refuse(CLIENT_USAGE, "`api token` wants a name of letters, digits, \".\", \"_\" and \"-\", and then "
+                      "viewer, operator or admin");
     }
-    if (token_random(secret, sizeof secret, &e) != 0) {
-        fprintf(stderr, "regent: %s\n", e.text);
-        return CLIENT_FAILED;
-    }
+    if (token_random(secret, sizeof secret, &e) != 0) return refuse(CLIENT_FAILED, "%s", e.text);
     text_add(&t, "regent_"); /* So that a search for leaked secrets knows it. */
     for (unsigned i = 0; i < sizeof secret; i++) text_addf(&t, "%02x", secret[i]);
     users_hash(token, hash);

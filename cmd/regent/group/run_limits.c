@@ -7,8 +7,7 @@
 
 static enum client_code wrong(const char *setting, const char *problem)
 {
-    fprintf(stderr, "regent: \"%s\" %s\nSee `regent limits set --help`.\n", setting, problem);
-    return CLIENT_USAGE;
+    return refuse(CLIENT_USAGE, "\"%s\" %s\nSee `regent limits set --help`.", setting, problem);
 }
 
 /* As the managers have them now; without their answer, where to find them. */
@@ -43,8 +42,7 @@ static enum client_code refuse_value(const struct cli *cli, enum fsm_limit limit
     add_bounds(&t, cli, limit);
     text_add(&t, ", or default");
     if (!is_number) return wrong(setting, problem);
-    fprintf(stderr, "regent: \"%s\" %s\n", setting, problem);
-    return CLIENT_FAILED;
+    return refuse(CLIENT_FAILED, "\"%s\" %s", setting, problem);
 }
 
 static enum client_code take_setting(const struct cli *cli, struct fsm_cmd_limits *limits, const char *setting)

@@ -66,10 +66,7 @@ static enum client_code create_token(const struct cli *cli, struct asker *k, con
     struct err e = {0};
     if (!take_name(r.server, name)) return CLIENT_USAGE;
     if (address != NULL && !take_address(r.member.address, address)) return CLIENT_USAGE;
-    if (token_random(t.secret, sizeof(t.secret), &e) != 0) {
-        fprintf(stderr, "regent: %s\n", e.text);
-        return CLIENT_FAILED;
-    }
+    if (token_random(t.secret, sizeof(t.secret), &e) != 0) return refuse(CLIENT_FAILED, "%s", e.text);
     token_hash(t.secret, r.member.hash);
     r.member.ttl_s = cli->ttl_s > 0 ? cli->ttl_s : TTL_DEFAULT_S;
     enum client_code code = asker_ask(k, &r, false, &a);
@@ -115,9 +112,8 @@ static enum client_code replace(const struct cli *cli, struct asker *k)
     json_decref(list);
     if (code != CLIENT_OK) return code;
     if (live) {
-        fprintf(stderr, "regent: %s answers: to exchange a live manager, first `regent member add %s %s`, and when "
-                "that one is a voter `regent member remove %s`\n", old, cli->args[1], address, old);
-        return CLIENT_REFUSED;
+        return refuse(CLIENT_REFUSED, "%s answers: to exchange a live manager, first `regent member add %s %s`, and "
+                      "when that one is a voter `regent member remove %s`", old, cli->args[1], address, old);
     }
     /* Unknown member: an earlier attempt has removed it. */
     if (known) code = follow(cli, END_OF_ROLE, &r, stderr, NULL); /* Only the token goes to stdout. */

@@ -11,6 +11,7 @@
 
 #include "cmd/regent/ring/ndb_tools.h"
 #include "cmd/regent/ring/sql_nodes.h"
+#include "cmd/regent/run.h"
 #include "lib/clock.h"
 #include "mysql/seed.h"
 
@@ -209,9 +210,8 @@ static void print_result(const struct seeding *s)
 enum client_code run_channel_seed(const struct cli *cli)
 {
     if (cli->from == NULL || cli->dir == NULL || cli->credentials == NULL || text_equal(cli->from, cli->args[0])) {
-        fputs("regent: `channel seed` wants --from with another cluster, --dir with the backups of that cluster, and "
-              "--credentials with an administrator of both in [client]\n", stderr);
-        return CLIENT_USAGE;
+        return refuse(CLIENT_USAGE, "`channel seed` wants --from with another cluster, --dir with the backups of "
+                      "that cluster, and --credentials with an administrator of both in [client]");
     }
     struct seeding *s = calloc(1, sizeof *s);
     MUST(s != NULL);

@@ -58,8 +58,7 @@ static enum client_code fetch(const struct cli *cli, struct salvage *s)
 {
     struct client_request r = {.op = CLIENT_SALVAGE_SHOW};
     if (!text_to_u64(cli->args[0], &r.number)) {
-        fprintf(stderr, "regent: \"%s\" is not the number of a salvage: `regent salvage list`\n", cli->args[0]);
-        return CLIENT_USAGE;
+        return refuse(CLIENT_USAGE, "\"%s\" is not the number of a salvage: `regent salvage list`", cli->args[0]);
     }
     enum client_code code = ask_read(cli, &r, &s->json);
     if (s->json == NULL || join_pieces(s)) return code;

@@ -2,6 +2,7 @@
 #include <time.h>
 
 #include "cmd/regent/question.h"
+#include "cmd/regent/run.h"
 #include "lib/clock.h"
 #include "lib/json.h"
 
@@ -51,10 +52,7 @@ enum client_code run_server_rejoin(const struct cli *cli)
     struct command rebuild = *cli->command;
     struct cli by_hand = *cli;
     if (!cli->rebuild) return run_change(cli);
-    if (cli->discard) {
-        fputs("regent: give either --discard or --rebuild\n", stderr);
-        return CLIENT_USAGE;
-    }
+    if (cli->discard) return refuse(CLIENT_USAGE, "give either --discard or --rebuild");
     rebuild.op = CLIENT_SERVER_REBUILD;
     rebuild.end = END_AT_ONCE;
     by_hand.command = &rebuild;
@@ -74,6 +72,5 @@ enum client_code run_backup_take(const struct cli *cli)
 enum client_code run_maintenance_on(const struct cli *cli)
 {
     if (cli->reason != NULL && cli->reason[0] != '\0') return run_change(cli);
-    fputs("regent: `maintenance on` wants --reason TEXT, which other operators see in the status\n", stderr);
-    return CLIENT_USAGE;
+    return refuse(CLIENT_USAGE, "`maintenance on` wants --reason TEXT, which other operators see in the status");
 }
