@@ -91,15 +91,12 @@ static void put_number(json_t *object, const char *key, uint64_t value)
     put(object, key, json_integer((json_int_t)value));
 }
 
-static void put_time(json_t *object, const char *key, struct wall t)
+json_t *report_time(struct wall t)
 {
     char text[32];
-    if (t.us == 0) {
-        put(object, key, json_null());
-        return;
-    }
+    if (t.us == 0) return json_null();
     clock_print(t, text);
-    put_string(object, key, text);
+    return json_string(text);
 }
 
 /* NULL for FSM_SERVER_NONE. */
@@ -280,7 +277,7 @@ static json_t *maintenance(const struct report_cluster *c, uint8_t server, const
     put_string(out, "phase", phase);
     put(out, "in_place", json_boolean(window->is_in_place));
     put(out, "temporary_tables", json_integer((json_int_t)temporary_count(c->cluster, c->view, server)));
-    put_time(out, "until", window->until);
+    put(out, "until", report_time(window->until));
     put_name(out, "reason", window->reason);
     put_string(out, "text", buffer);
     return out;
@@ -476,7 +473,7 @@ json_t *report_event(const struct fsm_event *event)
     struct text rest = TEXT_ON(buffer);
     json_t *out = json_object();
     put_number(out, "index", event->index);
-    put_time(out, "time", event->time);
+    put(out, "time", report_time(event->time));
     put_name(out, "cluster", event->cluster);
     put_number(out, "epoch", event->epoch);
     put_string(out, "kind", event->kind);
@@ -507,7 +504,7 @@ json_t *report_salvage(const struct fsm_salvage *s, bool whole)
     put_number(out, "id", s->id);
     put_string(out, "cluster", s->cluster);
     put_string(out, "server", s->server);
-    put_time(out, "time", s->time);
+    put(out, "time", report_time(s->time));
     put_string(out, "state", salvage_state(s));
     put_number(out, "transactions", s->tail.transactions);
     put_number(out, "bytes", s->tail.size);
@@ -542,7 +539,7 @@ static json_t *plan_steps(const struct fsm_plan *plan)
         last = json_object();
         last_at = at;
         put_string(last, "step", fsm_step_name(s));
-        put_time(last, "at", at);
+        put(last, "at", report_time(at));
         put(last, "took_ms", json_null());
         push(steps, last);
     }
@@ -598,8 +595,8 @@ json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, 
     put_name(out, "to", server_name(cluster, plan->to));
     put_number(out, "epoch", plan->epoch);
     put_string(out, "verdict", plan->verdict);
-    put_time(out, "started", plan->started);
-    put_time(out, "ended", plan->ended);
+    put(out, "started", report_time(plan->started));
+    put(out, "ended", report_time(plan->ended));
     put(out, "took_ms", plan->ended.us != 0 ? json_integer((plan->ended.us - plan->started.us) / 1000) : json_null());
     put_string(out, "reason", PHRASE_SHOWN(plan->reason));
     if (plan->reason[0] != '\0') add_codes(out, OF_PLAN, plan->reason);

@@ -122,6 +122,8 @@ json_t *report_group_head(const struct report_node *node);
 json_t *report_lines(const char *text);
 /* A JSON string of any bytes. */
 json_t *report_string(const char *s);
+/* As clock_print() writes it; null for 0. */
+json_t *report_time(struct wall t);
 /* Sets "error" and "code". */
 void report_add_failure(json_t *object, enum client_refusal refusal, const char *text);
 /* One line of `events --json`: {index, time, cluster, epoch, kind, text, evidence, by}. */

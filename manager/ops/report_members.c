@@ -51,14 +51,6 @@ bool report_awaited_version(const struct report_node *node, const struct fsm_sta
     return true;
 }
 
-static void put_end(json_t *out, int64_t not_after_s)
-{
-    char text[32];
-    if (not_after_s == 0) return;
-    clock_print((struct wall){not_after_s * 1000000}, text);
-    put(out, "certificate_expires", json_string(text));
-}
-
 /* Only the leader hears all members and knows how far each log is. */
 static void put_seen(json_t *out, const struct report_node *node, uint64_t id)
 {
@@ -74,23 +66,14 @@ static void put_seen(json_t *out, const struct report_node *node, uint64_t id)
     const struct hello *hello = find_hello(node, id);
     if (hello == NULL) return;
     put(out, "version", json_string(hello->program));
-    put_end(out, hello->not_after_s);
-}
-
-static json_t *member_of(const struct report_node *node, const struct raft_node_member *m)
-{
-    json_t *out = json_pack("{s:I, s:s, s:s, s:b, s:b}", "id", (json_int_t)m->id, "name", m->name, "address",
-                            m->address, "leader", m->id == node->leader_id, "self", m->id == node->id);
-    MUST(out != NULL);
-    return out;
+    put(out, "certificate_expires", report_time((struct wall){hello->not_after_s * 1000000}));
 }
 
 static json_t *row_of(const struct report_node *node, const struct fsm_member *row)
 {
-    struct raft_node_member m = {.id = row->id};
-    TEXT_COPY(m.name, row->name);
-    TEXT_COPY(m.address, row->address);
-    json_t *out = member_of(node, &m);
+    json_t *out = json_pack("{s:I, s:s, s:s, s:b, s:b}", "id", (json_int_t)row->id, "name", row->name, "address",
+                            row->address, "leader", row->id == node->leader_id, "self", row->id == node->id);
+    MUST(out != NULL);
     put(out, "role", json_string(row->want == MEMBER_GONE ? "leaving" : fsm_member_role_name(row->role)));
     put(out, "want", json_string(fsm_member_role_name(row->want)));
     put_seen(out, node, row->id);
@@ -100,11 +83,10 @@ static json_t *row_of(const struct report_node *node, const struct fsm_member *r
 /* Before the first leader has recorded the table: the voters. */
 static json_t *voter_of(const struct report_node *node, const struct raft_node_member *m)
 {
-    json_t *out = member_of(node, m);
-    put(out, "role", json_string("voter"));
-    put(out, "want", json_string("voter"));
-    put_seen(out, node, m->id);
-    return out;
+    struct fsm_member row = {.id = m->id, .role = MEMBER_VOTER, .want = MEMBER_VOTER};
+    TEXT_COPY(row.name, m->name);
+    TEXT_COPY(row.address, m->address);
+    return row_of(node, &row);
 }
 
 /* Without the hashes, which stay secret. */

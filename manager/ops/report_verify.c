@@ -1,16 +1,7 @@
 /* Verifications in reports: report.h. */
 #include "fsm/verify.h"
-#include "lib/clock.h"
 #include "manager/ops/report.h"
 #include "plan/verify.h"
-
-static json_t *time_of(struct wall time)
-{
-    char text[32];
-    if (time.us == 0) return json_null();
-    clock_print(time, text);
-    return json_string(text);
-}
 
 json_t *report_verification(const struct fsm_cluster *cluster, bool whole)
 {
@@ -19,7 +10,7 @@ json_t *report_verification(const struct fsm_cluster *cluster, bool whole)
     json_t *out = json_pack("{s:I, s:s, s:o, s:o, s:b, s:o, s:o}", "id", (json_int_t)v->id, "state",
                             fsm_verify_state_name(v->state), "text", report_string(PHRASE_SHOWN(v->text)), "table",
                             v->table[0] != '\0' ? report_string(v->table) : json_null(), "scheduled", v->is_scheduled,
-                            "began", time_of(v->began), "ended", time_of(v->ended));
+                            "began", report_time(v->began), "ended", report_time(v->ended));
     MUST(out != NULL);
     if (!whole) return out;
     json_t *report = json_loads(v->report, 0, NULL);
