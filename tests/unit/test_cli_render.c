@@ -200,6 +200,18 @@ static void declaration_reads_back(void **unused)
     free(h);
 }
 
+/* That is how `cluster check --json` shows a file. */
+static void a_checked_file_keeps_its_devices(void **unused)
+{
+    (void)unused;
+    static struct fsm_cluster cluster;
+    declaration_apply(&(struct fsm_cluster_spec){.servers_n = 1, .servers[0] = {.name = "db1", .device = "ipmi1"}},
+                      &cluster);
+    json_t *d = report_declaration(&cluster);
+    assert_string_equal(field(find_named(d, "servers", "db1"), "device"), "ipmi1");
+    json_decref(d);
+}
+
 static char *render_one_status(json_t *status, bool colour)
 {
     struct page p = page_new(colour);
@@ -307,6 +319,7 @@ int main(void)
         cmocka_unit_test(tokens_and_what_became_of_them),
         cmocka_unit_test(plans_and_events),
         cmocka_unit_test(declaration_reads_back),
+        cmocka_unit_test(a_checked_file_keeps_its_devices),
         cmocka_unit_test(colours_only_when_asked),
         cmocka_unit_test(no_escape_from_a_server),
         cmocka_unit_test(rings_end),
