@@ -2,10 +2,12 @@
 import json
 import os
 import pwd
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from jepsen.nemesis.faults import Stage
-from jepsen.stage.managers import Group
+from jepsen.stage.managers import Group, Manager
 from jepsen.stage.outside import Api
 from jepsen.stage.scene import Scene, binary, tail, wait_for
 
@@ -16,9 +18,8 @@ def login(monkeypatch: pytest.MonkeyPatch) -> str:
     return pwd.getpwuid(os.getuid()).pw_name
 
 
-@pytest.mark.only_in_full
-@pytest.mark.parametrize("lost", [("client",), ("client", "lead"), ("leader",)], ids="+".join)
-def test_restart_of_the_master_is_completed(scene: Scene, login: str, lost: tuple[str, ...]) -> None:
+def hold_restart(scene: Scene) -> tuple[Group, Manager, subprocess.Popen[bytes]]:
+    """The group, its leader, and a `server restart` of the master that waits for the file "free"."""
     stage = Stage(scene, servers_n=3)
     group, held, free = stage.group, scene.path("held"), scene.path("free")
     hook = scene.write("hold.sh", f"touch {held}\nuntil [ -e {free} ]; do sleep 0.1; done\n")
@@ -32,6 +33,45 @@ def test_restart_of_the_master_is_completed(scene: Scene, login: str, lost: tupl
     client = scene.spawn("client", [binary("regent"), "--connect", leader.address, "server", "restart", "shop", "db1"],
                          env=group.environment())
     wait_for("the maintenance is asked for, and the switchover waits", 60, lambda: os.path.exists(held))
+    return group, leader, client
+
+
+@pytest.mark.only_in_full
+def test_no_step_comes_by_surprise_after_a_long_time_without_a_leader(scene: Scene) -> None:
+    group, leader, client = hold_restart(scene)
+    followers = [manager for manager in group.managers if manager is not leader]
+    for manager in followers:
+        manager.stop()
+    assert client.wait(90) == 4 and "lost their leader" in tail(scene.log_path("client"))
+    wait_for("the old leader gives up", 60, lambda: leader.lines("operation.dropped"))
+    scene.write("free", "")
+    for manager in followers:
+        manager.start()
+    group.wait_leader()
+    assert group.status_now()["master"] == "db1"
+    group.regent("server", "restart", "shop", "db1", seconds=180)
+    assert [event["kind"] for event in group.events()].count("job.begin") == 2
+
+
+@pytest.mark.only_in_full
+def test_leader_keeps_a_bounded_number_of_procedures(scene: Scene) -> None:
+    group = Group(scene, managers_n=1, tls=True)
+    api = Api(group)
+    group.start()
+
+    def is_busy(_: int) -> bool:
+        said = api.ask(group.managers[0], "/v1/server/start", {"cluster": "shop", "server": "db1"})[1]
+        return "busy with 256" in said["error"]
+
+    with ThreadPoolExecutor(16) as pool:
+        wait_for("it refuses another one", 60, lambda: any(pool.map(is_busy, range(64))))
+    group.stop()
+
+
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("lost", [("client",), ("client", "lead"), ("leader",)], ids="+".join)
+def test_restart_of_the_master_is_completed(scene: Scene, login: str, lost: tuple[str, ...]) -> None:
+    group, leader, client = hold_restart(scene)
     if "client" in lost:
         client.kill()
         client.wait()
