@@ -86,7 +86,7 @@ static const char *find_required_name(enum param p, enum client_op op)
 {
     if (!client_op_is(op, OP_CHANGES) || op == CLIENT_FAILOVER) return NULL;
     if (p == P_TO) return "server";
-    return p == P_SERVER || p == P_BACKUP || p == P_TABLE ? params[p].key : NULL;
+    return p == P_SERVER || p == P_BACKUP ? params[p].key : NULL;
 }
 
 static enum client_code take_value(enum param p, const char *text, struct client_request *r)
@@ -95,6 +95,8 @@ static enum client_code take_value(enum param p, const char *text, struct client
     int rv = param_put(p, text, true, r, &e);
     if (p == P_TOKEN && (rv != 0 || r->number == 0))
         rv = err_set(&e, -EINVAL, "a plan is named by its number, not \"%s\": see `regent plan list`", text);
+    if (p == P_TABLE && (rv != 0 || text[0] == '\0'))
+        rv = err_set(&e, -EINVAL, "--table wants DATABASE.TABLE, of at most %zu bytes", sizeof r->text - 1);
     if (text[0] == '\0' && find_required_name(p, r->op) != NULL)
         rv = err_set(&e, -EINVAL, "the name of the %s is empty", find_required_name(p, r->op));
     if (rv == 0) return CLIENT_OK;
