@@ -193,11 +193,6 @@ static int open_pair(uv_loop_t *loop, uv_pipe_t *theirs, uv_pipe_t *ours)
     return -1;
 }
 
-static void on_theirs_closed(uv_handle_t *handle)
-{
-    free(handle);
-}
-
 /* Of a bridge that never was one. */
 static void on_ours_closed(uv_handle_t *handle)
 {
@@ -218,7 +213,7 @@ struct bridge *bridge_new(struct conn *conn, uint64_t id, bool dialled, const st
     b->pipe.data = b;
     if (rc == 0) rc = uv_read_start((uv_stream_t *)&b->pipe, on_alloc, on_pipe_read);
     if (rc != 0) {
-        uv_close((uv_handle_t *)theirs, on_theirs_closed);
+        conn_discard((uv_stream_t *)theirs);
         uv_close((uv_handle_t *)&b->pipe, on_ours_closed);
         return NULL;
     }

@@ -47,12 +47,18 @@ void conn_net_init(struct conn_net *net, struct uv_loop_s *loop, struct tls *tls
     *net = (struct conn_net){.loop = loop, .tls = tls};
 }
 
-void conn_stream_freed(uv_handle_t *handle)
+static void on_discarded(uv_handle_t *handle)
 {
     free(handle);
 }
 
-void conn_unref(struct conn *conn)
+void conn_discard(struct uv_stream_s *stream)
+{
+    uv_close((uv_handle_t *)stream, on_discarded);
+}
+
+/* A handle of 'conn' has closed. */
+static void conn_unref(struct conn *conn)
 {
     MUST(conn->handles_n > 0);
     if (--conn->handles_n != 0) return;
@@ -500,7 +506,7 @@ struct conn *conn_accept(struct conn_net *net, struct uv_stream_s *stream, bool 
 {
     struct conn *conn = conn_new(net, hooks);
     if (conn == NULL) {
-        uv_close((uv_handle_t *)stream, conn_stream_freed);
+        conn_discard(stream);
         return NULL;
     }
     conn->accepted = true;

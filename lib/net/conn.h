@@ -122,12 +122,15 @@ bool conn_net_make_room(struct conn_net *net, enum conn_idle kind);
 struct conn *conn_accept(struct conn_net *net, struct uv_stream_s *stream, bool local,
                          const struct conn_hooks *hooks);
 
+/* Closes and frees such a stream that is no connection's. */
+void conn_discard(struct uv_stream_s *stream);
+
 /* Connects to "host:port" and will speak 'protocol'. No hook runs before this returns. Copies its arguments. NULL when
  * memory is out; 'closed' reports every other failure. */
 struct conn *conn_dial(struct conn_net *net, const char *address, enum frame_protocol protocol,
                        const struct conn_hooks *hooks);
 
-/* Changes the owner: from now on these hooks are called. All but 'old' and 'drained' must be set. */
+/* Changes the owner: from now on these hooks are called. 'closed' must be set. */
 void conn_set_hooks(struct conn *conn, const struct conn_hooks *hooks);
 
 /* Ends the connection in 'ms' because of 'why' (static text) unless set again; 0: no deadline. Logged by 'kind'. */

@@ -54,7 +54,7 @@ static void give_up_attempt(struct dial *d)
     if (a == NULL) return;
     d->attempt = NULL;
     a->conn = NULL;
-    uv_close((uv_handle_t *)&a->tcp, conn_stream_freed);
+    conn_discard((uv_stream_t *)&a->tcp);
 }
 
 void conn_dial_stop(struct conn *conn)

@@ -1,4 +1,4 @@
-/* Shared by the files lib/net/conn*.c, and private to them.
+/* Shared by the files lib/net/conn*.c and listen.c, and private to them.
  *
  * conn.c: life, reading, writing, deadlines. conn_dial.c: look-up and connecting. conn_tls.c: TLS over memory BIOs.
  * conn_refuse.c: names, the log, and the debt of a refused address. */
@@ -54,8 +54,6 @@ struct conn {
 
 /* Neither accepted nor dialled yet; its deadline runs. NULL: no memory. */
 struct conn *conn_new(struct conn_net *net, const struct conn_hooks *hooks);
-/* A handle of 'conn' has closed. */
-void conn_unref(struct conn *conn);
 /* The stream is connected: sets its options and begins the handshake. */
 void conn_greet(struct conn *conn, uv_stream_t *stream);
 /* The handshake is complete. */
@@ -66,8 +64,6 @@ void conn_start_reading(struct conn *conn);
 int conn_raw_write(struct conn *conn, const void *data, size_t size);
 /* Ends the connection; within the handshake of an accepted one with a line in the log. */
 void conn_fail(struct conn *conn, enum conn_refusal kind, const char *why);
-/* Frees a stream that is no connection's. */
-void conn_stream_freed(uv_handle_t *handle);
 
 /* conn_dial.c */
 void conn_dial_stop(struct conn *conn);

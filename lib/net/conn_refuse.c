@@ -7,6 +7,7 @@
 #include "lib/base/text.h"
 #include "lib/log.h"
 #include "lib/net/conn_private.h"
+#include "lib/tls/tls_identity.h"
 
 static const char *const protocol_names[] = {
     [FRAME_RAFT] = "raft", [FRAME_PEER] = "peer", [FRAME_CLIENT] = "client", [FRAME_AGENT] = "agent",
@@ -15,11 +16,9 @@ static const char *const protocol_names[] = {
 const char *conn_name(const struct conn *conn)
 {
     static _Thread_local char name[CONN_TEXT_SIZE];
-    static const char *const roles[] = {
-        [TLS_NO_ROLE] = "", [TLS_MANAGER] = "manager", [TLS_AGENT] = "agent", [TLS_OPERATOR] = "operator"};
     const struct tls_identity *who = &conn->identity;
     struct text text = TEXT_ON(name);
-    if (who->role != TLS_NO_ROLE) text_addf(&text, "%s %s", roles[who->role], who->name);
+    if (who->role != TLS_NO_ROLE) text_addf(&text, "%s %s", tls_role_name(who->role), who->name);
     if (who->id != 0) text_addf(&text, " (id %llu)", (unsigned long long)who->id);
     text_addf(&text, "%s%s", who->role != TLS_NO_ROLE ? " at " : "", conn->peer);
     return name;

@@ -14,6 +14,7 @@
 #include "lib/base/text.h"
 #include "lib/log.h"
 #include "lib/net/address.h"
+#include "lib/net/conn_private.h"
 
 enum { LISTEN_BACKLOG = 128 };
 
@@ -23,18 +24,10 @@ struct listen {
     struct conn_net *net;
     bool has_pipe, pipe_bound, closing;
     unsigned refs;      /* Open handles and pending connections: memory is freed with the last one. */
-    unsigned pending_n;
+    unsigned pending_n; /* Connections within their handshake. */
     char path[108];
     listen_accept_fn *accept;
     void *arg;
-    struct pending *pending; /* List. */
-};
-
-/* A connection within its handshake. */
-struct pending {
-    struct listen *listen;
-    struct pending *next, **link;
-    struct conn *conn;
 };
 
 static void listen_unref(struct listen *l)
@@ -50,13 +43,9 @@ static void listener_closed(uv_handle_t *handle)
 
 /* --- one connection --------------------------------------------------------------------------------------------- */
 
-static void pending_end(struct pending *p)
+static void pending_end(struct listen *l)
 {
-    struct listen *l = p->listen;
-    *p->link = p->next;
-    if (p->next) p->next->link = p->link;
     l->pending_n--;
-    free(p);
     listen_unref(l);
 }
 
@@ -77,40 +66,24 @@ static void on_closed(void *arg, struct conn *conn, const char *why)
 /* Hands the connection over. An owner that refuses it at once never sets hooks: 'unowned' is for that. */
 static void on_ready(void *arg, struct conn *conn)
 {
-    struct pending *p = arg;
-    struct listen *l = p->listen;
-    const struct conn_hooks unowned = {.ready = on_ready, .closed = unowned_closed};
+    struct listen *l = arg;
+    const struct conn_hooks unowned = {.closed = unowned_closed};
     conn_set_hooks(conn, &unowned);
     l->accept(l->arg, conn_protocol(conn), conn);
-    pending_end(p);
-}
-
-static void stream_freed(uv_handle_t *handle)
-{
-    free(handle);
+    pending_end(l);
 }
 
 static void pending_begin(struct listen *l, uv_stream_t *stream, bool local)
 {
     bool has_room = l->pending_n < LISTEN_PENDING_MAX || conn_net_make_room(l->net, CONN_IDLE_NEW);
-    struct pending *p = has_room ? calloc(1, sizeof *p) : NULL;
-    if (!p) {
+    if (!has_room) {
         log_limited(LOG_LEVEL_WARN, "listen.full", "text=\"more than %d connections are in their handshake: the newest "
                     "was closed\"", LISTEN_PENDING_MAX);
-        uv_close((uv_handle_t *)stream, stream_freed);
+        conn_discard(stream);
         return;
     }
-    const struct conn_hooks hooks = {.arg = p, .ready = on_ready, .closed = on_closed};
-    p->listen = l;
-    p->conn = conn_accept(l->net, stream, local, &hooks);
-    if (!p->conn) {
-        free(p);
-        return;
-    }
-    p->next = l->pending;
-    p->link = &l->pending;
-    if (p->next) p->next->link = &p->next;
-    l->pending = p;
+    const struct conn_hooks hooks = {.arg = l, .ready = on_ready, .closed = on_closed};
+    if (conn_accept(l->net, stream, local, &hooks) == NULL) return;
     l->pending_n++;
     l->refs++;
 }
@@ -132,7 +105,7 @@ static void on_connection(uv_stream_t *server, int status)
         return;
     }
     log_limited(LOG_LEVEL_WARN, "listen.accept", "text=\"a connection was not accepted: %s\"", uv_strerror(rc));
-    uv_close((uv_handle_t *)stream, stream_freed);
+    conn_discard(stream);
 }
 
 /* --- the sockets ------------------------------------------------------------------------------------------------ */
@@ -253,7 +226,8 @@ int listen_open(struct listen *listen, listen_accept_fn *accept, void *arg, stru
 void listen_stop(struct listen *listen)
 {
     listen->closing = true;
-    for (struct pending *p = listen->pending; p; p = p->next) conn_close(p->conn, "this manager is stopping");
+    for (struct conn *c = listen->net->list; c != NULL; c = c->next)
+        if (c->hooks.arg == listen) conn_close(c, "this manager is stopping");
     if (listen->pipe_bound) unlink(listen->path);
     if (listen->has_pipe) uv_close((uv_handle_t *)&listen->pipe, listener_closed);
     uv_close((uv_handle_t *)&listen->tcp, listener_closed);
