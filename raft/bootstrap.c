@@ -73,7 +73,7 @@ static int fill_configuration(struct raft_configuration *c, const struct raft_no
     return rv;
 }
 
-int bootstrap_write(uv_loop_t *loop, const char *dir, const struct storage_identity *who, bootstrap_fn *write,
+int bootstrap_write(uv_loop_t *loop, const char *dir, const struct raft_node_identity *who, bootstrap_fn *write,
                     char text[RAFT_ERRMSG_BUF_SIZE])
 {
     struct conn_net net; /* Nothing connects. */
@@ -106,7 +106,7 @@ int bootstrap_write(uv_loop_t *loop, const char *dir, const struct storage_ident
 }
 
 /* Writes DATA_DIR/raft completely. */
-static int make_raft(const char *data_dir, const struct storage_identity *who, struct err *e)
+static int make_raft(const char *data_dir, const struct raft_node_identity *who, struct err *e)
 {
     char new_dir[STORAGE_PATH_MAX], dir[STORAGE_PATH_MAX], text[RAFT_ERRMSG_BUF_SIZE] = "";
     uv_loop_t loop;
@@ -125,7 +125,7 @@ static int make_raft(const char *data_dir, const struct storage_identity *who, s
     return 0;
 }
 
-static int bootstrap_locked(const struct raft_node_config *config, const struct storage_identity *who, struct err *e)
+static int bootstrap_locked(const struct raft_node_config *config, const struct raft_node_identity *who, struct err *e)
 {
     struct seal_state sealed;
     int rc = storage_check_empty(config->data_dir, e);
@@ -137,7 +137,7 @@ static int bootstrap_locked(const struct raft_node_config *config, const struct 
 
 /* Fills 'identity' from the configuration, after checks. */
 static int fill_identity(const struct raft_node_config *config, const struct raft_node_identity *from,
-                         struct storage_identity *who, struct err *e)
+                         struct raft_node_identity *who, struct err *e)
 {
     memset(who, 0, sizeof *who);
     int rc = check_members(config, from->members, from->members_n, e);
@@ -154,7 +154,7 @@ static int fill_identity(const struct raft_node_config *config, const struct raf
 }
 
 /* One file, complete or absent: a crash leaves only files that are ignored. raft/ is made by the first start. */
-static int join_locked(const struct raft_node_config *config, const struct storage_identity *who, struct err *e)
+static int join_locked(const struct raft_node_config *config, const struct raft_node_identity *who, struct err *e)
 {
     char dir[STORAGE_PATH_MAX];
     int rc = storage_path(dir, config->data_dir, "raft", e);
@@ -166,7 +166,7 @@ static int join_locked(const struct raft_node_config *config, const struct stora
 
 int raft_node_join(const struct raft_node_config *config, const struct raft_node_identity *identity, struct err *e)
 {
-    struct storage_identity who;
+    struct raft_node_identity who;
     int rc = fill_identity(config, identity, &who, e);
     if (rc == 0) rc = file_make_dirs(config->data_dir, 0700, e);
     if (rc != 0) return rc;
@@ -178,28 +178,12 @@ int raft_node_join(const struct raft_node_config *config, const struct raft_node
     return rc;
 }
 
-int raft_node_identity(const char *data_dir, struct raft_node_identity *out, struct err *e)
-{
-    struct storage_identity who;
-    memset(out, 0, sizeof *out);
-    int rc = storage_read(data_dir, &who, e);
-    if (rc != 0) return rc;
-    (void)TEXT_COPY(out->group_name, who.group_name);
-    out->group_id = who.group_id;
-    out->generation = who.generation;
-    out->id = who.id;
-    (void)TEXT_COPY(out->address, who.address);
-    memcpy(out->members, who.members, sizeof out->members);
-    out->members_n = who.members_n;
-    return 0;
-}
-
 int raft_node_move(const struct raft_node_config *config, struct err *e)
 {
-    struct storage_identity who;
+    struct raft_node_identity who;
     int fd = storage_lock(config->data_dir, e);
     if (fd < 0) return fd;
-    int rc = storage_read(config->data_dir, &who, e);
+    int rc = raft_node_identity(config->data_dir, &who, e);
     if (rc == 0 && (who.id != config->id || !is_line_text(config->address, false))) {
         rc = err_set(e, -EPERM, "data_dir %s belongs to node %" PRIu64, config->data_dir, who.id);
     }
@@ -217,7 +201,7 @@ int raft_node_move(const struct raft_node_config *config, struct err *e)
 int raft_node_bootstrap(const struct raft_node_config *config, const struct raft_node_member *members, unsigned n,
                         const char *group_name, struct err *e)
 {
-    struct storage_identity who;
+    struct raft_node_identity who;
     memset(&who, 0, sizeof who);
     int rc = check_members(config, members, n, e);
     if (rc != 0) return rc;

@@ -99,7 +99,7 @@ struct raft_node {
     struct raft_node_config config;
     char data_dir[STORAGE_PATH_MAX];
     struct raft_node_hooks hooks;
-    struct storage_identity identity;
+    struct raft_node_identity identity;
     int lock_fd;
 
     struct transport transport;
@@ -166,7 +166,7 @@ int64_t node_round_trip_ms(const struct raft_node *node, uint64_t id);
 typedef int bootstrap_fn(struct raft *r, const struct raft_configuration *c);
 /* Lets libraft write into its directory 'dir', without starting it: 'write' gets the members of 'who' as a
  * configuration of voters. Returns a code of libraft, and its text. */
-int bootstrap_write(uv_loop_t *loop, const char *dir, const struct storage_identity *who, bootstrap_fn *write,
+int bootstrap_write(uv_loop_t *loop, const char *dir, const struct raft_node_identity *who, bootstrap_fn *write,
                     char text[RAFT_ERRMSG_BUF_SIZE]);
 
 #endif

@@ -82,12 +82,14 @@ int raft_node_bootstrap(const struct raft_node_config *config, const struct raft
 /* The identity of the node to which a data directory belongs. */
 struct raft_node_identity {
     char group_name[64];
-    uint64_t group_id;
+    uint64_t group_id;   /* A hash of the first configuration; stays when members change. */
     uint64_t generation; /* How often the group was recovered from this node's log (raft_node_recover()). */
+    bool recovering;     /* That was interrupted: raft/ may still be of the old group. */
+    bool joining;        /* Made by a join, and nothing of the group's log is on disk yet. */
     uint64_t id;
     char address[128];
     unsigned members_n;
-    struct raft_node_member members[RAFT_NODE_MEMBERS_MAX]; /* As of bootstrap or join. */
+    struct raft_node_member members[RAFT_NODE_MEMBERS_MAX]; /* As of bootstrap or join: gives names to ids. */
 };
 
 /* Reads it without a lock. Returns 0; -ENOENT no node's directory; -EBADMSG damaged. */

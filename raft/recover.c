@@ -83,7 +83,7 @@ static int back_up(const char *dir, const char *backup, struct err *e)
 }
 
 /* Lets libraft append the configuration of this node alone. */
-static int append_configuration(const char *dir, const struct storage_identity *who, struct err *e)
+static int append_configuration(const char *dir, const struct raft_node_identity *who, struct err *e)
 {
     char raft[STORAGE_PATH_MAX], text[RAFT_ERRMSG_BUF_SIZE] = "";
     uv_loop_t loop;
@@ -96,7 +96,7 @@ static int append_configuration(const char *dir, const struct storage_identity *
 }
 
 /* Only what a start would accept can be a survivor. */
-static int check_log(const char *dir, const struct storage_identity *who, struct err *e)
+static int check_log(const char *dir, const struct raft_node_identity *who, struct err *e)
 {
     struct seal_state sealed;
     if (who->joining) {
@@ -105,7 +105,7 @@ static int check_log(const char *dir, const struct storage_identity *who, struct
     return preflight(dir, who->id, &sealed, e);
 }
 
-static void make_alone(struct storage_identity *who, uint64_t group_id)
+static void make_alone(struct raft_node_identity *who, uint64_t group_id)
 {
     struct raft_node_member self = {.id = who->id};
     for (unsigned i = 0; i < who->members_n; i++) {
@@ -125,8 +125,8 @@ static void make_alone(struct storage_identity *who, uint64_t group_id)
 static int recover_locked(const char *dir, uint64_t group_id, char *backup, struct err *e)
 {
     char name[48];
-    struct storage_identity who;
-    int rc = storage_read(dir, &who, e);
+    struct raft_node_identity who;
+    int rc = raft_node_identity(dir, &who, e);
     if (rc == 0) rc = check_log(dir, &who, e);
     if (rc != 0) return rc;
     bool is_new = !who.recovering;

@@ -86,7 +86,7 @@ static bool parse_hex(const char *s, uint64_t *out)
 }
 
 /* "<id> <address> <name>" */
-static bool parse_member(char *value, struct storage_identity *out)
+static bool parse_member(char *value, struct raft_node_identity *out)
 {
     if (out->members_n == RAFT_NODE_MEMBERS_MAX) return false;
     struct raft_node_member *m = &out->members[out->members_n];
@@ -100,7 +100,7 @@ static bool parse_member(char *value, struct storage_identity *out)
     return true;
 }
 
-static bool parse_line(char *line, struct storage_identity *out)
+static bool parse_line(char *line, struct raft_node_identity *out)
 {
     const char *v = line_value(line, "group_name");
     if (v != NULL) return TEXT_COPY(out->group_name, v);
@@ -136,7 +136,7 @@ static bool is_repeated(const char *line, unsigned *seen)
 }
 
 /* The file: "regent-node 1", key lines, and as its last line "crc XXXXXXXX" over all before it. */
-static bool identity_parse(char *data, size_t size, struct storage_identity *out)
+static bool identity_parse(char *data, size_t size, struct raft_node_identity *out)
 {
     char *crc_line = strstr(data, "\ncrc ");
     uint64_t crc = 0;
@@ -156,7 +156,7 @@ static bool identity_parse(char *data, size_t size, struct storage_identity *out
     return out->id != 0 && out->group_id != 0 && out->address[0] != '\0';
 }
 
-static int check_owner(const char *dir, uint64_t id, const char *address, const struct storage_identity *have,
+static int check_owner(const char *dir, uint64_t id, const char *address, const struct raft_node_identity *have,
                        struct err *e)
 {
     if (have->recovering) {
@@ -183,7 +183,7 @@ bool storage_has_log(const char *dir)
     return storage_path(path, dir, "raft", NULL) == 0 && stat(path, &st) == 0;
 }
 
-int storage_read(const char *dir, struct storage_identity *out, struct err *e)
+int raft_node_identity(const char *dir, struct raft_node_identity *out, struct err *e)
 {
     char path[STORAGE_PATH_MAX];
     char *data = NULL;
@@ -210,13 +210,13 @@ int storage_read(const char *dir, struct storage_identity *out, struct err *e)
     return 0;
 }
 
-int storage_load(const char *dir, uint64_t id, const char *address, struct storage_identity *out, struct err *e)
+int storage_load(const char *dir, uint64_t id, const char *address, struct raft_node_identity *out, struct err *e)
 {
-    int rc = storage_read(dir, out, e);
+    int rc = raft_node_identity(dir, out, e);
     return rc == 0 ? check_owner(dir, id, address, out, e) : rc;
 }
 
-int storage_save(const char *dir, const struct storage_identity *identity, struct err *e)
+int storage_save(const char *dir, const struct raft_node_identity *identity, struct err *e)
 {
     char path[STORAGE_PATH_MAX], data[IDENTITY_SIZE_MAX];
     struct text t = TEXT_ON(data);

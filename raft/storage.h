@@ -8,18 +8,6 @@
 
 enum { STORAGE_PATH_MAX = 900 }; /* libraft refuses directories of about 960 bytes and more. */
 
-struct storage_identity {
-    char group_name[64];
-    uint64_t group_id; /* storage_group_id() of the first configuration; stays when members change. */
-    uint64_t id;
-    char address[128];
-    uint64_t generation; /* How often raft_node_recover() was used here. */
-    bool recovering;     /* It was interrupted: raft/ may still be of the old group. */
-    bool joining; /* Made by a join, and nothing of the group's log is on disk yet. */
-    unsigned members_n;
-    struct raft_node_member members[RAFT_NODE_MEMBERS_MAX]; /* As of bootstrap or join: gives names to ids. */
-};
-
 /* Hash of the group's name and first members; two groups that share addresses by mistake do not talk to each other. */
 uint64_t storage_group_id(const char *group_name, const struct raft_node_member *members, unsigned n);
 
@@ -32,16 +20,13 @@ bool storage_has_log(const char *dir);
 /* Locks the existing directory. Returns the fd (close it to unlock), -ENOENT (no such directory), -EBUSY (in use). */
 int storage_lock(const char *dir, struct err *e) MUST_CHECK;
 
-/* Reads DATA_DIR/node of any node. Returns 0; -ENOENT not bootstrapped; -EBADMSG damaged. */
-int storage_read(const char *dir, struct storage_identity *out, struct err *e) MUST_CHECK;
-
 /* Reads DATA_DIR/node and checks that it is the node 'id' at 'address'. Returns 0; -ENOENT not bootstrapped, -EPERM of
  * another node, -EBADMSG damaged. Each text says what to do. */
-int storage_load(const char *dir, uint64_t id, const char *address, struct storage_identity *out,
+int storage_load(const char *dir, uint64_t id, const char *address, struct raft_node_identity *out,
                  struct err *e) MUST_CHECK;
 
 /* Writes DATA_DIR/node, whole or not at all. Returns 0 or negative errno (-ENOSPC with the operator's text). */
-int storage_save(const char *dir, const struct storage_identity *identity, struct err *e) MUST_CHECK;
+int storage_save(const char *dir, const struct raft_node_identity *identity, struct err *e) MUST_CHECK;
 
 /* -EEXIST when the directory holds a node, or anything but what an interrupted bootstrap leaves. */
 int storage_check_empty(const char *dir, struct err *e) MUST_CHECK;

@@ -52,7 +52,7 @@ static void mend_node(uint8_t *file, size_t size)
     memcpy(file + size - 9, digits, 8);
 }
 
-static void check_node(const struct storage_identity *id)
+static void check_node(const struct raft_node_identity *id)
 {
     MUST(id->id != 0 && id->group_id != 0 && id->members_n <= RAFT_NODE_MEMBERS_MAX);
     MUST(FUZZ_IS_TEXT(id->group_name) && FUZZ_IS_TEXT(id->address));
@@ -62,20 +62,20 @@ static void check_node(const struct storage_identity *id)
 
 static bool run_node(uint8_t *file, size_t size)
 {
-    static struct storage_identity id, again;
+    static struct raft_node_identity id, again;
     struct err e = {0};
     int rv;
 
     mend_node(file, size);
     fuzz_dir_put(&dir, "node", file, size);
     memset(&id, 0xa5, sizeof(id));
-    rv = storage_read(dir.path, &id, &e);
+    rv = raft_node_identity(dir.path, &id, &e);
     MUST(rv == 0 || (rv < 0 && e.text[0] != '\0'));
     if (rv == 0) {
         check_node(&id);
         MUST(storage_save(dir.path, &id, NULL) == 0);
         memset(&again, 0x5a, sizeof(again));
-        MUST(storage_read(dir.path, &again, NULL) == 0 && memcmp(&id, &again, sizeof(id)) == 0);
+        MUST(raft_node_identity(dir.path, &again, NULL) == 0 && memcmp(&id, &again, sizeof(id)) == 0);
     }
     fuzz_dir_drop(&dir, "node");
     return rv == 0;
@@ -115,7 +115,7 @@ static void put_written(uint8_t which, const char *name)
 
 static void seed(void)
 {
-    struct storage_identity id = {.group_name = "prod", .group_id = 77, .id = 2, .address = "10.0.0.2:7400"};
+    struct raft_node_identity id = {.group_name = "prod", .group_id = 77, .id = 2, .address = "10.0.0.2:7400"};
     struct seal_state state = {.id = 2, .version = 3, .term = 4, .vote = 1, .index = 1000, .index_term = 4};
 
     if (dir.path[0] == '\0') {

@@ -139,7 +139,7 @@ int storage_lock(const char *dir, struct err *e)
     return open("/dev/null", O_RDONLY | O_CLOEXEC); /* The node closes it. */
 }
 
-int storage_load(const char *dir, uint64_t id, const char *address, struct storage_identity *out, struct err *e)
+int storage_load(const char *dir, uint64_t id, const char *address, struct raft_node_identity *out, struct err *e)
 {
     (void)e;
     memset(out, 0, sizeof *out);
@@ -152,7 +152,7 @@ int storage_load(const char *dir, uint64_t id, const char *address, struct stora
     return 0;
 }
 
-int storage_save(const char *dir, const struct storage_identity *identity, struct err *e)
+int storage_save(const char *dir, const struct raft_node_identity *identity, struct err *e)
 {
     (void)dir;
     (void)identity;

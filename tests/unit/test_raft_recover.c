@@ -139,11 +139,11 @@ static void test_marked(void **state)
 {
     struct fixture *f = *state;
     struct member *m = &f->members[0];
-    struct storage_identity who;
+    struct raft_node_identity who;
     struct err e = {0};
     char backup[STORAGE_PATH_MAX];
     recover(m, backup);
-    assert_int_equal(storage_read(m->dir, &who, &e), 0);
+    assert_int_equal(raft_node_identity(m->dir, &who, &e), 0);
     who.recovering = true;
     assert_int_equal(storage_save(m->dir, &who, &e), 0);
     assert_int_equal(member_try_start(m, &e), -EBADMSG);
@@ -160,15 +160,15 @@ static void test_who_never_joined_is_no_survivor(void **state)
 {
     struct fixture *f = *state;
     struct member *m = &f->members[0];
-    struct storage_identity who, after;
+    struct raft_node_identity who, after;
     struct err e = {0};
     char backup[STORAGE_PATH_MAX];
-    assert_int_equal(storage_read(m->dir, &who, &e), 0);
+    assert_int_equal(raft_node_identity(m->dir, &who, &e), 0);
     who.joining = true;
     assert_int_equal(storage_save(m->dir, &who, &e), 0);
     assert_int_equal(raft_node_recover(m->dir, NEW_GROUP, backup, &e), -ENOENT);
     assert_non_null(strstr(e.text, "never got the group's log"));
-    assert_int_equal(storage_read(m->dir, &after, &e), 0);
+    assert_int_equal(raft_node_identity(m->dir, &after, &e), 0);
     assert_true(after.group_id == who.group_id && !after.recovering);
 }
 

@@ -24,7 +24,7 @@ bool log_dir_open(struct log_dir *d, const char *path)
     }
     d->lock_fd = storage_lock(path, &e);
     if (d->lock_fd < 0) return fail(path, &e);
-    if (storage_read(path, &d->identity, &e) != 0) {
+    if (raft_node_identity(path, &d->identity, &e) != 0) {
         fail(path, &e); /* The log may still be good: continue. */
         d->identity.id = 0;
     }

@@ -11,7 +11,7 @@ enum { LOG_DIRS_MAX = 7, LOG_DIGEST_TEXT_SIZE = 65 };
 struct log_dir {
     const char *path; /* As given on the command line. */
     int lock_fd;
-    struct storage_identity identity; /* id 0: its file 'node' can not be read. */
+    struct raft_node_identity identity; /* id 0: its file 'node' can not be read. */
     struct log_image *image;
 };
 

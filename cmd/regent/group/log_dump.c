@@ -247,7 +247,7 @@ static void dump_snapshot(struct dump *d, const struct log_snapshot *s)
 static void dump_node(struct dump *d)
 {
     const struct log_image *image = d->dir->image;
-    const struct storage_identity *who = &d->dir->identity;
+    const struct raft_node_identity *who = &d->dir->identity;
     uint64_t first = image->start_index, last = log_last_index(image);
     if (d->json) {
         print_line(json_pack("{s:s,s:I,s:o,s:I,s:I,s:I,s:I,s:s}", "type", "node", "id", (json_int_t)who->id, "address",
