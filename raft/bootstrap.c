@@ -73,7 +73,8 @@ static int fill_configuration(struct raft_configuration *c, const struct raft_no
     return rv;
 }
 
-int bootstrap_write(uv_loop_t *loop, const char *dir, const struct raft_node_identity *who, bootstrap_fn *write,
+/* Returns a code of libraft, and its text. */
+static int write_on(uv_loop_t *loop, const char *dir, const struct raft_node_identity *who, bootstrap_fn *write,
                     char text[RAFT_ERRMSG_BUF_SIZE])
 {
     struct conn_net net; /* Nothing connects. */
@@ -105,22 +106,28 @@ int bootstrap_write(uv_loop_t *loop, const char *dir, const struct raft_node_ide
     return rv;
 }
 
+int bootstrap_write(const char *data_dir, const char *dir, const struct raft_node_identity *who, bootstrap_fn *write,
+                    struct err *e)
+{
+    char text[RAFT_ERRMSG_BUF_SIZE] = "";
+    uv_loop_t loop;
+    if (uv_loop_init(&loop) != 0) return err_set(e, -ENOMEM, "an event loop can not be made");
+    int rv = write_on(&loop, dir, who, write, text);
+    MUST(uv_loop_close(&loop) == 0);
+    return rv == 0 ? 0 : storage_raft_error(data_dir, rv, text, e);
+}
+
 /* Writes DATA_DIR/raft completely. */
 static int make_raft(const char *data_dir, const struct raft_node_identity *who, struct err *e)
 {
-    char new_dir[STORAGE_PATH_MAX], dir[STORAGE_PATH_MAX], text[RAFT_ERRMSG_BUF_SIZE] = "";
-    uv_loop_t loop;
+    char new_dir[STORAGE_PATH_MAX], dir[STORAGE_PATH_MAX];
     int rc = storage_path(new_dir, data_dir, "raft.new", e);
     if (rc == 0) rc = storage_path(dir, data_dir, "raft", e);
     if (rc == 0) rc = storage_remove(new_dir, e); /* Of an interrupted bootstrap. */
     if (rc != 0) return rc;
     if (mkdir(new_dir, 0700) != 0) return err_errno(e, -errno, "create %s", new_dir);
-    if (uv_loop_init(&loop) != 0) return err_set(e, -ENOMEM, "an event loop can not be made");
-    int rv = bootstrap_write(&loop, new_dir, who, raft_bootstrap, text);
-    MUST(uv_loop_close(&loop) == 0);
-    if (rv != 0) {
-        return storage_raft_error(data_dir, rv, text, e); /* raft.new is cleared by the next try. */
-    }
+    rc = bootstrap_write(data_dir, new_dir, who, raft_bootstrap, e);
+    if (rc != 0) return rc; /* raft.new is cleared by the next try. */
     if (rename(new_dir, dir) != 0) return err_errno(e, -errno, "rename %s to %s", new_dir, dir);
     return 0;
 }
@@ -135,21 +142,18 @@ static int bootstrap_locked(const struct raft_node_config *config, const struct 
     return rc;
 }
 
-/* Fills 'identity' from the configuration, after checks. */
-static int fill_identity(const struct raft_node_config *config, const struct raft_node_identity *from,
-                         struct raft_node_identity *who, struct err *e)
+/* Fills 'who', whose members_n is set, from the configuration, after checks. The group id is left to the caller. */
+static int fill_identity(const struct raft_node_config *config, const struct raft_node_member *members,
+                         const char *group_name, struct raft_node_identity *who, struct err *e)
 {
-    memset(who, 0, sizeof *who);
-    int rc = check_members(config, from->members, from->members_n, e);
+    int rc = check_members(config, members, who->members_n, e);
     if (rc != 0) return rc;
-    if (!is_line_text(from->group_name, true) || !TEXT_COPY(who->group_name, from->group_name)) {
+    if (!is_line_text(group_name, true) || !TEXT_COPY(who->group_name, group_name)) {
         return err_set(e, -EINVAL, "the group's name must be 1 to 63 printable characters");
     }
     who->id = config->id;
-    who->group_id = from->group_id;
     (void)TEXT_COPY(who->address, config->address);
-    memcpy(who->members, from->members, from->members_n * sizeof *from->members);
-    who->members_n = from->members_n;
+    memcpy(who->members, members, who->members_n * sizeof *members);
     return 0;
 }
 
@@ -164,18 +168,22 @@ static int join_locked(const struct raft_node_config *config, const struct raft_
     return rc != 0 ? rc : storage_save(config->data_dir, who, e);
 }
 
-int raft_node_join(const struct raft_node_config *config, const struct raft_node_identity *identity, struct err *e)
+static int make_node(const struct raft_node_config *config, const struct raft_node_identity *who, struct err *e)
 {
-    struct raft_node_identity who;
-    int rc = fill_identity(config, identity, &who, e);
-    if (rc == 0) rc = file_make_dirs(config->data_dir, 0700, e);
+    int rc = file_make_dirs(config->data_dir, 0700, e);
     if (rc != 0) return rc;
-    who.joining = true;
     int fd = storage_lock(config->data_dir, e);
     if (fd < 0) return fd;
-    rc = join_locked(config, &who, e);
+    rc = who->joining ? join_locked(config, who, e) : bootstrap_locked(config, who, e);
     close(fd);
     return rc;
+}
+
+int raft_node_join(const struct raft_node_config *config, const struct raft_node_identity *identity, struct err *e)
+{
+    struct raft_node_identity who = {.group_id = identity->group_id, .members_n = identity->members_n, .joining = true};
+    int rc = fill_identity(config, identity->members, identity->group_name, &who, e);
+    return rc == 0 ? make_node(config, &who, e) : rc;
 }
 
 int raft_node_move(const struct raft_node_config *config, struct err *e)
@@ -201,23 +209,9 @@ int raft_node_move(const struct raft_node_config *config, struct err *e)
 int raft_node_bootstrap(const struct raft_node_config *config, const struct raft_node_member *members, unsigned n,
                         const char *group_name, struct err *e)
 {
-    struct raft_node_identity who;
-    memset(&who, 0, sizeof who);
-    int rc = check_members(config, members, n, e);
+    struct raft_node_identity who = {.members_n = n};
+    int rc = fill_identity(config, members, group_name, &who, e);
     if (rc != 0) return rc;
-    if (!is_line_text(group_name, true) || !TEXT_COPY(who.group_name, group_name)) {
-        return err_set(e, -EINVAL, "the group's name must be 1 to 63 printable characters");
-    }
-    who.id = config->id;
     who.group_id = storage_group_id(group_name, members, n);
-    (void)TEXT_COPY(who.address, config->address);
-    memcpy(who.members, members, n * sizeof *members);
-    who.members_n = n;
-    rc = file_make_dirs(config->data_dir, 0700, e);
-    if (rc != 0) return rc;
-    int fd = storage_lock(config->data_dir, e);
-    if (fd < 0) return fd;
-    rc = bootstrap_locked(config, &who, e);
-    close(fd);
-    return rc;
+    return make_node(config, &who, e);
 }

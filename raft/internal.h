@@ -165,8 +165,8 @@ int64_t node_round_trip_ms(const struct raft_node *node, uint64_t id);
 /* bootstrap.c */
 typedef int bootstrap_fn(struct raft *r, const struct raft_configuration *c);
 /* Lets libraft write into its directory 'dir', without starting it: 'write' gets the members of 'who' as a
- * configuration of voters. Returns a code of libraft, and its text. */
-int bootstrap_write(uv_loop_t *loop, const char *dir, const struct raft_node_identity *who, bootstrap_fn *write,
-                    char text[RAFT_ERRMSG_BUF_SIZE]);
+ * configuration of voters. Runs a loop of its own. Errors name 'data_dir'. */
+int bootstrap_write(const char *data_dir, const char *dir, const struct raft_node_identity *who, bootstrap_fn *write,
+                    struct err *e);
 
 #endif

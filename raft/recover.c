@@ -85,14 +85,9 @@ static int back_up(const char *dir, const char *backup, struct err *e)
 /* Lets libraft append the configuration of this node alone. */
 static int append_configuration(const char *dir, const struct raft_node_identity *who, struct err *e)
 {
-    char raft[STORAGE_PATH_MAX], text[RAFT_ERRMSG_BUF_SIZE] = "";
-    uv_loop_t loop;
+    char raft[STORAGE_PATH_MAX];
     int rc = storage_path(raft, dir, "raft", e);
-    if (rc != 0) return rc;
-    if (uv_loop_init(&loop) != 0) return err_set(e, -ENOMEM, "an event loop can not be made");
-    int rv = bootstrap_write(&loop, raft, who, raft_recover, text);
-    MUST(uv_loop_close(&loop) == 0);
-    return rv == 0 ? 0 : storage_raft_error(dir, rv, text, e);
+    return rc == 0 ? bootstrap_write(dir, raft, who, raft_recover, e) : rc;
 }
 
 /* Only what a start would accept can be a survivor. */
