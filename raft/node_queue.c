@@ -233,12 +233,7 @@ static int barrier_submit(struct raft_node *node)
     int rv = raft_barrier(&node->raft, &b->req, on_barrier);
     if (rv != 0) b->flying = false;
     if (rv == RAFT_NOTLEADER) return -ENOTCONN;
-    if (rv != 0) {
-        b->finished = true;
-        b->status = status_of(rv);
-        b->index = 0;
-        node_wake(node);
-    }
+    if (rv != 0) on_barrier(&b->req, rv);
     return 0;
 }
 

@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <string.h>
 
 #include "lib/base/mark.h"
 
@@ -27,7 +26,6 @@ static bool is_vote_kept(const struct log_image *image, const struct seal_state 
 
 int preflight_compare(const struct log_image *image, const struct seal_state *seal, struct err *e)
 {
-    char what[ERR_TEXT_SIZE];
     struct err *text = &(struct err){0};
     uint64_t last = log_last_index(image);
     uint64_t term = log_term_at(image, seal->index);
@@ -43,8 +41,7 @@ int preflight_compare(const struct log_image *image, const struct seal_state *se
                       "%" PRIu64, seal->index, term, seal->index_term);
     }
     if (text->code == 0) return 0;
-    (void)memcpy(what, text->text, sizeof what);
-    return corrupt(image->dir, what, e);
+    return corrupt(image->dir, text->text, e);
 }
 
 /* A node that was just bootstrapped, or is to join, has made no promises. */

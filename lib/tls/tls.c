@@ -109,8 +109,7 @@ static int verify_peer(int ok, X509_STORE_CTX *ctx)
     if (ok == 1 && judge(ssl, cert, &peer, NULL, &reason) == 0) return 1;
     if (ok == 1) {
         X509_STORE_CTX_set_error(ctx, X509_V_ERR_APPLICATION_VERIFICATION);
-    } else if (tls__is_crl_date(X509_STORE_CTX_get_error(ctx))) {
-        X509_STORE_CTX_set_error(ctx, X509_V_OK);
+    } else if (tls__pass_crl_date(ok, ctx) == 1) {
         return 1;
     } else {
         (void)tls__verify_text(X509_STORE_CTX_get_error(ctx), cert, &reason);

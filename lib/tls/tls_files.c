@@ -246,14 +246,11 @@ struct tls_set *tls__set_read(const struct tls_files *files, struct err *e)
     return NULL;
 }
 
-bool tls__is_crl_date(int error)
-{
-    return error == X509_V_ERR_CRL_HAS_EXPIRED || error == X509_V_ERR_CRL_NOT_YET_VALID;
-}
-
 int tls__pass_crl_date(int ok, X509_STORE_CTX *ctx)
 {
-    if (ok == 1 || !tls__is_crl_date(X509_STORE_CTX_get_error(ctx))) return ok;
+    int error = X509_STORE_CTX_get_error(ctx);
+
+    if (ok == 1 || (error != X509_V_ERR_CRL_HAS_EXPIRED && error != X509_V_ERR_CRL_NOT_YET_VALID)) return ok;
     X509_STORE_CTX_set_error(ctx, X509_V_OK);
     return 1;
 }

@@ -1,4 +1,4 @@
-/* Shared by lib/tls/tls*.c: one set of files, read and checked. */
+/* Shared by the files of lib/tls/: one set of files, read and checked. */
 #ifndef REGENT_TLS_PRIVATE_H
 #define REGENT_TLS_PRIVATE_H
 
@@ -35,8 +35,7 @@ int tls__set_check_self(const struct tls_set *set, bool is_old, struct err *e) M
 /* The reason for an X509_V_ERR_* of 'cert' (may be NULL), as half a sentence. Returns -EACCES. */
 int tls__verify_text(int error, X509 *cert, struct err *e);
 
-/* An expired or a future CRL is still a list of what was revoked. */
-bool tls__is_crl_date(int error);
+/* A callback of verification: an expired or a future CRL is still a list of what was revoked. */
 int tls__pass_crl_date(int ok, X509_STORE_CTX *ctx);
 
 /* Refuses to ask for a passphrase: a daemon has no terminal. */

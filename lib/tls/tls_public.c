@@ -31,6 +31,7 @@ static int trust_clients(SSL_CTX *ctx, const struct tls_public_files *files, str
     X509_STORE *store = SSL_CTX_get_cert_store(ctx);
     if (X509_STORE_load_file(store, files->client_ca) != 1) return refuse(files->client_ca, "a CA in PEM", e);
     SSL_CTX_set_client_CA_list(ctx, SSL_load_client_CA_file(files->client_ca)); /* Browsers offer no others. */
+    /* A list of revocations stays in force beyond its date, as among the managers. */
     SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, tls__pass_crl_date);
     (void)X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
     if (files->client_crl[0] == '\0') return 0;

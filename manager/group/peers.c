@@ -1,12 +1,12 @@
 /* Exchange of observations. See peers.h. */
 #include "manager/group/peers.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <uv.h>
 
+#include "lib/base/bytes.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/log.h"
@@ -227,22 +227,20 @@ enum { DIGEST_BODY_SIZE = 16 + PROTO_DIGEST_SIZE };
 
 bool peers_digest_decode(const uint8_t *body, size_t size, uint64_t *id, struct agreement_digest *out)
 {
-    uint64_t head[2];
     if (size != DIGEST_BODY_SIZE) return false;
-    memcpy(head, body, sizeof head);
-    memcpy(out->digest, body + sizeof head, PROTO_DIGEST_SIZE);
-    *id = le64toh(head[0]);
-    out->index = le64toh(head[1]);
+    memcpy(out->digest, body + 16, PROTO_DIGEST_SIZE);
+    *id = bytes_u64(body);
+    out->index = bytes_u64(body + 8);
     return true;
 }
 
 bool peers_send_digest(struct peers *peers, const struct agreement_digest *digest)
 {
     uint8_t body[DIGEST_BODY_SIZE];
-    const uint64_t head[2] = {htole64(peers->id), htole64(digest->index)};
     if (!peers->out || stream_queued(peers->out) > PEERS_QUEUE_MAX) return false;
-    memcpy(body, head, sizeof head);
-    memcpy(body + sizeof head, digest->digest, PROTO_DIGEST_SIZE);
+    bytes_put_u64(body, peers->id);
+    bytes_put_u64(body + 8, digest->index);
+    memcpy(body + 16, digest->digest, PROTO_DIGEST_SIZE);
     struct frame_header header = {.body_size = sizeof body, .type = PEERS_FRAME_DIGEST};
     return stream_send(peers->out, &header, body) == 0;
 }
