@@ -126,20 +126,10 @@ static void on_check(uv_check_t *check)
 
 /* --- stopping --------------------------------------------------------------------------------------------------- */
 
-static void last_closed(uv_handle_t *handle)
-{
-    (void)handle; /* The handles are members of the shell: nothing to free. */
-}
-
 static void sessions_closed(void *arg)
 {
     struct shell *s = arg;
     s->sessions = NULL;
-}
-
-static void consensus_closed(void *arg)
-{
-    (void)arg; /* The loop ends when no handle is left; free_all() follows. */
 }
 
 /* Ends the process although a thread still hangs, such as in a name look-up: all important data is on disk by then. */
@@ -169,12 +159,13 @@ void shell_stop(struct shell *s)
     if (s->accounts) accounts_stop(s->accounts);
     if (s->writers) writers_stop(s->writers);
     if (s->sessions) sessions_stop(s->sessions, sessions_closed, s);
-    if (s->consensus) consensus_stop(s->consensus, consensus_closed, s);
-    uv_close((uv_handle_t *)&s->idle, last_closed);
-    uv_close((uv_handle_t *)&s->check, last_closed);
-    uv_close((uv_handle_t *)&s->timer, last_closed);
-    uv_close((uv_handle_t *)&s->sigint, last_closed);
-    uv_close((uv_handle_t *)&s->sigterm, last_closed);
+    if (s->consensus) consensus_stop(s->consensus);
+    /* These handles are members of the shell. The loop ends when no handle is left; free_all() follows. */
+    uv_close((uv_handle_t *)&s->idle, NULL);
+    uv_close((uv_handle_t *)&s->check, NULL);
+    uv_close((uv_handle_t *)&s->timer, NULL);
+    uv_close((uv_handle_t *)&s->sigint, NULL);
+    uv_close((uv_handle_t *)&s->sigterm, NULL);
     shell_tls_stop(s);
 }
 
@@ -186,11 +177,6 @@ static void on_signal(uv_signal_t *handle, int number)
 }
 
 /* --- starting --------------------------------------------------------------------------------------------------- */
-
-static void on_service(void *arg)
-{
-    shell_wake(arg);
-}
 
 static void init_handles(struct shell *s)
 {
@@ -206,7 +192,7 @@ static void init_handles(struct shell *s)
     uv_signal_start(&s->sigint, on_signal, SIGINT);
     uv_signal_start(&s->sigterm, on_signal, SIGTERM);
     shell_tls_init(s);
-    service_init(&s->service, &s->loop, on_service, s);
+    service_init(&s->service, &s->loop, shell_woken, s);
 }
 
 /* The id of a first member is its place in 'group'. Later the id comes from the data directory. */
@@ -225,8 +211,6 @@ static void fill_node_config(const struct config *config, struct raft_node_confi
     TEXT_COPY(out->address, config_own_address(config));
     out->heartbeat_ms = config->heartbeat_ms;
     out->election_timeout_ms = config->election_ms;
-    out->snapshot_threshold = 1024;
-    out->snapshot_trailing = 2048;
 }
 
 /* Reads from the data directory the id of this manager, and the address under which the group knows it. */
@@ -353,7 +337,7 @@ int shell_run(const struct config *config, struct err *e)
         shell_stop(s);
     }
     uv_run(&s->loop, UV_RUN_DEFAULT);
-    uv_close((uv_handle_t *)&s->last_resort, last_closed);
+    uv_close((uv_handle_t *)&s->last_resort, NULL);
     uv_run(&s->loop, UV_RUN_DEFAULT);
     if (rc == 0 && s->fatal) rc = err_set(e, s->removed ? -ESHUTDOWN : -EIO, "%s", s->fatal_text);
     free_all(s);

@@ -52,11 +52,6 @@ const struct fsm_state *shell_state(void *arg)
     return consensus_state(s->consensus);
 }
 
-static const struct fsm_state *state_of(void *ctx)
-{
-    return shell_state(ctx);
-}
-
 static int propose(void *ctx, const struct fsm_command *command, port_proposed_fn *done, void *arg)
 {
     struct shell *s = ctx;
@@ -229,7 +224,7 @@ void shell_fill_ports(struct shell *s)
     s->ports = (struct ports){
         .ctx = s,
         .clock = {clock_now, clock_time, clock_draw, wake_at},
-        .consensus = {is_established, state_of, propose},
+        .consensus = {is_established, shell_state, propose},
         .servers = {query, drop, replication_account, own_accounts},
         .peers = {managers, push},
         .agents = {shell_hosts},

@@ -108,25 +108,15 @@ static int ask(const struct config *config, const struct join_options *options, 
     return rc;
 }
 
-/* True when the directory already belongs to a node; then 'rc' says whether it is the right one. */
-static bool is_joined(const struct config *config, int *rc, struct err *e)
-{
-    struct raft_node_identity who;
-    struct err none;
-    *rc = raft_node_identity(config->data_dir, &who, &none);
-    if (*rc == -ENOENT) return false;
-    if (*rc != 0) *rc = err_set(e, *rc, "%s", none.text);
-    return true; /* The name is checked when it starts. */
-}
-
 int join(const struct config *config, const struct join_options *options, struct err *e)
 {
     struct raft_node_config node = {.data_dir = config->data_dir};
     struct raft_node_identity who = {0};
     struct token t;
     bool is_open;
-    int rc;
-    if (is_joined(config, &rc, e)) return rc;
+    int rc = raft_node_identity(config->data_dir, &who, e);
+    if (rc != -ENOENT) return rc; /* The directory belongs to a node already. Its name is checked when it starts. */
+    *e = (struct err){0};
     rc = token_read(&t, options->token_file, &is_open, e);
     if (rc == 0) rc = file_make_dirs(config->data_dir, 0700, e);
     if (rc != 0) return rc;

@@ -5,13 +5,6 @@
 
 #include "lib/clock.h"
 
-static void ignore(void *arg, int status, const struct fsm_result *result)
-{
-    (void)arg;
-    (void)status;
-    (void)result;
-}
-
 bool record_event(struct consensus *consensus, const struct fsm_cmd_event *event, port_proposed_fn *done, void *arg)
 {
     const struct fsm_state *state = consensus_state(consensus);
@@ -22,7 +15,7 @@ bool record_event(struct consensus *consensus, const struct fsm_cmd_event *event
     command->time = clock_wall();
     command->u.event = *event;
     if (fsm_cluster_find(state, event->cluster) == NULL) command->u.event.cluster[0] = '\0';
-    bool is_proposed = consensus_propose(consensus, command, done != NULL ? done : ignore, arg) == 0;
+    bool is_proposed = consensus_propose(consensus, command, done, arg) == 0;
     free(command);
     return is_proposed;
 }

@@ -219,7 +219,7 @@ static void on_proposed(void *arg, int status, uint64_t index)
     if (status == 0 && c->failed && !p->applied) status = -EIO;
     MUST(status != 0 || p->applied);
     if (status == 0 && c->hooks.committed != NULL) c->hooks.committed(c->hooks.arg, clock_mono().us - p->began.us);
-    p->done(p->arg, status, &p->result);
+    if (p->done != NULL) p->done(p->arg, status, &p->result);
     free(p);
 }
 
@@ -305,9 +305,9 @@ void consensus_report(struct consensus *consensus, uint64_t id, const struct agr
     agreement_report(&consensus->agreement, id, digest);
 }
 
-void consensus_stop(struct consensus *consensus, void (*closed)(void *arg), void *arg)
+void consensus_stop(struct consensus *consensus)
 {
-    raft_node_stop(consensus->node, closed, arg);
+    raft_node_stop(consensus->node, NULL, NULL);
 }
 
 void consensus_free(struct consensus *consensus)

@@ -27,7 +27,7 @@ struct consensus *consensus_start(struct uv_loop_s *loop, const struct raft_node
                                   const struct consensus_hooks *hooks, struct err *e);
 struct raft_node *consensus_node(struct consensus *consensus);
 const struct fsm_state *consensus_state(const struct consensus *consensus);
-/* As ports.consensus.propose. */
+/* As ports.consensus.propose; 'done' may be NULL. */
 int consensus_propose(struct consensus *consensus, const struct fsm_command *command, port_proposed_fn *done,
                       void *arg) MUST_CHECK;
 /* True while this manager is leader and has applied a barrier of its term. */
@@ -38,8 +38,8 @@ void consensus_run(struct consensus *consensus);
 bool consensus_digest(const struct consensus *consensus, struct agreement_digest *out);
 /* Member 'id' reported its digest to this manager, the leader. */
 void consensus_report(struct consensus *consensus, uint64_t id, const struct agreement_digest *digest);
-/* Stops the node; 'closed' runs on the loop; then consensus_free(). */
-void consensus_stop(struct consensus *consensus, void (*closed)(void *arg), void *arg);
+/* Stops the node. consensus_free() follows when the loop has ended. */
+void consensus_stop(struct consensus *consensus);
 void consensus_free(struct consensus *consensus);
 
 #endif

@@ -25,7 +25,6 @@ struct peers {
     struct conn *dialling; /* A connection under way; NULL: none. */
     unsigned failures_n; /* In a row. */
     uv_timer_t retry;
-    unsigned incoming_n;
     unsigned refs;       /* Handles, connections and streams that still point here. */
     bool stopping;
     struct stream *incoming[PEERS_INCOMING_MAX];
@@ -327,7 +326,6 @@ static void in_closed(void *arg, struct stream *stream, const char *why)
         if (p->incoming[i] != stream) continue;
         p->incoming[i] = NULL;
         p->hellos[i] = (struct hello){0};
-        p->incoming_n--;
     }
     peers_unref(p);
 }
@@ -352,7 +350,6 @@ void peers_accept(struct peers *peers, struct conn *conn)
     if (!peers->incoming[i]) return;
     report_delay_begin(&peers->transits[i], conn_begun(conn));
     peers->refs++;
-    peers->incoming_n++;
 }
 
 static void retry_closed(uv_handle_t *handle)

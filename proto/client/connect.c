@@ -110,7 +110,8 @@ static int open_tcp(struct link *l, const char *address, struct mono deadline, s
     if (rv == -EACCES && is_local) return err_set(e, -EKEYREJECTED, "%s: %s", address, no_dir);
     if (rv != 0 || is_local) return rv;
     l->far_ms = ROUND_TRIPS * (int64_t)round_trip_allowance_ms(round_trip_ms(l->wire.fd));
-    rv = wire_start_tls(&l->wire, l->tls, mono_add_ms(deadline, l->far_ms), e);
+    struct tls_identity peer;
+    rv = wire_shake_hands(&l->wire, tls_connect_new(l->tls, FRAME_CLIENT), &peer, mono_add_ms(deadline, l->far_ms), e);
     return rv == 0 ? 0 : err_wrap(e, rv, "%s", address);
 }
 

@@ -199,12 +199,6 @@ static int shake_hands(struct wire *w, struct tls_identity *peer, struct mono de
     return rv != 0 ? rv : tls_peer(w->ssl, peer, NULL, e) == 0 ? 0 : wire_rejected(e);
 }
 
-int wire_start_tls(struct wire *w, struct tls *tls, struct mono deadline, struct err *e)
-{
-    struct tls_identity peer;
-    return wire_shake_hands(w, tls_connect_new(tls, FRAME_CLIENT), &peer, deadline, e);
-}
-
 int wire_shake_hands(struct wire *w, SSL *ssl, struct tls_identity *peer, struct mono deadline, struct err *e)
 {
     BIO *in = BIO_new(BIO_s_mem()), *out = BIO_new(BIO_s_mem());

@@ -23,11 +23,9 @@ void wire_close(struct wire *w);
 int wire_open_unix(struct wire *w, const char *path, struct mono deadline, struct err *e) MUST_CHECK;
 int wire_open_tcp(struct wire *w, const char *address, bool is_local, struct mono deadline, struct err *e) MUST_CHECK;
 
-/* Shakes hands as a client; from here on bytes are protected. The other side has proven to be a manager of our group's
- * CA then; whether it accepts us is seen only with its first bytes (TLS 1.3). On failure the wire is closed;
- * -EKEYREJECTED: a certificate was refused, here or there. */
-int wire_start_tls(struct wire *w, struct tls *tls, struct mono deadline, struct err *e) MUST_CHECK;
-/* The same for any protocol and either side. Takes 'ssl' (NULL: no memory) over, and fills '*peer'. */
+/* Shakes hands; from here on bytes are protected. Takes 'ssl' (NULL: no memory) over. The other side has proven to be
+ * '*peer', of our group's CA, then; whether it accepts a caller is seen only with its first bytes (TLS 1.3). On failure
+ * the wire is closed; -EKEYREJECTED: a certificate was refused, here or there. */
 int wire_shake_hands(struct wire *w, SSL *ssl, struct tls_identity *peer, struct mono deadline,
                      struct err *e) MUST_CHECK;
 

@@ -449,7 +449,7 @@ static void killed(void *arg, bool power_lost)
     m->is_dying = true;
     if (m->execute) execute_cancel_all(m->execute);
     if (m->sessions) sessions_stop(m->sessions, sessions_closed, m);
-    if (m->consensus) consensus_stop(m->consensus, NULL, NULL);
+    if (m->consensus) consensus_stop(m->consensus);
     run_deferred(m);
     disk_crash(&m->disk, power_lost);
     while (m->incoming) {
