@@ -19,6 +19,7 @@ int err_set(struct err *e, int code, const char *format, ...)
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
     e->code = code;
+    e->line = 0;
     (void)TEXT_COPY(e->text, text);
     return code;
 }
@@ -35,6 +36,7 @@ int err_errno(struct err *e, int code, const char *format, ...)
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
     e->code = code;
+    e->line = 0;
     t = TEXT_ON(e->text);
     text_addf(&t, "%s: %s", text, strerror_r(-code, reason, sizeof reason));
     return code;

@@ -12,6 +12,7 @@ enum { ERR_TEXT_SIZE = 512 };
 struct err {
     int code;                 /* 0 or negative errno. */
     char text[ERR_TEXT_SIZE]; /* One sentence for an operator; cut at the end when too long. */
+    unsigned line;            /* Of the YAML file that has the mistake; else 0. */
 };
 
 /* Sets code and text. 'e' may be NULL. Returns 'code', which must be negative. */

@@ -39,10 +39,10 @@ int yaml_file_error(struct err *e, const char *path, unsigned line, const char *
     for (char *c = text; *c != '\0'; c++) {
         if ((unsigned char)*c < 0x20 || *c == 0x7f) *c = '?'; /* From the file: the message stays one line. */
     }
-    if (len > YAML_PATH_SHOWN_MAX) {
-        return err_set(e, -EINVAL, "...%s:%u: %s", path + len - YAML_PATH_SHOWN_MAX, line, text);
-    }
-    return err_set(e, -EINVAL, "%s:%u: %s", path, line, text);
+    size_t cut_n = len > YAML_PATH_SHOWN_MAX ? len - YAML_PATH_SHOWN_MAX : 0;
+    int rv = err_set(e, -EINVAL, "%s%s:%u: %s", cut_n > 0 ? "..." : "", path + cut_n, line, text);
+    if (e != NULL) e->line = line;
+    return rv;
 }
 
 #define FAIL(b, line, ...) yaml_file_error((b)->e, (b)->file->path, line, __VA_ARGS__)

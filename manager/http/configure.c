@@ -3,20 +3,15 @@
 
 #include <openssl/evp.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "deploy/configure/package.h"
 #include "manager/ops/report.h"
 
-#define FILE_NAME "answers"
-
 /* With the line, a form knows at which of its fields the mistake is. */
 static void refuse(struct http *http, const struct err *e)
 {
-    static const char before[] = FILE_NAME ":";
     json_t *json = json_pack("{s:o}", "error", report_string(e->text));
-    if (strncmp(e->text, before, strlen(before)) == 0)
-        MUST(json_object_set_new(json, "line", json_integer(strtol(e->text + strlen(before), NULL, 10))) == 0);
+    if (e->line != 0) MUST(json_object_set_new(json, "line", json_integer(e->line)) == 0);
     http_send_json(http, HTTP_STATUS_BAD_REQUEST, NULL, json);
 }
 
@@ -46,7 +41,7 @@ void configure_answer(struct http *http, const char *file)
     static struct answers answers;
     static struct package package;
     struct err e = {0};
-    if (answers_parse(&answers, FILE_NAME, file, &e) != 0) {
+    if (answers_parse(&answers, "answers", file, &e) != 0) {
         refuse(http, &e);
         return;
     }
