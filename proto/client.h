@@ -165,6 +165,7 @@ struct client_answer {
     enum client_code code;
     enum client_refusal refusal; /* Where 'code' and the JSON do not tell it; read it by client_refusal_of(). */
     char text[1024];             /* For operators; empty when the JSON is enough. */
+    size_t reason_at;            /* Not sent: where the words end with which many refusals begin. */
     char leader[FSM_ADDRESS_SIZE];
     uint64_t index;              /* Last applied by the manager that answers; 0: not stated. */
     char *json;                  /* malloc'd, NUL-terminated, or NULL; the holder frees it (client_answer_fini). */

@@ -541,7 +541,7 @@ static bool is_held_by_hook(const struct answer_world *w, const struct client_re
     struct text why = TEXT_ON(buffer);
     enum gate_answer gate = w->gate != NULL ? w->gate(w->ctx, command, &why) : GATE_OPEN;
     if (gate == GATE_OPEN) return false;
-    say(a, CLIENT_REFUSED, "nothing was changed: %s", buffer);
+    SAY_UNCHANGED(a, CLIENT_REFUSED, "%s", buffer);
     if (gate == GATE_VETOED) {
         attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_UNSAFE)));
         return true;
@@ -686,8 +686,8 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
         return;
     }
     if (status == -EAGAIN || status == -ENOSPC) {
-        say(a, CLIENT_FAILED, "nothing was changed: %s", status == -ENOSPC ? "the leader's disk is full" :
-            "the leader is overloaded; try again");
+        SAY_UNCHANGED(a, CLIENT_FAILED, "%s", status == -ENOSPC ? "the leader's disk is full" :
+                      "the leader is overloaded; try again");
         return;
     }
     if (status != 0) {

@@ -219,8 +219,8 @@ static enum answer_kind answer_trial(struct trial *t, const struct client_reques
 {
     if (!is_read(t, r)) {
         attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_BUSY)));
-        return say(a, CLIENT_FAILED, "nothing was changed: the leader has not read all servers since this command "
-                                     "began; see `regent status`, and try again");
+        return SAY_UNCHANGED(a, CLIENT_FAILED, "the leader has not read all servers since this command "
+                                               "began; see `regent status`, and try again");
     }
     if (code == FSM_OK && !r->dry_run) return ANSWER_PROPOSE;
     attach(a, json_pack("{s:b, s:s, s:o, s:O, s:o}", "dry_run", (int)r->dry_run, "result", fsm_code_name(code), "steps",

@@ -28,7 +28,7 @@ static bool try_restore(const struct trial *t, const struct client_request *r, s
         answer = t->real->ask_agent(t->real->ctx, host, &question, (int64_t)r->number);
         if (answer == NULL) {
             attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_BUSY)));
-            say(a, CLIENT_REFUSED, "nothing was changed: the agent of %s checks the backup; try again", job->server);
+            SAY_UNCHANGED(a, CLIENT_REFUSED, "the agent of %s checks the backup; try again", job->server);
             return false;
         }
         doubt = answer->text;

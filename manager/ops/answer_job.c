@@ -46,14 +46,14 @@ enum answer_kind answer_agent_list(const struct answer_world *w, const struct cl
 static enum answer_kind ask_again(struct client_answer *a, const char *cluster)
 {
     attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_BUSY)));
-    return say(a, CLIENT_REFUSED, "nothing was changed: plans run on %s, or its servers are not read yet; see `regent "
-                                  "status`, and try again", cluster);
+    return SAY_UNCHANGED(a, CLIENT_REFUSED, "plans run on %s, or its servers are not read yet; see `regent "
+                                            "status`, and try again", cluster);
 }
 
 static bool ask_again_for_agent(struct client_answer *a, const char *server)
 {
     attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_BUSY)));
-    say(a, CLIENT_REFUSED, "nothing was changed: the agent of %s is not connected at this moment; try again", server);
+    SAY_UNCHANGED(a, CLIENT_REFUSED, "the agent of %s is not connected at this moment; try again", server);
     return true;
 }
 

@@ -61,7 +61,7 @@ static enum answer_kind judge(const struct answer_world *w, const struct fsm_clu
     const char *problem = maintenance_judge(&input, c);
     if (problem == NULL) return ANSWER_PROPOSE;
     attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_UNSAFE)));
-    return say(a, CLIENT_REFUSED, "%s: %s: %s", fsm_code_text(FSM_UNSAFE), r->server, problem);
+    return SAY_UNSAFE(a, "%s: %s", r->server, problem);
 }
 
 enum answer_kind answer_maintenance(const struct answer_world *w, const struct client_request *r,

@@ -86,8 +86,14 @@ static inline enum answer_kind say(struct client_answer *a, enum client_code cod
     vsnprintf(a->text, sizeof(a->text), format, args);
     va_end(args);
     a->code = code;
+    a->reason_at = 0;
     return ANSWER_NOW;
 }
+
+/* As say(), behind words that answer_reason() leaves out. */
+#define SAY_UNCHANGED(a, code, ...) (say(a, code, __VA_ARGS__), answer_add_head(a, "nothing was changed"))
+#define SAY_UNSAFE(a, ...) (say(a, CLIENT_REFUSED, __VA_ARGS__), answer_add_head(a, fsm_code_text(FSM_UNSAFE)))
+enum answer_kind answer_add_head(struct client_answer *a, const char *head);
 
 /* Puts '*json' into the answer and releases it. */
 static inline void attach(struct client_answer *a, json_t *json)

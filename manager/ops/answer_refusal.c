@@ -27,7 +27,7 @@ void answer_refuse(struct client_answer *a, enum fsm_code code, const char *text
 {
     a->refusal = client_refusal_named(fsm_code_name(code));
     if (text[0] == '\0') say(a, answer_code_of(code), "%s", fsm_code_text(code));
-    else if (code == FSM_UNSAFE) say(a, answer_code_of(code), "%s: %s", fsm_code_text(code), text);
+    else if (code == FSM_UNSAFE) SAY_UNSAFE(a, "%s", text);
     else say(a, answer_code_of(code), "%s", text);
 }
 
@@ -58,12 +58,18 @@ void answer_offer_retry(const struct answer_world *w, const struct client_reques
     attach(a, json);
 }
 
+enum answer_kind answer_add_head(struct client_answer *a, const char *head)
+{
+    char reason[sizeof a->text];
+    (void)TEXT_COPY(reason, a->text);
+    struct text t = TEXT_ON(a->text);
+    text_addf(&t, "%s: ", head);
+    a->reason_at = t.len;
+    text_add(&t, reason);
+    return ANSWER_NOW;
+}
+
 const char *answer_reason(const struct client_answer *a)
 {
-    const char *const heads[] = {fsm_code_text(FSM_UNSAFE), "nothing was changed"};
-    for (size_t i = 0; i < ARRAY_LEN(heads); i++) {
-        size_t len = strlen(heads[i]);
-        if (strncmp(a->text, heads[i], len) == 0 && strncmp(a->text + len, ": ", 2) == 0) return a->text + len + 2;
-    }
-    return a->text;
+    return a->text + a->reason_at;
 }

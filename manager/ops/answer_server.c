@@ -14,8 +14,8 @@ bool answer_awaits_reading(const struct answer_world *w, const struct client_req
     if (is_seen && (since_ms == 0 || servers_are_read(input, fsm_server_find(cluster, r->server), since_ms)))
         return false;
     attach(a, json_pack("{s:s}", "result", fsm_code_name(FSM_BUSY)));
-    say(a, CLIENT_FAILED, "nothing was changed: %s has not read the servers of %s since this command began; see "
-                          "`regent status`, and try again", w->node->name, r->cluster);
+    SAY_UNCHANGED(a, CLIENT_FAILED, "%s has not read the servers of %s since this command began; see "
+                                    "`regent status`, and try again", w->node->name, r->cluster);
     return true;
 }
 
@@ -54,7 +54,7 @@ enum answer_kind answer_server(const struct answer_world *w, const struct client
     if (problem == NULL) return ANSWER_PROPOSE;
     /* A running plan may be the cause: it restarts receivers. */
     attach(a, json_pack("{s:s}", "result", fsm_code_name(cluster->plan != 0 ? FSM_BUSY : FSM_UNSAFE)));
-    return say(a, CLIENT_REFUSED, "%s: %s: %s", fsm_code_text(FSM_UNSAFE), r->server, problem);
+    return SAY_UNSAFE(a, "%s: %s", r->server, problem);
 }
 
 void say_server_changed(const struct answer_world *w, const struct client_request *r, const struct fsm_result *result,

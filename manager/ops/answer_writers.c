@@ -11,7 +11,7 @@ bool answer_is_held_by_writer(const struct answer_world *w, const struct client_
     if (cluster->flavour != FLAVOUR_MARIADB) return false; /* super_read_only stops every account. */
     const char *master = cluster->servers[cluster->master].name;
     if (!w->await_writers(w->ctx, fsm_cluster_index(w->state, cluster), !r->dry_run)) {
-        say(a, CLIENT_REFUSED, "nothing was changed: the clients of %s are being watched; try again", master);
+        SAY_UNCHANGED(a, CLIENT_REFUSED, "the clients of %s are being watched; try again", master);
         attach(a, json_pack("{s:s, s:b}", "result", fsm_code_name(FSM_BUSY), "awaits_watch", 1));
         answer_offer_retry(w, r, a);
         return true;

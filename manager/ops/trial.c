@@ -100,6 +100,7 @@ static bool try_one(struct trial *t, const struct client_request *r, struct fsm_
                     struct client_answer *a)
 {
     struct fsm_result result;
+    a->reason_at = 0;
     if (answer_judge(&t->world, r, command, a) != ANSWER_PROPOSE) return false;
     command->id = (struct fsm_request_id){.client = 1};
     fsm_try(t->copy, command, &result);
@@ -110,7 +111,7 @@ static bool try_one(struct trial *t, const struct client_request *r, struct fsm_
     return false;
 }
 
-/* A master that goes into maintenance is switched over by the client, which withdraws its request if that fails. */
+/* A master that goes into maintenance is switched over next, and its maintenance is withdrawn if that fails. */
 static bool try_move(struct trial *t, const struct client_request *r, struct client_answer *a)
 {
     const struct fsm_cluster *after = &t->copy->clusters[t->input.cluster];
