@@ -17,6 +17,7 @@ struct screen {
     size_t notes_n, plan_steps_n; /* That are printed. */
     bool has_named_hooks;
     char job[3 * FSM_TEXT_SIZE]; /* Its last line. */
+    char job_phase[FSM_TEXT_SIZE];
     struct mono shown_at;
 };
 
@@ -65,11 +66,14 @@ static void show_job(struct screen *s, json_t *job)
     struct text t = TEXT_ON(line);
     text_addf(&t, "%s: ", field(job, "server"));
     describe_job(job, &t);
-    size_t same = strcspn(line, ",");
-    bool is_progress = strncmp(line, s->job, same) == 0 && line[same] == ',';
+    char phase[sizeof s->job_phase];
+    struct text key = TEXT_ON(phase);
+    text_addf(&key, "%s %s %s %s", field(job, "kind"), field(job, "state"), field(job, "step"), field(job, "peer"));
+    bool is_progress = text_equal(phase, s->job_phase) && text_equal(field(job, "state"), "running");
     if (text_equal(line, s->job)) return;
     if (is_progress && mono_since_ms(clock_mono(), s->shown_at) < JOB_PROGRESS_MS) return;
     (void)TEXT_COPY(s->job, line);
+    (void)TEXT_COPY(s->job_phase, phase);
     s->shown_at = clock_mono();
     print_line(s->out, "", line);
 }
