@@ -45,7 +45,7 @@ static void those_without_room_are_counted(void **state)
 {
     (void)state;
     static struct config config;
-    struct alarms *a = alarms_new(&config, NULL, &(struct serve_hooks){NULL, fill_world});
+    struct alarms *a = alarms_new(&config, NULL, &(struct serve_hooks){NULL, fill_world, NULL});
     warnings_n = 200;
     assert_search(a, 192, 8);
     critical_n = 70;
