@@ -132,7 +132,7 @@ static void put_all_options(const struct script *s)
     fputs(")\n        case $typed in\n", s->out);
     for (unsigned i = 0; i < commands_n; i++) {
         if (!takes_options(&commands[i])) continue;
-        fprintf(s->out, "        '%s'*) list+=(", commands[i].words);
+        fprintf(s->out, "        '%s'|'%s '*) list+=(", commands[i].words, commands[i].words);
         put_options(s, &commands[i]);
         fputs(") ;;\n", s->out);
     }
