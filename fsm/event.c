@@ -26,7 +26,7 @@ void fsm_event_add(struct fsm_apply *a, const struct fsm_cluster *cluster, const
         event->epoch = cluster->epoch;
     }
     FSM_TEXT_SET(event->kind, kind);
-    a->event = TEXT_ON(event->text);
+    a->event = text_on(event->text, a->state->version < FSM_VERSION_CODES ? FSM_TEXT_SIZE : FSM_EVENT_SIZE);
     a->state->events_n++;
 }
 

@@ -31,6 +31,7 @@ enum {
     FSM_NAME_SIZE = 64,
     FSM_ADDRESS_SIZE = 128, /* host:port */
     FSM_TEXT_SIZE = 256,    /* Reasons. */
+    FSM_EVENT_SIZE = 320,   /* The text of an event: codes may be longer than their words. */
     FSM_GTID_SIZE = 512,
     FSM_EVIDENCE_SIZE = 1536,
     FSM_BY_SIZE = 120,
@@ -651,7 +652,7 @@ struct fsm_event {
     char cluster[FSM_NAME_SIZE]; /* Empty: the group itself. */
     uint64_t epoch;
     char kind[FSM_NAME_SIZE]; /* Stable: "plan.begin", "plan.step", "server.quarantined", "verdict". */
-    char text[FSM_TEXT_SIZE]; /* This and the evidence are messages: fsm/phrase.h. */
+    char text[FSM_EVENT_SIZE]; /* This and the evidence are messages: fsm/phrase.h. */
     char evidence[FSM_EVIDENCE_SIZE];
     char by[FSM_BY_SIZE]; /* As in its command. */
 };

@@ -519,7 +519,7 @@ static void broken_states_are_noticed(void **arg)
     BREAKS(x, x->state->plans[0].found[4].set = true, "finding has a server");
     BREAKS(x, memset(x->state->plans[0].target, 'x', FSM_GTID_SIZE), "texts end");
     BREAKS(x, memset(x->state->plans[0].found[0].executed, 'x', FSM_GTID_SIZE), "texts end");
-    BREAKS(x, memset(x->state->events[0].text, 'x', FSM_TEXT_SIZE), "texts end");
+    BREAKS(x, memset(x->state->events[0].text, 'x', FSM_EVENT_SIZE), "texts end");
     BREAKS(x, c->plan = 77, "plan runs");
     BREAKS(x, c->plan = x->state->plans[0].token, "plan");
     BREAKS(x, c->epoch = 5, "in order");

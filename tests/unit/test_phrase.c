@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fsm/internal.h"
 #include "fsm/phrase_old.h"
 #include "fsm/version.h"
 #include "manager/ops/report.h"
@@ -121,6 +122,22 @@ static void a_message_that_was_cut_shows_its_beginning(void **arg)
     assert_string_equal(phrase_detail("plan.step", stored), "");
 }
 
+static void codes_take_no_room_from_the_detail_of_an_event(void **arg)
+{
+    static struct fsm_state state;
+    static const struct fsm_command command;
+    struct fsm_apply a = {.state = &state, .command = &command};
+    (void)arg;
+    memset(stored, 'x', sizeof stored - 1);
+    for (state.version = 2; state.version <= FSM_VERSION_CODES; state.version++) {
+        FSM_RECORD(&a, NULL, job_begins, "rebuild", "db1");
+        FSM_SAY(&a, job_ordered);
+        fsm_say_why(&a, stored);
+    }
+    assert_int_equal(strlen(state.events[0].text), FSM_TEXT_SIZE - 1);
+    assert_memory_equal(PHRASE_SHOWN(state.events[1].text), state.events[0].text, FSM_TEXT_SIZE - 1);
+}
+
 /* A group of version 2 has written these. The tests of the dashboard read their codes. */
 static void recorded_sentences_are_translated(void **arg)
 {
@@ -154,6 +171,7 @@ int main(void)
         cmocka_unit_test(older_groups_decide_by_what_is_written_for_them),
         cmocka_unit_test(values_and_details_make_no_codes),
         cmocka_unit_test(a_message_that_was_cut_shows_its_beginning),
+        cmocka_unit_test(codes_take_no_room_from_the_detail_of_an_event),
         cmocka_unit_test(recorded_sentences_are_translated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
