@@ -111,7 +111,8 @@ void traffic_run(struct agent *a)
         a->vip_at = mono_add_ms(now, RENEW_MS);
         if (writes != TRAFFIC_UNSURE && a->keeper != 0) (void)kill(-a->keeper, SIGKILL);
         if (writes != TRAFFIC_UNSURE) a->shared->vip_look = (struct vip_look){0};
-        if (is_own_address(a)) complain(a, &(struct err){-1, "vip.address is the server's own: choose a free one"});
+        if (is_own_address(a))
+            complain(a, &(struct err){.code = -1, .text = "vip.address is the server's own: choose a free one"});
         else if (writes == TRAFFIC_YES) hold(a);
         else if (writes == TRAFFIC_NO) release(a, a->report.is_running ? "mysqld takes no writes" : "mysqld has ended");
         else begin_keeping(a);
