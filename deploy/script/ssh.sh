@@ -19,6 +19,7 @@ BECOME_ROOT='echo "$0"; set -- env "SSH_CONNECTION=$SSH_CONNECTION" "$@"; [ "$(i
 # shellcheck disable=SC2016
 RUN_COMMAND='echo "$0"; "$@"; code=$?; exit $((code < '$BAD_CALL' ? code : 254))'
 SSH_LIMIT=(command)
+RUN_HERE=(command)
 
 bad_call() {
     echo "$*" >&2
@@ -83,7 +84,7 @@ over_ssh() { # DESTINATION WORD...
 
 as_root() { # NAME_OR_ADDRESS WORD...: root needs no key for its own host
     [[ $1 =~ ^[[:alnum:]._:][[:alnum:]._:-]*$ ]] || bad_call "\"$1\" is no host name or address" || return
-    if [ "$(id -u)" = 0 ] && is_here "$1"; then "${@:2}"; else over_ssh "$@"; fi
+    if [ "$(id -u)" = 0 ] && is_here "$1"; then "${RUN_HERE[@]}" "${@:2}"; else over_ssh "$@"; fi
 }
 
 if [ "${0##*/}" = ssh.sh ]; then
@@ -96,5 +97,7 @@ if [ "${0##*/}" = ssh.sh ]; then
     fi
     # The caller kills this shell after SECONDS. ssh must not stay behind, and must get the terminal's Ctrl-C.
     SSH_LIMIT=(timeout --foreground $(($1 + 5)))
+    # As after a login: the caller's variables, like APT_CONFIG, are not the command's.
+    RUN_HERE=(env -i HOME=/root PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin)
     "${@:2}"
 fi

@@ -116,8 +116,10 @@ static void root_needs_no_ssh_for_this_machine(void **state)
 {
     (void)state;
     stand_in("ssh", "exit 255");
-    const struct ssh_command here = {.host = "127.0.0.1", .words = {"true"}};
+    const struct ssh_command here = {.host = "127.0.0.1", .words = {"sh", "-c", "echo \"$HOME$APT_CONFIG\""}};
+    assert_int_equal(setenv("APT_CONFIG", "/of/the/operator", 1), 0);
     assert_int_equal(run_with(NULL, here), 0);
+    assert_string_equal(result.out, "/root\n");
     stand_in("id", "echo 1000");
     assert_int_equal(run_with(NULL, here), -EHOSTUNREACH);
     assert_true(ssh_is_this_machine("localhost") && !ssh_is_this_machine(FAR));
