@@ -238,6 +238,22 @@ static void name_needs_its_version_and_outlasts_a_snapshot(void **unused)
     free(data);
 }
 
+static void lost_verification_is_not_an_incomplete_one(void **unused)
+{
+    (void)unused;
+    order(END_OF_VERIFICATION, CLIENT_VERIFY, 0);
+    answer(CLIENT_VERIFY, CLIENT_OK, "{'token': 8}");
+    answer(CLIENT_VERIFY_SHOW, CLIENT_NO_LEADER, NULL);
+    pass_s(31);
+    answer(CLIENT_VERIFY_SHOW, CLIENT_NO_LEADER, NULL);
+    assert_ended(CLIENT_NO_LEADER, "said");
+
+    order(END_OF_VERIFICATION, CLIENT_VERIFY, 0);
+    answer(CLIENT_VERIFY, CLIENT_OK, "{'token': 8}");
+    answer(CLIENT_VERIFY_SHOW, CLIENT_FAILED, NULL);
+    assert_ended(CLIENT_FAILED, "said");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -250,6 +266,7 @@ int main(void)
         cmocka_unit_test(job_is_followed_while_it_works),
         cmocka_unit_test(start_follows_the_rebuild_of_its_server),
         cmocka_unit_test(name_needs_its_version_and_outlasts_a_snapshot),
+        cmocka_unit_test(lost_verification_is_not_an_incomplete_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

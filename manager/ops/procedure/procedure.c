@@ -125,8 +125,8 @@ static void fail(struct procedure *p, enum client_code code, const char *why)
 {
     struct text t = TEXT_ON(p->text);
     bool is_switching = stage_of(p) == STAGE_SWITCHOVER || (stage_of(p) == STAGE_PLAN && p->end != END_OF_PLAN);
-    /* These two codes would say that nothing has changed. */
-    if (code == CLIENT_NO_LEADER && p->has_changed) code = CLIENT_UNKNOWN;
+    /* These two codes would say that nothing has changed. Of a verification, CLIENT_UNKNOWN says "nothing differs". */
+    if (code == CLIENT_NO_LEADER && p->has_changed && stage_of(p) != STAGE_VERIFICATION) code = CLIENT_UNKNOWN;
     if (code == CLIENT_REFUSED && stage_of(p) == STAGE_COPY) code = CLIENT_FAILED;
     if (code == CLIENT_UNKNOWN) p->refusal = REFUSAL_none;
     if (is_switching) text_addf(&t, "%s may still be the master, so do not stop it: ", p->order.server);
@@ -224,6 +224,7 @@ static enum client_code judge_silence(struct look *l, const struct client_answer
         return a->code;
     }
     text_addf(&l->text, "the change has begun, but no leader tells how it has ended: %s", a->text);
+    if (stage_of(l->p) == STAGE_VERIFICATION && (!is_leaderless(a) || is_overdue(l->p))) return a->code;
     /* An operator who moves a master must learn at once that the managers are gone. */
     return is_leaderless(a) && stage_of(l->p) != STAGE_PLAN ? CLIENT_MORE : CLIENT_UNKNOWN;
 }
