@@ -254,6 +254,31 @@ static void lost_verification_is_not_an_incomplete_one(void **unused)
     assert_ended(CLIENT_FAILED, "said");
 }
 
+static void api_waits_two_minutes_for_a_stalled_job(void **unused)
+{
+    (void)unused;
+    lead_anew(END_OF_START, CLIENT_JOB, JOB_START);
+    strcpy(p.order.by, "api:anna");
+    answer(CLIENT_JOB, CLIENT_OK, "{'token': 8}");
+    pass_s(119);
+    show(STATUS(REPLICA, JOB(8, "start", "running")));
+    pass_s(2);
+    show(STATUS(REPLICA, JOB(8, "start", "running")));
+    assert_ended(CLIENT_UNKNOWN, "the job waits");
+}
+
+static void replaced_job_fails_only_in_the_api(void **unused)
+{
+    (void)unused;
+    for (int is_api = 0; is_api < 2; is_api++) {
+        order(END_OF_JOB, CLIENT_JOB, JOB_REBUILD);
+        p.limit_ms = is_api ? 120000 : 0;
+        answer(CLIENT_JOB, CLIENT_OK, is_api ? "{'token': 8}" : "{'token': 8, 'repeated': true}");
+        show(STATUS(REPLICA, JOB(9, "stop", "running")));
+        assert_ended(is_api ? CLIENT_FAILED : CLIENT_UNKNOWN, "another one");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -267,6 +292,8 @@ int main(void)
         cmocka_unit_test(start_follows_the_rebuild_of_its_server),
         cmocka_unit_test(name_needs_its_version_and_outlasts_a_snapshot),
         cmocka_unit_test(lost_verification_is_not_an_incomplete_one),
+        cmocka_unit_test(api_waits_two_minutes_for_a_stalled_job),
+        cmocka_unit_test(replaced_job_fails_only_in_the_api),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -64,6 +64,12 @@ void stage_set_result(struct procedure *p, json_t *result)
     p->result = result;
 }
 
+/* The leader is not told the limit, only who has asked. */
+bool stage_is_for_api(const struct procedure *p)
+{
+    return p->limit_ms != 0 || strncmp(p->order.by, "api:", strlen("api:")) == 0;
+}
+
 /* The order of a maintenance may name only a server; its answer has the cluster too. */
 static void resolve_names(struct procedure *p)
 {
@@ -213,6 +219,7 @@ static bool is_overdue(const struct procedure *p)
 {
     int64_t patience_ms = stage_waits[stage_of(p)].patience_ms;
     if (stage_of(p) == STAGE_PLAN) patience_ms += (int64_t)p->order.kill_after_s * 1000 * KILLING_STEPS_N;
+    if (stage_of(p) == STAGE_JOB && stage_is_for_api(p)) patience_ms *= 2; /* It promises two minutes. */
     return mono_since_ms(p->now, p->progress_at) > patience_ms || is_over_limit(p);
 }
 

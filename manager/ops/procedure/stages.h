@@ -40,6 +40,8 @@ extern const struct stage_wait stage_waits[STAGES_N];
 json_t *stage_before(const struct procedure *p);
 /* Takes the reference. */
 void stage_set_result(struct procedure *p, json_t *result);
+/* True when the API has ordered it. Some of its statuses differ from the exit codes of the command line. */
+bool stage_is_for_api(const struct procedure *p);
 /* False: open temporary tables of the server do not hold the procedure up. */
 bool stage_minds_temporary_tables(const struct procedure *p);
 

@@ -50,11 +50,11 @@ static enum client_code judge_plan(struct look *l)
     return flag_at(plan, "undone") ? CLIENT_REFUSED : CLIENT_FAILED;
 }
 
-/* A call that is repeated too late must not be told to repeat again. */
+/* A client of the API must not be told to repeat its call: the result will not come back. */
 static enum client_code judge_superseded(struct look *l, const char *what)
 {
     text_addf(&l->text, "the %s has ended, and another one has begun: `regent events` has its result", what);
-    return flag_at(stage_before(l->p), "repeated") ? CLIENT_FAILED : CLIENT_UNKNOWN;
+    return stage_is_for_api(l->p) ? CLIENT_FAILED : CLIENT_UNKNOWN;
 }
 
 /* A job keeps its kind through its retries, which have greater ids. The leader may have chosen the server. */
