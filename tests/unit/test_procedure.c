@@ -279,6 +279,16 @@ static void replaced_job_fails_only_in_the_api(void **unused)
     }
 }
 
+static void switchover_that_cannot_begin_is_a_refusal_in_the_api(void **unused)
+{
+    (void)unused;
+    begin_switchover();
+    strcpy(p.order.by, "api:anna");
+    answer(CLIENT_SWITCHOVER, CLIENT_FAILED, NULL);
+    answer(CLIENT_MAINTENANCE_OFF, CLIENT_OK, "{}");
+    assert_ended(CLIENT_REFUSED, "do not stop it");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -294,6 +304,7 @@ int main(void)
         cmocka_unit_test(lost_verification_is_not_an_incomplete_one),
         cmocka_unit_test(api_waits_two_minutes_for_a_stalled_job),
         cmocka_unit_test(replaced_job_fails_only_in_the_api),
+        cmocka_unit_test(switchover_that_cannot_begin_is_a_refusal_in_the_api),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -142,7 +142,7 @@ static void fail(struct procedure *p, enum client_code code, const char *why)
                   p->order.cluster, p->order.server);
     }
     if (is_switching && code != CLIENT_UNKNOWN) { /* A master that stays must not keep its maintenance. */
-        p->switchover_code = code;
+        p->switchover_code = stage_of(p) == STAGE_SWITCHOVER && stage_is_for_api(p) ? CLIENT_REFUSED : code;
         skip_to(p, STAGE_WITHDRAWAL);
     } else {
         p->code = code;
