@@ -289,6 +289,14 @@ static void switchover_that_cannot_begin_is_a_refusal_in_the_api(void **unused)
     assert_ended(CLIENT_REFUSED, "do not stop it");
 }
 
+static void refused_maintenance_has_its_key(void **unused)
+{
+    (void)unused;
+    lead_anew(END_OF_PREPARATION, CLIENT_MAINTENANCE_ON, 0);
+    answer(CLIENT_MAINTENANCE_ON, CLIENT_REFUSED, "{'result': 'unsafe'}");
+    assert_true(json_is_null(json_object_get(p.result, "maintenance")));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -305,6 +313,7 @@ int main(void)
         cmocka_unit_test(api_waits_two_minutes_for_a_stalled_job),
         cmocka_unit_test(replaced_job_fails_only_in_the_api),
         cmocka_unit_test(switchover_that_cannot_begin_is_a_refusal_in_the_api),
+        cmocka_unit_test(refused_maintenance_has_its_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -342,6 +342,9 @@ static void add_failure_to_result(struct procedure *p)
     p->refusal = client_refusal_of(&end);
     if (!json_is_object(p->result) || p->text[0] == '\0') return;
     report_add_failure(p->result, p->refusal, p->text);
+    bool shows_window = (p->end == END_OF_PREPARATION || p->end == END_OF_RETURN) && !p->order.dry_run;
+    if (shows_window && json_object_get(p->result, "maintenance") == NULL)
+        MUST(json_object_set(p->result, "maintenance", json_null()) == 0);
 }
 
 void procedure_take(struct procedure *p, struct client_answer *a, struct mono now)
