@@ -16,6 +16,11 @@ static enum http_status status_of(enum client_code code, enum client_refusal ref
     return HTTP_STATUS_UNPROCESSABLE_ENTITY;
 }
 
+static bool is_accepted(const struct call *c)
+{
+    return !c->order.waits || procedure_is_accepted(c->route->end);
+}
+
 static void finish(struct call *c)
 {
     const struct procedure *p = &c->procedure;
@@ -28,7 +33,7 @@ static void finish(struct call *c)
         if (warning != NULL) MUST(json_object_set(c->body, "warning", warning) == 0);
     }
     if (p->code == CLIENT_OK) {
-        c->status = p->skips_wait && !p->order.dry_run ? HTTP_STATUS_ACCEPTED : HTTP_STATUS_OK;
+        c->status = is_accepted(c) && !p->order.dry_run ? HTTP_STATUS_ACCEPTED : HTTP_STATUS_OK;
     } else {
         c->status = status_of(p->code, p->refusal);
         report_add_failure(c->body, p->refusal, p->text);
@@ -39,7 +44,7 @@ void call_begin(struct call *c, uint64_t client)
 {
     struct procedure *p = &c->procedure;
     *p = (struct procedure){.end = c->route->end, .order = c->order.request, .limit_ms = JOB_MS};
-    p->skips_wait = !c->order.waits || procedure_is_accepted(p->end);
+    p->skips_wait = is_accepted(c) || p->end == END_OF_START; /* That is done when mysqld runs. */
     p->order.id = (struct fsm_request_id){.client = client, .seq = clock_random()};
     procedure_begin(p, clock_mono());
     ask_begin(&c->ask, &p->next, 0);
