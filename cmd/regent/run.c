@@ -82,9 +82,11 @@ bool take_name(char to[FSM_NAME_SIZE], const char *name)
 
 /* An unset variable of a script must not mean the whole cluster, or the leader's choice. For a failover it has always
  * meant the backup. Returns what 'p' names, or NULL when it may be empty. */
-static const char *find_required_name(enum param p, enum client_op op)
+static const char *find_required_name(enum param p, const struct client_request *r)
 {
-    if (!client_op_is(op, OP_CHANGES) || op == CLIENT_FAILOVER) return NULL;
+    if (!client_op_is(r->op, OP_CHANGES) || r->op == CLIENT_FAILOVER) return NULL;
+    /* For these the leader refuses it, as it does any unknown name. */
+    if (client_op_is(r->op, OP_SERVER) || r->op == CLIENT_SERVER_CHANGE || r->job.act == JOB_ACT_END) return NULL;
     if (p == P_TO) return "server";
     return p == P_SERVER || p == P_BACKUP ? params[p].key : NULL;
 }
@@ -97,8 +99,8 @@ static enum client_code take_value(enum param p, const char *text, struct client
         rv = err_set(&e, -EINVAL, "a plan is named by its number, not \"%s\": see `regent plan list`", text);
     if (p == P_TABLE && (rv != 0 || text[0] == '\0'))
         rv = err_set(&e, -EINVAL, "--table wants DATABASE.TABLE, of at most %zu bytes", sizeof r->text - 1);
-    if (text[0] == '\0' && find_required_name(p, r->op) != NULL)
-        rv = err_set(&e, -EINVAL, "the name of the %s is empty", find_required_name(p, r->op));
+    if (text[0] == '\0' && find_required_name(p, r) != NULL)
+        rv = err_set(&e, -EINVAL, "the name of the %s is empty", find_required_name(p, r));
     if (rv == 0) return CLIENT_OK;
     fprintf(stderr, "regent: %s\n", e.text);
     return p == P_CLUSTER_FILE || p == P_CHANNEL_FILE ? CLIENT_FAILED : CLIENT_USAGE;
