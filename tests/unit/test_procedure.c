@@ -11,6 +11,7 @@
 #include "fsm/apply.h"
 #include "fsm/limits.h"
 #include "fsm/version.h"
+#include "manager/ops/procedure/leader.h"
 #include "manager/ops/procedure/procedure.h"
 #include "proto/convert.h"
 
@@ -297,6 +298,29 @@ static void refused_maintenance_has_its_key(void **unused)
     assert_true(json_is_null(json_object_get(p.result, "maintenance")));
 }
 
+static void leader_refuses_an_end_that_does_not_fit(void **unused)
+{
+    (void)unused;
+    static const struct client_request orders[] = {
+        {.op = CLIENT_STATUS, .end = END_OF_STOP},
+        {.op = CLIENT_JOB, .end = END_OF_ADDITION},
+        {.op = CLIENT_JOB, .end = END_OF_JOB},
+        {.op = CLIENT_JOB, .end = END_OF_STOP, .dry_run = true},
+    };
+    static const struct report_node node = {.established = true};
+    static struct procedures procedures;
+    fsm_init(&state);
+    state.version = FSM_VERSION_PROCEDURES;
+    for (size_t i = 0; i < ARRAY_LEN(orders); i++) {
+        struct client_answer a;
+        procedures_answer(&procedures, &(struct answer_world){.state = &state, .node = &node}, &orders[i], &a);
+        assert_int_equal(a.code, CLIENT_USAGE);
+        assert_non_null(strstr(a.text, "begins no operation"));
+        assert_int_equal(procedures.all_n, 0);
+        client_answer_fini(&a);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -314,6 +338,7 @@ int main(void)
         cmocka_unit_test(replaced_job_fails_only_in_the_api),
         cmocka_unit_test(switchover_that_cannot_begin_is_a_refusal_in_the_api),
         cmocka_unit_test(refused_maintenance_has_its_key),
+        cmocka_unit_test(leader_refuses_an_end_that_does_not_fit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
