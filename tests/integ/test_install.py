@@ -117,7 +117,7 @@ echo "${COMPREPLY[@]}"
     ("--connect host:1 plan sh", "show"),
     ("events --la", "--last"),
     ("failover shop --dr", "--dry-run"),
-    ("failover-repl --ma", "--master"),
+    ("failover-repl --mas", "--master"),
     ("cluster check |", "-o default"),
     ("recover --data-dir |", "-o default"),
     ("failover shop --to |", ""),
