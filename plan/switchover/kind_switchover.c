@@ -144,7 +144,12 @@ static uint8_t find_culprit(const struct work *w, bool only_failed)
 
 static void add_culprit(const struct work *w, struct text *t)
 {
-    uint8_t server = find_culprit(w, false);
+    uint8_t server = find_culprit(w, false), to = w->plan->to;
+    /* A commit that waits for a lost acker holds up the freeze as a lock does, and no session is to blame for it. */
+    if (w->plan->step == STEP_FREEZE && server == w->plan->from && repair_is_lost(w, to)) {
+        WORK_SAY(w, t, failed_on, work_name(w, to), "it does not answer: bring it back");
+        return;
+    }
     if (server != FSM_SERVER_NONE) work_say_cause(w, server, t);
     if (server == FSM_SERVER_NONE) WORK_SAY(w, t, lags, work_name(w, w->plan->to));
     else if (has_failed(last_outcome(w, server)))

@@ -9,6 +9,7 @@ import threading
 
 import pymysql
 import pytest
+from fixtures import variant
 from jepsen.stage.cluster import TABLE
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.managers import SWITCHOVER_TRIES, Follow, repeated
@@ -172,7 +173,8 @@ FREEZE_WAITS = {"mariadb": "IS_USED_LOCK('regent.close') AND STATE = 'Waiting fo
                 "mysql": "STATE = 'Waiting for global read lock' AND USER = 'regent-control'"}
 
 
-def test_candidate_dies_during_the_freeze(stage, background):
+@pytest.mark.parametrize("freezes", [True, variant(False)], ids=["frozen", "held-up"])
+def test_candidate_dies_during_the_freeze(stage, background, freezes):
     """A lock keeps the freeze waiting until the candidate, which is also the acker, is dead."""
     db1, db2, db3 = set_up(stage)
     locker = session(db1, "CREATE TABLE shop.t (id INT PRIMARY KEY)", "LOCK TABLES shop.t WRITE")
@@ -180,8 +182,10 @@ def test_candidate_dies_during_the_freeze(stage, background):
     wait_for("the freeze waits", 20, lambda: db1.sql(
         f"SELECT 1 FROM information_schema.PROCESSLIST WHERE {FREEZE_WAITS[stage.scene.flavour]}"))
     db2.kill()
-    locker.execute("UNLOCK TABLES")
+    if freezes:
+        locker.execute("UNLOCK TABLES")
     code, _, err = result.result()
+    locker.close()
     assert code == 5 and "db1 stays master. db2: " in err, err
     stage.write(10)
     assert stage.group.status_now("shop")["epoch"] == 1
