@@ -3,6 +3,7 @@
  * Failure modes: its acker is lost before it opens (another acker attaches first); the old master boots open meanwhile
  * (it is closed again first); the answer is lost (a probe shows that the new master is open). */
 #include "lib/base/mark.h"
+#include "lib/base/mutant.h"
 #include "plan/evidence.h"
 #include "plan/failover/failover.h"
 #include "plan/rules/choose.h"
@@ -80,7 +81,7 @@ static bool replace_before_opening(struct work *w)
 
 void failover_open(struct work *w)
 {
-    MUST(w->plan->step == STEP_OPEN);
+    MUST(w->plan->step == STEP_OPEN || MUTANT(resume_wrong_step));
     uint8_t to = w->plan->to;
     if (is_open(w)) {
         (void)work_advance(w, STEP_REPOINT);
