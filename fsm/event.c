@@ -108,7 +108,7 @@ const char *fsm_names(const struct fsm_apply *a, const struct fsm_cluster *clust
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (fsm_set_has(servers, i)) text_addf(&t, "%s%s", t.len > 0 ? ", " : "", cluster->servers[i].name);
     }
-    if (t.len == 0) text_add(&t, a->state->version < 2 ? "nobody" : "none");
+    if (t.len == 0) text_add(&t, a->state->version < 2 ? "nobody" : "none"); /* Version 1 has stored that word. */
     return buffer;
 }
 

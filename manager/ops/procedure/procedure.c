@@ -64,7 +64,7 @@ void stage_set_result(struct procedure *p, json_t *result)
     p->result = result;
 }
 
-/* The leader is not told the limit, only who has asked. */
+/* Only the API sets 'limit_ms', which is not sent. So the leader recognises such a call by who has asked. */
 bool stage_is_for_api(const struct procedure *p)
 {
     return p->limit_ms != 0 || strncmp(p->order.by, "api:", strlen("api:")) == 0;
