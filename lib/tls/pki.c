@@ -18,7 +18,6 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/file.h"
-#include "lib/text_file.h"
 #include "lib/tls/pki_private.h"
 #include "lib/tls/tls_private.h"
 
@@ -65,16 +64,11 @@ static int save_pem(const char *path, char *pem, mode_t mode, struct err *e)
 
 static X509 *read_cert(const char *path, struct err *e)
 {
-    char *data;
-    size_t size;
-    X509 *cert;
-    BIO *bio;
+    BIO *bio = tls__open_pem(path, PEM_MAX, e);
 
-    if (text_file_read(path, PEM_MAX, &data, &size, e) != 0) return NULL;
-    bio = BIO_new_mem_buf(data, (int)size);
-    cert = bio != NULL ? PEM_read_bio_X509(bio, NULL, NULL, NULL) : NULL;
+    if (bio == NULL) return NULL;
+    X509 *cert = PEM_read_bio_X509(bio, NULL, NULL, NULL);
     BIO_free(bio);
-    free(data);
     ERR_clear_error();
     if (cert == NULL) (void)err_set(e, -EINVAL, "%s: it holds no certificate that can be read", path);
     return cert;
@@ -82,10 +76,8 @@ static X509 *read_cert(const char *path, struct err *e)
 
 static int read_ca_key(struct pki *p, struct err *e)
 {
-    char path[PATH_SIZE], *data;
+    char path[PATH_SIZE];
     struct stat st;
-    size_t size;
-    BIO *bio;
 
     path_in(p->dir, "ca", ".key", path);
     if (stat(path, &st) == 0 && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
@@ -93,13 +85,12 @@ static int read_ca_key(struct pki *p, struct err *e)
                        "%s: others may read or write the key of the CA (mode %04o): chmod 600 it, and if they were "
                        "strangers make a new CA (docs/tls.md)",
                        path, (unsigned)st.st_mode & 07777);
-    if (text_file_read(path, PEM_MAX, &data, &size, e) != 0)
+    BIO *bio = tls__open_pem(path, PEM_MAX, e);
+    if (bio == NULL)
         return err_wrap(e, -ENOENT, "the CA's key is needed for this; it may be a link to a medium that is not "
                                     "mounted");
-    bio = BIO_new_mem_buf(data, (int)size);
-    p->ca_key = bio != NULL ? PEM_read_bio_PrivateKey(bio, NULL, tls__no_passphrase, NULL) : NULL;
+    p->ca_key = PEM_read_bio_PrivateKey(bio, NULL, tls__no_passphrase, NULL);
     BIO_free(bio);
-    pki_wipe(data);
     if (p->ca_key == NULL || X509_check_private_key(p->ca, p->ca_key) != 1) {
         ERR_clear_error();
         return err_set(e, -EINVAL, "%s: it is not the key of ca.crt there", path);
@@ -168,7 +159,7 @@ const struct pki_entry *pki_entries(const struct pki *p, unsigned *n)
     return p->list.base;
 }
 
-static struct pki_entry *find_current(const struct pki *p, const char *name)
+const struct pki_entry *pki_current(const struct pki *p, const char *name)
 {
     for (unsigned i = 0; i < p->list.n; i++) {
         struct pki_entry *entry = &p->list.base[i];
@@ -176,11 +167,6 @@ static struct pki_entry *find_current(const struct pki *p, const char *name)
         if (entry->state == PKI_CURRENT && text_equal(entry->name, name)) return entry;
     }
     return NULL;
-}
-
-const struct pki_entry *pki_current(const struct pki *p, const char *name)
-{
-    return find_current(p, name);
 }
 
 uint64_t pki_next_id(const struct pki *p)
@@ -201,10 +187,7 @@ const char *pki_id_was_of(const struct pki *p, uint64_t id, const char *name)
 
 void pki_describe(const struct pki *p, struct pki_about *about)
 {
-    char path[PATH_SIZE], *data;
-    size_t size;
-    X509_CRL *crl = NULL;
-    BIO *bio;
+    char path[PATH_SIZE];
 
     memset(about, 0, sizeof *about);
     (void)X509_NAME_get_text_by_NID(X509_get_subject_name(p->ca), NID_commonName, about->ca_name,
@@ -213,13 +196,12 @@ void pki_describe(const struct pki *p, struct pki_about *about)
     path_in(p->dir, "ca", ".key", path);
     about->has_key = access(path, R_OK) == 0;
     path_in(p->dir, "crl", ".pem", path);
-    if (text_file_read(path, CRL_MAX, &data, &size, NULL) != 0) return;
-    bio = BIO_new_mem_buf(data, (int)size);
-    if (bio != NULL) crl = PEM_read_bio_X509_CRL(bio, NULL, NULL, NULL);
+    BIO *bio = tls__open_pem(path, CRL_MAX, NULL);
+    if (bio == NULL) return;
+    X509_CRL *crl = PEM_read_bio_X509_CRL(bio, NULL, NULL, NULL);
     if (crl != NULL) about->crl_until_s = tls_time_s(X509_CRL_get0_nextUpdate(crl));
     X509_CRL_free(crl);
     BIO_free(bio);
-    free(data);
     ERR_clear_error();
 }
 
@@ -336,7 +318,7 @@ static int give(struct pki *p, const struct pki_subject *wanted, struct pki_entr
         (void)TEXT_COPY(entry.hosts, s.hosts);
         entry.not_after_s = s.not_after_s;
         MUST(tls_serial_print(X509_get0_serialNumber(cert), entry.serial));
-        old = find_current(p, s.name);
+        old = pki_current(p, s.name);
         old_i = old != NULL ? (size_t)(old - p->list.base) : SIZE_MAX;
         rv = pki__list_add(&p->list, &entry, e); /* The list may have moved. */
         if (rv == 0 && old_i != SIZE_MAX) p->list.base[old_i].state = PKI_REPLACED;
@@ -350,7 +332,7 @@ static int give(struct pki *p, const struct pki_subject *wanted, struct pki_entr
 
 int pki_issue(struct pki *p, const struct pki_subject *s, struct pki_entry *issued, struct err *e)
 {
-    const struct pki_entry *old = find_current(p, s->name);
+    const struct pki_entry *old = pki_current(p, s->name);
 
     if (old != NULL)
         return err_set(e, -EEXIST,
@@ -369,7 +351,7 @@ int pki_issue(struct pki *p, const struct pki_subject *s, struct pki_entry *issu
 
 int pki_renew(struct pki *p, const char *name, int64_t not_after_s, struct pki_entry *issued, struct err *e)
 {
-    const struct pki_entry *old = find_current(p, name);
+    const struct pki_entry *old = pki_current(p, name);
     struct pki_subject s = {.not_before_s = now_s() - PKI_BACKDATE_S, .not_after_s = not_after_s};
 
     if (old == NULL)

@@ -1,7 +1,7 @@
 /* TLS contexts: opening, reloading, checking peers.
  *
- * Happy path: a set of files is read and checked (tls_files.c), two contexts are made over it, and each connection
- * takes one of them. In the handshake OpenSSL verifies the chain; then verify_peer() checks the names in the leaf.
+ * Happy path: a set of files is read and checked (tls_files.c), a context is made over it, and each connection
+ * uses that. In the handshake OpenSSL verifies the chain; then verify_peer() checks the names in the leaf.
  * Failure modes:
  * - A peer is refused: the reason is kept with its SSL, because OpenSSL keeps only a number and drops the certificate.
  * - Replaced files do not fit together: the set in force stays, and they are read again a minute later. */
@@ -154,9 +154,9 @@ static int set_rules(SSL_CTX *ctx, struct tls_set *set)
     return SSL_CTX_set1_chain(ctx, set->chain) == 1 ? 0 : -EINVAL;
 }
 
-SSL_CTX *tls__context_new(struct tls_set *set, bool is_accepting, struct err *e)
+SSL_CTX *tls__context_new(struct tls_set *set, struct err *e)
 {
-    SSL_CTX *ctx = SSL_CTX_new(is_accepting ? TLS_server_method() : TLS_client_method());
+    SSL_CTX *ctx = SSL_CTX_new(TLS_method());
 
     (void)pthread_once(&reason_once, make_reason_index);
     ERR_clear_error();
@@ -262,7 +262,7 @@ const struct tls_identity *tls_self(const struct tls *t)
 
 SSL *tls_accept_new(struct tls *t)
 {
-    SSL *ssl = SSL_new(t->set->accepting);
+    SSL *ssl = SSL_new(t->set->context);
 
     if (ssl != NULL) SSL_set_accept_state(ssl);
     return ssl;
@@ -272,7 +272,7 @@ SSL *tls_connect_new(struct tls *t, enum frame_protocol protocol)
 {
     const char *name = tls_alpn_name(protocol);
     unsigned char wire[1 + TLS_ALPN_SIZE];
-    SSL *ssl = SSL_new(t->set->calling);
+    SSL *ssl = SSL_new(t->set->context);
 
     MUST(strlen(name) <= TLS_ALPN_SIZE);
     wire[0] = (unsigned char)strlen(name);
@@ -295,7 +295,7 @@ static uint64_t anchor_of(SSL *ssl)
 
 int tls_peer(SSL *ssl, struct tls_identity *peer, enum frame_protocol *protocol, struct err *e)
 {
-    X509 *cert = SSL_get1_peer_certificate(ssl);
+    X509 *cert = SSL_get0_peer_certificate(ssl);
     int rv;
 
     memset(peer, 0, sizeof *peer);
@@ -303,7 +303,6 @@ int tls_peer(SSL *ssl, struct tls_identity *peer, enum frame_protocol *protocol,
         rv = err_set(e, -EACCES, "it has not proven who it is");
     else rv = judge(ssl, cert, peer, protocol, e);
     if (rv == 0) peer->anchor = anchor_of(ssl);
-    X509_free(cert);
     return rv;
 }
 

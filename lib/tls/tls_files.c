@@ -37,26 +37,26 @@ int tls__no_passphrase(char *to, int size, int is_writing, void *arg)
     return -1;
 }
 
-/* A file's bytes as a BIO over '*data', which the caller frees after the BIO. */
-static BIO *open_pem(const char *path, size_t max, char **data, struct err *e)
+BIO *tls__open_pem(const char *path, size_t max, struct err *e)
 {
+    char *data;
     size_t size;
-    BIO *bio;
-    int rv = text_file_read(path, max, data, &size, e);
+    int rv = text_file_read(path, max, &data, &size, e);
 
     if (rv == -EINVAL) {
         (void)err_set(e, rv, "%s: it is not text in PEM form; if it is in DER form, openssl converts it (-inform der)",
                       path);
     }
     if (rv != 0) return NULL;
-    bio = BIO_new_mem_buf(*data, (int)size);
-    if (bio == NULL) {
-        free(*data);
-        *data = NULL;
-        (void)err_errno(e, -ENOMEM, "read %s", path);
-    }
+    BIO *bio = BIO_new(BIO_s_secmem());
+    bool is_filled = bio != NULL && BIO_write(bio, data, (int)size) == (int)size && BIO_set_mem_eof_return(bio, 0) == 1;
+    OPENSSL_cleanse(data, size);
+    free(data);
     ERR_clear_error();
-    return bio;
+    if (is_filled) return bio;
+    BIO_free(bio);
+    (void)err_errno(e, -ENOMEM, "read %s", path);
+    return NULL;
 }
 
 /* Whether reading ended because there was no more, not because of a broken block. Empties the queue. */
@@ -73,8 +73,7 @@ static bool ended_well(void)
 static STACK_OF(X509) *read_certs(const char *path, int max, struct err *e)
 {
     STACK_OF(X509) *certs = sk_X509_new_null();
-    char *data = NULL;
-    BIO *bio = certs != NULL ? open_pem(path, PEM_SIZE_MAX, &data, e) : NULL;
+    BIO *bio = certs != NULL ? tls__open_pem(path, PEM_SIZE_MAX, e) : NULL;
     X509 *cert;
     int n;
 
@@ -82,7 +81,6 @@ static STACK_OF(X509) *read_certs(const char *path, int max, struct err *e)
         MUST(sk_X509_push(certs, cert) > 0);
     n = sk_X509_num(certs);
     BIO_free(bio);
-    free(data);
     if (bio != NULL && n > 0 && n <= max && ended_well()) return certs;
     if (bio != NULL && n > max) (void)err_set(e, -EINVAL, "%s: it holds more than %d certificates", path, max);
     else if (bio != NULL) (void)err_set(e, -EINVAL, "%s: it holds %s", path,
@@ -106,20 +104,18 @@ static int add_crl(struct tls_set *set, X509_CRL *crl)
 
 static int read_crls(struct tls_set *set, const char *path, struct err *e)
 {
-    char *data = NULL;
     X509_CRL *crl;
     BIO *bio;
     int rv = 0, n;
 
     if (path[0] == '\0') return 0;
-    bio = open_pem(path, CRL_SIZE_MAX, &data, e);
+    bio = tls__open_pem(path, CRL_SIZE_MAX, e);
     if (bio == NULL) return -EINVAL;
     while (rv == 0 && sk_X509_CRL_num(set->crls) <= CRLS_MAX &&
            (crl = PEM_read_bio_X509_CRL(bio, NULL, NULL, NULL)) != NULL)
         rv = add_crl(set, crl);
     n = sk_X509_CRL_num(set->crls);
     BIO_free(bio);
-    free(data);
     if (rv == 0 && n > 0 && n <= CRLS_MAX && ended_well()) {
         (void)X509_STORE_set_flags(set->store, X509_V_FLAG_CRL_CHECK);
         return 0;
@@ -165,17 +161,14 @@ static int check_key_mode(const char *path, struct err *e)
 
 static EVP_PKEY *read_key(const char *path, struct err *e)
 {
-    char *data = NULL;
     EVP_PKEY *key;
     BIO *bio;
 
     if (check_key_mode(path, e) != 0) return NULL;
-    bio = open_pem(path, PEM_SIZE_MAX, &data, e);
+    bio = tls__open_pem(path, PEM_SIZE_MAX, e);
     if (bio == NULL) return NULL;
     key = PEM_read_bio_PrivateKey(bio, NULL, tls__no_passphrase, NULL);
     BIO_free(bio);
-    OPENSSL_cleanse(data, strlen(data));
-    free(data);
     if (key == NULL)
         (void)err_set(e, -EINVAL, "%s: it holds no private key that can be read (PEM, without a passphrase)", path);
     ERR_clear_error();
@@ -204,8 +197,7 @@ static int read_own(struct tls_set *set, const struct tls_files *files, struct e
 void tls__set_free(struct tls_set *set)
 {
     if (set == NULL) return;
-    SSL_CTX_free(set->accepting);
-    SSL_CTX_free(set->calling);
+    SSL_CTX_free(set->context);
     X509_STORE_free(set->store);
     sk_X509_CRL_pop_free(set->crls, X509_CRL_free);
     sk_X509_pop_free(set->chain, X509_free);
@@ -228,9 +220,8 @@ static int read_all(struct tls_set *set, const struct tls_files *files, struct e
     if (rv == 0) rv = read_crls(set, files->crl, e);
     if (rv == 0) rv = read_own(set, files, e);
     if (rv != 0) return rv;
-    set->accepting = tls__context_new(set, true, e);
-    set->calling = set->accepting != NULL ? tls__context_new(set, false, e) : NULL;
-    return set->calling != NULL ? 0 : -EINVAL;
+    set->context = tls__context_new(set, e);
+    return set->context != NULL ? 0 : -EINVAL;
 }
 
 struct tls_set *tls__set_read(const struct tls_files *files, struct err *e)

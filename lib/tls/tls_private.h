@@ -15,7 +15,7 @@ struct tls_set {
     STACK_OF(X509) *chain;        /* Intermediates that we send along. */
     EVP_PKEY *key;
     STACK_OF(X509_CRL) *crls;     /* Also in the store. */
-    SSL_CTX *accepting, *calling; /* Share the store. */
+    SSL_CTX *context;             /* For both sides; shares the store. */
     struct tls_identity self;
     uint64_t self_digest;
     uint64_t anchors[TLS_ANCHORS_MAX]; /* Digests of the certificates of 'ca'. */
@@ -38,14 +38,17 @@ int tls__verify_text(int error, X509 *cert, struct err *e);
 /* A callback of verification: an expired or a future CRL is still a list of what was revoked. */
 int tls__pass_crl_date(int ok, X509_STORE_CTX *ctx);
 
+/* The text of a file, which BIO_free() wipes. NULL with 'e' filled. */
+BIO *tls__open_pem(const char *path, size_t max, struct err *e) MUST_CHECK;
+
 /* Refuses to ask for a passphrase: a daemon has no terminal. */
 int tls__no_passphrase(char *to, int size, int is_writing, void *arg);
 
 /* Is 'serial' by 'issuer' on a CRL of the set? */
 bool tls__set_has_revoked(const struct tls_set *set, const struct tls_identity *id);
 
-/* The context for one side. 'accepting' and 'calling' are made by this, over set->store. NULL with 'e' filled. */
-SSL_CTX *tls__context_new(struct tls_set *set, bool is_accepting, struct err *e) MUST_CHECK;
+/* The context over set->store. NULL with 'e' filled. */
+SSL_CTX *tls__context_new(struct tls_set *set, struct err *e) MUST_CHECK;
 
 /* Why this side refused the peer; NULL when it did not. Owned by 'ssl'. */
 const struct err *tls__kept_reason(const SSL *ssl);
