@@ -13,20 +13,16 @@
 #include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <openssl/rand.h>
 #include <openssl/x509v3.h>
 
 #include "lib/base/text.h"
+#include "lib/tls/tls_private.h"
 
-enum { SERIAL_BYTES = 16, LABEL_MAX = 63, HOST_MAX = 253 };
+enum { SERIAL_BITS = 127, LABEL_MAX = 63, HOST_MAX = 253 };
 
 static int fail(struct err *e, const char *what)
 {
-    unsigned long code = ERR_peek_error();
-    const char *why = code != 0 ? ERR_reason_error_string(code) : NULL;
-
-    ERR_clear_error();
-    return err_set(e, -EIO, "%s: %s", what, why != NULL ? why : "no memory");
+    return err_set(e, -EIO, "%s: %s", what, tls__queue_text());
 }
 
 EVP_PKEY *pki_key_new(struct err *e)
@@ -37,12 +33,17 @@ EVP_PKEY *pki_key_new(struct err *e)
     return key;
 }
 
+static bool is_ip(const char *host)
+{
+    struct in6_addr binary;
+    return inet_pton(AF_INET, host, &binary) == 1 || inet_pton(AF_INET6, host, &binary) == 1;
+}
+
 bool pki_host_is_valid(const char *host)
 {
     size_t len = strlen(host), label = 0;
-    unsigned char address[16];
 
-    if (inet_pton(AF_INET, host, address) == 1 || inet_pton(AF_INET6, host, address) == 1) return true;
+    if (is_ip(host)) return true;
     if (len == 0 || len > HOST_MAX || strspn(host, "0123456789.") == len) return false;
     for (size_t i = 0; i < len; i++) {
         bool is_dot = host[i] == '.', is_edge = label == 0 || i + 1 == len || host[i + 1] == '.';
@@ -83,40 +84,13 @@ static int check_subject(const struct pki_subject *s, struct err *e)
     return 0;
 }
 
-/* Takes 'value', also on failure. */
-static bool add_name(GENERAL_NAMES *names, int type, void *value)
+static bool add_name(GENERAL_NAMES *names, int type, const char *text)
 {
-    GENERAL_NAME *name = GENERAL_NAME_new();
+    GENERAL_NAME *name = a2i_GENERAL_NAME(NULL, NULL, NULL, type, text, 0);
 
-    if (name == NULL || value == NULL) {
-        GENERAL_NAME_free(name);
-        ASN1_STRING_free(value);
-        return false;
-    }
-    GENERAL_NAME_set0_value(name, type, value);
-    if (sk_GENERAL_NAME_push(names, name) > 0) return true;
+    if (name != NULL && sk_GENERAL_NAME_push(names, name) > 0) return true;
     GENERAL_NAME_free(name);
     return false;
-}
-
-static bool add_text(GENERAL_NAMES *names, int type, const char *text)
-{
-    ASN1_IA5STRING *value = ASN1_IA5STRING_new();
-
-    if (value == NULL || ASN1_STRING_set(value, text, -1) != 1) {
-        ASN1_IA5STRING_free(value);
-        return false;
-    }
-    return add_name(names, type, value);
-}
-
-static bool add_host(GENERAL_NAMES *names, const char *host)
-{
-    ASN1_OCTET_STRING *address = a2i_IPADDRESS(host);
-
-    ERR_clear_error();
-    if (address != NULL) return add_name(names, GEN_IPADD, address);
-    return add_text(names, GEN_DNS, host);
 }
 
 static bool add_alternative_names(X509 *cert, const struct pki_subject *s)
@@ -128,13 +102,14 @@ static bool add_alternative_names(X509 *cert, const struct pki_subject *s)
 
     if (names == NULL) return false;
     text_addf(&t, "regent:%s:%s", tls_role_name(s->role), s->name);
-    good = add_text(names, GEN_URI, uri);
+    good = add_name(names, GEN_URI, uri);
     if (s->id != 0) {
         t = TEXT_ON(uri);
         text_addf(&t, "regent:id:%llu", (unsigned long long)s->id);
-        good = good && add_text(names, GEN_URI, uri);
+        good = good && add_name(names, GEN_URI, uri);
     }
-    for (const char *at = s->hosts; good && (at = take_host(at, host)) != NULL;) good = add_host(names, host);
+    for (const char *at = s->hosts; good && (at = take_host(at, host)) != NULL;)
+        good = add_name(names, is_ip(host) ? GEN_IPADD : GEN_DNS, host);
     good = good && X509_add1_ext_i2d(cert, NID_subject_alt_name, names, 0, X509V3_ADD_DEFAULT) == 1;
     GENERAL_NAMES_free(names);
     return good;
@@ -158,15 +133,10 @@ static bool add_extension(X509 *cert, X509 *issuer, int nid, const char *text)
 /* 127 random bits: positive, and never as long as to need a padding byte. */
 static bool set_random_serial(X509 *cert)
 {
-    unsigned char bytes[SERIAL_BYTES];
-    BIGNUM *number = NULL;
-    bool good = RAND_bytes(bytes, sizeof bytes) == 1;
+    BIGNUM *number = BN_new();
+    bool good = number != NULL && BN_rand(number, SERIAL_BITS, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1 &&
+                BN_to_ASN1_INTEGER(number, X509_get_serialNumber(cert)) != NULL;
 
-    if (good) {
-        bytes[0] = (unsigned char)((bytes[0] & 0x7f) | 0x40);
-        number = BN_bin2bn(bytes, sizeof bytes, NULL);
-        good = number != NULL && BN_to_ASN1_INTEGER(number, X509_get_serialNumber(cert)) != NULL;
-    }
     BN_free(number);
     return good;
 }
@@ -301,11 +271,7 @@ static char *take_text(BIO *bio, bool good)
     char *data, *copy = NULL;
     long size = bio != NULL ? BIO_get_mem_data(bio, &data) : 0;
 
-    if (good && size > 0) copy = malloc((size_t)size + 1);
-    if (copy != NULL) {
-        memcpy(copy, data, (size_t)size);
-        copy[size] = '\0';
-    }
+    if (good && size > 0) copy = strndup(data, (size_t)size);
     BIO_free(bio);
     ERR_clear_error();
     return copy;

@@ -43,21 +43,10 @@ void token_print(const struct token *t, char text[TOKEN_TEXT_SIZE])
     MUST(!out.cut);
 }
 
-static int digit(char c)
-{
-    if (c >= '0' && c <= '9') return c - '0';
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 static bool parse_hex(const char *s, uint8_t *to, size_t size)
 {
-    if (strlen(s) != 2 * size) return false;
-    for (size_t i = 0; i < size; i++) {
-        int high = digit(s[2 * i]), low = digit(s[2 * i + 1]);
-        if (high < 0 || low < 0) return false;
-        to[i] = (uint8_t)(high << 4 | low);
-    }
-    return true;
+    if (strlen(s) != 2 * size || strspn(s, "0123456789abcdef") != 2 * size) return false;
+    return OPENSSL_hexstr2buf_ex(to, size, NULL, s, '\0') == 1;
 }
 
 static bool parse_words(struct token *t, char *words)
