@@ -2,7 +2,6 @@
 #include "agent/line.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -38,22 +37,10 @@ int line_dial(struct line *line, struct tls *tls, const char *address, enum fram
 
 int line_listen(const char *address, const char *key, struct err *e)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
-    struct addrinfo *found;
-    char host[FSM_ADDRESS_SIZE];
-    uint16_t port;
-    int one = 1;
-    MUST(address_split(address, host, sizeof host, &port) == 0);
-    if (getaddrinfo(host, PATH("%u", port), &hints, &found) != 0) {
-        return err_set(e, -EINVAL, "%s %s is no address of this host", key, address);
-    }
-    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    bool listens = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) == 0 &&
-                   bind(fd, found->ai_addr, found->ai_addrlen) == 0 && listen(fd, 8) == 0;
-    int rv = listens ? fd : err_errno(e, -errno, "cannot listen on %s (%s)", address, key);
-    if (!listens && fd >= 0) close(fd);
-    freeaddrinfo(found);
-    return rv;
+    int fd = address_listen(address, 8);
+    MUST(fd != -EBADMSG);
+    if (fd == -ENXIO) return err_set(e, -EINVAL, "%s %s is no address of this host", key, address);
+    return fd >= 0 ? fd : err_errno(e, fd, "cannot listen on %s (%s)", address, key);
 }
 
 int line_accept(struct line *line, struct tls *tls, int fd, struct err *e)

@@ -3,8 +3,10 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "lib/base/text.h"
 
@@ -58,4 +60,23 @@ bool address_is_loopback(const struct sockaddr *sa)
     if (sa->sa_family != AF_INET6) return false;
     memcpy(&v6, &((const struct sockaddr_in6 *)(const void *)sa)->sin6_addr, sizeof v6);
     return IN6_IS_ADDR_LOOPBACK(&v6) || (IN6_IS_ADDR_V4MAPPED(&v6) && v6.s6_addr[12] == IN_LOOPBACKNET);
+}
+
+int address_listen(const char *address, int backlog)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *found;
+    char host[NI_MAXHOST];
+    uint16_t port;
+    int one = 1;
+
+    if (address_split(address, host, sizeof host, &port) != 0) return -EBADMSG;
+    if (getaddrinfo(host, strrchr(address, ':') + 1, &hints, &found) != 0) return -ENXIO;
+    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    bool listens = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) == 0 &&
+                   bind(fd, found->ai_addr, found->ai_addrlen) == 0 && listen(fd, backlog) == 0;
+    int rv = listens ? fd : -errno;
+    if (!listens && fd >= 0) close(fd);
+    freeaddrinfo(found);
+    return rv;
 }

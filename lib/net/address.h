@@ -17,4 +17,8 @@ int address_split(const char *address, char *host, size_t host_size, uint16_t *p
 /* True for 127.0.0.0/8 and ::1, the only addresses to which plaintext is allowed. */
 bool address_is_loopback(const struct sockaddr *sa);
 
+/* Listens on the first address of the host; its look-up blocks. Returns the socket, -EBADMSG (not host:port), -ENXIO
+ * (the host has no address), or another negative errno. */
+int address_listen(const char *address, int backlog) MUST_CHECK;
+
 #endif

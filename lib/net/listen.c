@@ -2,7 +2,6 @@
 #include "lib/net/listen.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -22,7 +21,7 @@ struct listen {
     uv_tcp_t tcp;
     uv_pipe_t pipe;
     struct conn_net *net;
-    bool has_pipe, pipe_bound, closing;
+    bool pipe_bound, closing;
     unsigned refs;      /* Open handles and pending connections: memory is freed with the last one. */
     unsigned pending_n; /* Connections within their handshake. */
     char path[108];
@@ -112,46 +111,22 @@ static void on_connection(uv_stream_t *server, int status)
 
 /* Binds and listens without libuv, which reports a port in use only in uv_listen(). The error must come before the
  * other modules start. */
-static int open_tcp(uv_tcp_t *tcp, const struct sockaddr *to)
+static int open_tcp(uv_tcp_t *tcp, const char *address)
 {
-    socklen_t size = to->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
-    int fd = socket(to->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0) return -errno;
-    int one = 1, rc = 0;
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 || bind(fd, to, size) != 0 ||
-        listen(fd, LISTEN_BACKLOG) != 0)
-        rc = -errno;
-    if (rc == 0) rc = uv_tcp_open(tcp, fd);
+    int fd = address_listen(address, LISTEN_BACKLOG);
+    if (fd < 0) return fd;
+    int rc = uv_tcp_open(tcp, fd);
     if (rc != 0) close(fd);
     return rc;
 }
 
-/* Finds the first address of a name. Blocks, so only at the start. */
-static bool look_up(const char *host, uint16_t port, struct sockaddr_storage *to)
-{
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
-    struct addrinfo *found;
-    if (getaddrinfo(host, NULL, &hints, &found) != 0) return false;
-    bool good = found->ai_addrlen <= sizeof *to && (found->ai_family == AF_INET || found->ai_family == AF_INET6);
-    if (good) memcpy(to, found->ai_addr, found->ai_addrlen);
-    if (to->ss_family == AF_INET6) ((struct sockaddr_in6 *)to)->sin6_port = htons(port);
-    else ((struct sockaddr_in *)to)->sin_port = htons(port);
-    freeaddrinfo(found);
-    return good;
-}
-
 static int bind_tcp(struct listen *l, const char *address, struct err *e)
 {
-    char host[256];
-    uint16_t port;
-    struct sockaddr_storage to;
-    if (address_split(address, host, sizeof host, &port) != 0)
-        return err_set(e, -EINVAL, "listen address '%s' is not host:port", address);
-    if (uv_ip4_addr(host, port, (struct sockaddr_in *)&to) != 0 &&
-        uv_ip6_addr(host, port, (struct sockaddr_in6 *)&to) != 0 && !look_up(host, port, &to))
+    int rc = open_tcp(&l->tcp, address);
+    if (rc == -EBADMSG) return err_set(e, -EINVAL, "listen address '%s' is not host:port", address);
+    if (rc == -ENXIO)
         return err_set(e, -EINVAL, "listen address '%s': the host has no address here (DNS, /etc/hosts); 0.0.0.0 and "
                        "[::] are all addresses of this host", address);
-    int rc = open_tcp(&l->tcp, (struct sockaddr *)&to);
     if (rc == -EADDRINUSE && !l->net->is_public)
         return err_set(e, rc, "listen address %s is taken by another process: stop it (ss -ltnp shows it) or give this"
                               " node another port, in its 'listen' and in the 'group' of all managers", address);
@@ -200,15 +175,11 @@ struct listen *listen_start(struct conn_net *net, const char *address, const cha
     l->net = net;
     uv_tcp_init(net->loop, &l->tcp);
     l->tcp.data = l;
-    l->refs = 1;
-    l->has_pipe = path[0] != '\0';
-    if (l->has_pipe) {
-        uv_pipe_init(net->loop, &l->pipe, 0);
-        l->pipe.data = l;
-        l->refs++;
-    }
+    uv_pipe_init(net->loop, &l->pipe, 0);
+    l->pipe.data = l;
+    l->refs = 2;
     int rc = bind_tcp(l, address, e);
-    if (rc == 0 && l->has_pipe) rc = bind_path(l, path, e);
+    if (rc == 0 && path[0] != '\0') rc = bind_path(l, path, e);
     if (rc == 0) return l;
     listen_stop(l);
     return NULL;
@@ -219,7 +190,7 @@ int listen_open(struct listen *listen, listen_accept_fn *accept, void *arg, stru
     listen->accept = accept;
     listen->arg = arg;
     int rc = uv_listen((uv_stream_t *)&listen->tcp, LISTEN_BACKLOG, on_connection);
-    if (rc == 0 && listen->has_pipe) rc = uv_listen((uv_stream_t *)&listen->pipe, LISTEN_BACKLOG, on_connection);
+    if (rc == 0 && listen->pipe_bound) rc = uv_listen((uv_stream_t *)&listen->pipe, LISTEN_BACKLOG, on_connection);
     return rc == 0 ? 0 : err_set(e, rc, "cannot accept connections: %s", uv_strerror(rc));
 }
 
@@ -229,6 +200,6 @@ void listen_stop(struct listen *listen)
     for (struct conn *c = listen->net->list; c != NULL; c = c->next)
         if (c->hooks.arg == listen) conn_close(c, "this manager is stopping");
     if (listen->pipe_bound) unlink(listen->path);
-    if (listen->has_pipe) uv_close((uv_handle_t *)&listen->pipe, listener_closed);
+    uv_close((uv_handle_t *)&listen->pipe, listener_closed);
     uv_close((uv_handle_t *)&listen->tcp, listener_closed);
 }
