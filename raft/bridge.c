@@ -2,7 +2,6 @@
 #include "raft/bridge.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -14,12 +13,6 @@ enum {
     BRIDGE_QUEUE_HIGH = 1 << 20, /* libraft does not take it: reading from the other side stops here, */
     BRIDGE_QUEUE_LOW = 256 << 10, /* and resumes here. */
     BRIDGE_FLUSH_MS = 2000,
-};
-
-struct queued {
-    uv_write_t request;
-    struct bridge *bridge;
-    uint8_t data[];
 };
 
 static _Thread_local uint8_t *read_buffer;
@@ -108,33 +101,10 @@ static size_t pipe_queued(const struct bridge *b)
 
 static void on_written(uv_write_t *request, int status)
 {
-    struct queued *q = request->data;
-    struct bridge *b = q->bridge;
-    free(q);
+    struct bridge *b = request->handle->data;
+    free(request);
     if (status != 0) libraft_left(b);
     else if (b->conn != NULL && pipe_queued(b) <= BRIDGE_QUEUE_LOW) conn_resume(b->conn);
-}
-
-static bool queue_rest(struct bridge *b, const uint8_t *data, size_t size)
-{
-    struct queued *q = malloc(sizeof *q + size);
-    uv_buf_t buf = uv_buf_init(q == NULL ? NULL : (char *)q->data, (unsigned)size);
-    if (q == NULL) return false;
-    q->bridge = b;
-    q->request.data = q;
-    memcpy(q->data, data, size);
-    if (uv_write(&q->request, (uv_stream_t *)&b->pipe, &buf, 1, on_written) == 0) return true;
-    free(q);
-    return false;
-}
-
-static bool pipe_write(struct bridge *b, const uint8_t *data, size_t size)
-{
-    uv_buf_t buf = uv_buf_init((char *)data, (unsigned)size);
-    int n = pipe_queued(b) > 0 ? UV_EAGAIN : uv_try_write((uv_stream_t *)&b->pipe, &buf, 1);
-    if (n < 0 && n != UV_EAGAIN) return false;
-    size_t done = n < 0 ? 0 : (size_t)n;
-    return done == size || queue_rest(b, data + done, size - done);
 }
 
 static void on_bytes(void *arg, struct conn *conn, const uint8_t *data, size_t size)
@@ -149,7 +119,7 @@ static void on_bytes(void *arg, struct conn *conn, const uint8_t *data, size_t s
     }
     while ((rc = wire_next(&b->wire, &data, &size, &out, &out_size)) == 1) {
         if (uv_is_closing((uv_handle_t *)&b->pipe)) return;
-        if (pipe_write(b, out, out_size)) continue;
+        if (conn_write_or_queue((uv_stream_t *)&b->pipe, out, out_size, on_written) == 0) continue;
         libraft_left(b);
         return;
     }

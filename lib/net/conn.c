@@ -32,8 +32,7 @@ enum {
 };
 
 struct queued {
-    uv_write_t request;
-    struct conn *conn;
+    uv_write_t request; /* First: it is freed as such. */
     uint8_t data[];
 };
 
@@ -315,27 +314,27 @@ bool conn_is_full(const struct conn *conn)
     return conn->full;
 }
 
+static int fail_writing(struct conn *conn, int status)
+{
+    char why[CONN_TEXT_SIZE];
+    (void)snprintf(why, sizeof why, "writing failed: %s", uv_strerror(status));
+    conn_fail(conn, CONN_REFUSED_END, why);
+    return -EPIPE;
+}
+
 static void on_written(uv_write_t *request, int status)
 {
-    struct queued *q = request->data;
-    struct conn *conn = q->conn;
-    free(q);
+    struct conn *conn = request->handle->data;
+    free(request);
     if (conn->closing) return;
     if (status != 0) {
-        char why[CONN_TEXT_SIZE];
-        (void)snprintf(why, sizeof why, "writing failed: %s", uv_strerror(status));
-        conn_fail(conn, CONN_REFUSED_END, why);
-        return;
+        (void)fail_writing(conn, status);
+    } else if (conn->finishing && conn_queued(conn) == 0) {
+        conn_close(conn, conn->why);
+    } else if (conn->full && conn_queued(conn) <= CONN_QUEUE_LOW) {
+        conn->full = false;
+        if (conn->hooks.drained != NULL) conn->hooks.drained(conn->hooks.arg, conn);
     }
-    if (conn->finishing && conn_queued(conn) == 0) {
-        char why[CONN_TEXT_SIZE];
-        (void)TEXT_COPY(why, conn->why);
-        conn_close(conn, why);
-        return;
-    }
-    if (!conn->full || conn_queued(conn) > CONN_QUEUE_LOW) return;
-    conn->full = false;
-    if (conn->hooks.drained != NULL) conn->hooks.drained(conn->hooks.arg, conn);
 }
 
 static int close_unread(struct conn *conn)
@@ -344,41 +343,35 @@ static int close_unread(struct conn *conn)
     return -ENOBUFS;
 }
 
-/* Queues the bytes that the kernel did not take at once. The limit is for the automatic answers of TLS, which the other
- * side can request again and again: the owner's writes were limited before, without the overhead of encryption. */
-static int queue_rest(struct conn *conn, const uint8_t *data, size_t size)
+int conn_write_or_queue(uv_stream_t *stream, const void *data, size_t size, uv_write_cb written)
+{
+    uv_buf_t buf = uv_buf_init((char *)data, (unsigned)size);
+    int n = uv_try_write(stream, &buf, 1); /* UV_EAGAIN too while anything is queued. */
+    if (n < 0 && n != UV_EAGAIN) return n;
+    size_t done = n < 0 ? 0 : (size_t)n;
+    if (done == size) return 0;
+    struct queued *q = malloc(sizeof *q + size - done);
+    if (q == NULL) return UV_ENOMEM;
+    memcpy(q->data, buf.base + done, size - done);
+    buf = uv_buf_init((char *)q->data, (unsigned)(size - done));
+    int rc = uv_write(&q->request, stream, &buf, 1, written);
+    if (rc != 0) free(q);
+    return rc;
+}
+
+/* The limit is for the automatic answers of TLS, which the other side can request again and again: the owner's writes
+ * were limited before, without the overhead of encryption. */
+int conn_raw_write(struct conn *conn, const void *data, size_t size)
 {
     if (conn_queued(conn) + size > CONN_QUEUE_MAX + CONN_QUEUE_HIGH) return close_unread(conn);
-    struct queued *q = malloc(sizeof *q + size);
-    if (q == NULL) {
+    int rc = conn_write_or_queue(conn->stream, data, size, on_written);
+    if (rc == UV_ENOMEM) {
         conn_close(conn, "out of memory");
         return -ENOMEM;
     }
-    q->conn = conn;
-    q->request.data = q;
-    memcpy(q->data, data, size);
-    uv_buf_t buf = uv_buf_init((char *)q->data, (unsigned)size);
-    if (uv_write(&q->request, conn->stream, &buf, 1, on_written) != 0) {
-        free(q);
-        conn_close(conn, "writing failed");
-        return -EPIPE;
-    }
+    if (rc != 0) return fail_writing(conn, rc);
     if (conn_queued(conn) > CONN_QUEUE_HIGH) conn->full = true;
     return 0;
-}
-
-int conn_raw_write(struct conn *conn, const void *data, size_t size)
-{
-    uv_buf_t buf = uv_buf_init((char *)data, (unsigned)size);
-    int n = conn_queued(conn) > 0 ? UV_EAGAIN : uv_try_write(conn->stream, &buf, 1);
-    if (n < 0 && n != UV_EAGAIN) {
-        char why[CONN_TEXT_SIZE];
-        (void)snprintf(why, sizeof why, "writing failed: %s", uv_strerror(n));
-        conn_fail(conn, CONN_REFUSED_END, why);
-        return -EPIPE;
-    }
-    size_t done = n < 0 ? 0 : (size_t)n;
-    return done == size ? 0 : queue_rest(conn, (const uint8_t *)data + done, size - done);
 }
 
 /* Up to 'size' bytes of the parts from *offset on, in one piece: small parts leave in one packet or record. */

@@ -36,6 +36,7 @@
 
 struct uv_loop_s;
 struct uv_stream_s;
+struct uv_write_s;
 struct conn;
 
 enum {
@@ -173,5 +174,10 @@ struct mono conn_begun(const struct conn *conn);
 struct uv_loop_s *conn_loop(const struct conn *conn);
 /* "manager m2 (id 2) at 10.0.0.2:4711": for texts. Borrowed until the next call. */
 const char *conn_name(const struct conn *conn);
+
+/* For any stream of libuv: writes what the kernel takes at once, and queues a copy of the rest. Only then 'written'
+ * follows, which frees its request. Returns 0 or an error of libuv. */
+int conn_write_or_queue(struct uv_stream_s *stream, const void *data, size_t size,
+                        void (*written)(struct uv_write_s *request, int status)) MUST_CHECK;
 
 #endif

@@ -43,8 +43,7 @@ void conn_sockaddr_print(const struct sockaddr_storage *sa, char *to, size_t siz
     char host[INET6_ADDRSTRLEN] = "?";
     bool v6 = sa->ss_family == AF_INET6;
     uint16_t port = v6 ? ((const struct sockaddr_in6 *)sa)->sin6_port : ((const struct sockaddr_in *)sa)->sin_port;
-    if (v6) (void)uv_ip6_name((const struct sockaddr_in6 *)sa, host, sizeof host);
-    else (void)uv_ip4_name((const struct sockaddr_in *)sa, host, sizeof host);
+    (void)uv_ip_name((const struct sockaddr *)sa, host, sizeof host);
     (void)snprintf(to, size, v6 ? "[%s]:%u" : "%s:%u", host, ntohs(port));
 }
 
@@ -134,9 +133,7 @@ static void try_next(struct conn *conn)
         give_up_attempt(d);
         (void)snprintf(d->why, sizeof d->why, "%s", uv_strerror(rc));
     }
-    char why[CONN_TEXT_SIZE];
-    (void)TEXT_COPY(why, d->why);
-    conn_close(conn, why);
+    conn_close(conn, d->why);
 }
 
 static void add_address(struct dial *d, const struct sockaddr *sa, size_t size)
