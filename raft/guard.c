@@ -146,7 +146,7 @@ static void cut_before_configuration(struct raft_append_entries *m)
     }
 }
 
-static void on_refused(struct raft_io_send *req, int status)
+static void on_own_sent(struct raft_io_send *req, int status)
 {
     (void)status;
     free(req);
@@ -161,7 +161,7 @@ static void refuse_old_term(struct guard *g, const struct raft_message *m)
         .version = RESULT_VERSION, .term = RAFT_COMPAT_TERM(g->raft), .rejected = 1, .last_log_index = 0,
         .features = RESULT_FEATURES, .capacity = g->io.capacity};
     struct raft_io_send *req = calloc(1, sizeof *req);
-    if (req != NULL && g->io.send(&g->io, req, &reply, on_refused) != 0) free(req);
+    if (req != NULL && g->io.send(&g->io, req, &reply, on_own_sent) != 0) free(req);
 }
 
 bool guard_note_lead(struct raft *r)
@@ -331,19 +331,13 @@ static int io_truncate(struct raft_io *io, raft_index index)
     return 0;
 }
 
-static void on_nowhere(struct raft_io_send *req, int status)
-{
-    (void)status;
-    free(req);
-}
-
 /* A refused vote of term 0, which is older than that of every candidate. */
 void guard_touch(struct guard *g, raft_id id, const char *address)
 {
     struct raft_message m = {.type = RAFT_REQUEST_VOTE_RESULT, .server_id = id, .server_address = address};
     if (g->closing || guard_failed(g)) return;
     struct raft_io_send *req = calloc(1, sizeof *req);
-    if (req != NULL && g->inner.send(&g->io, req, &m, on_nowhere) != 0) free(req);
+    if (req != NULL && g->inner.send(&g->io, req, &m, on_own_sent) != 0) free(req);
 }
 
 /* A message for another address of the same peer makes libraft close its connection; it stays queued for nowhere until

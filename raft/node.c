@@ -444,17 +444,14 @@ static int open_node(struct raft_node *node, struct err *e)
     if (node->lock_fd < 0) return node->lock_fd;
     struct seal *seal = &node->guard.seal;
     struct seal_state sealed;
+    seal->fd = -1;
     int rc = storage_load(node->data_dir, node->config.id, node->config.address, &node->identity, e);
     if (rc == 0) rc = check_certificate(node, e);
     if (rc == 0) rc = make_raft_dir(node, e);
     if (rc == 0) rc = preflight(node->data_dir, node->config.id, &sealed, e);
     if (rc == 0) rc = show_stored(node, e);
     if (rc == 0) rc = seal_open(seal, node->data_dir, &sealed, e);
-    if (rc != 0) {
-        close(node->lock_fd);
-        return rc;
-    }
-    rc = open_raft(node, e);
+    if (rc == 0) rc = open_raft(node, e);
     if (rc != 0) {
         seal_close(seal);
         close(node->lock_fd);

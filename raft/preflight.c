@@ -6,11 +6,11 @@
 #include <inttypes.h>
 
 #include "lib/base/mark.h"
+#include "raft/compat.h"
 
 static int corrupt(const char *dir, const char *what, struct err *e)
 {
-    return err_set(e, -EBADMSG, "the log under data_dir %s is corrupt (%s): move %s away and re-add this node to the "
-                   "group under a new id; do not repair it by hand", dir, what, dir);
+    return storage_raft_error(dir, RAFT_CORRUPT, what, e);
 }
 
 /* metadata = seal, or the one next step that a crash came after. libraft also writes what is there already: a new term

@@ -66,14 +66,6 @@ int storage_lock(const char *dir, struct err *e)
     return fd >= 0 ? fd : err_set(e, fd, "%s", inner.text);
 }
 
-/* One line "key value" of the identity file; 'value' is where the value begins. NULL when the key differs. */
-static const char *line_value(const char *line, const char *key)
-{
-    size_t n = strlen(key);
-    if (strncmp(line, key, n) != 0 || line[n] != ' ') return NULL;
-    return line + n + 1;
-}
-
 static bool parse_hex(const char *s, uint64_t *out)
 {
     char *end = NULL;
@@ -100,34 +92,26 @@ static bool parse_member(char *value, struct raft_node_identity *out)
     return true;
 }
 
-static bool parse_line(char *line, struct raft_node_identity *out)
+static bool parse_value(const char *key, char *value, struct raft_node_identity *out)
 {
-    const char *v = line_value(line, "group_name");
-    if (v != NULL) return TEXT_COPY(out->group_name, v);
-    v = line_value(line, "group_id");
-    if (v != NULL) return parse_hex(v, &out->group_id);
-    v = line_value(line, "id");
-    if (v != NULL) return text_to_u64(v, &out->id);
-    v = line_value(line, "address");
-    if (v != NULL) return TEXT_COPY(out->address, v);
-    v = line_value(line, "generation");
-    if (v != NULL) return text_to_u64(v, &out->generation);
-    v = line_value(line, "recovering");
-    if (v != NULL) return out->recovering = strcmp(v, "1") == 0;
-    v = line_value(line, "joining");
-    if (v != NULL) return out->joining = strcmp(v, "1") == 0;
-    v = line_value(line, "member");
-    if (v != NULL) return parse_member(line + (v - line), out);
+    if (text_equal(key, "group_name")) return TEXT_COPY(out->group_name, value);
+    if (text_equal(key, "group_id")) return parse_hex(value, &out->group_id);
+    if (text_equal(key, "id")) return text_to_u64(value, &out->id);
+    if (text_equal(key, "address")) return TEXT_COPY(out->address, value);
+    if (text_equal(key, "generation")) return text_to_u64(value, &out->generation);
+    if (text_equal(key, "recovering")) return out->recovering = text_equal(value, "1");
+    if (text_equal(key, "joining")) return out->joining = text_equal(value, "1");
+    if (text_equal(key, "member")) return parse_member(value, out);
     return false;
 }
 
 /* Each key but "member" must occur once: of two values it would not be known which one is valid. */
-static bool is_repeated(const char *line, unsigned *seen)
+static bool is_repeated(const char *key, unsigned *seen)
 {
     static const char *const keys[] = {"group_name", "group_id",   "id",     "address",
                                        "generation", "recovering", "joining"};
     for (unsigned i = 0; i < ARRAY_LEN(keys); i++) {
-        if (line_value(line, keys[i]) == NULL) continue;
+        if (!text_equal(key, keys[i])) continue;
         bool repeated = (*seen & 1u << i) != 0;
         *seen |= 1u << i;
         return repeated;
@@ -135,7 +119,7 @@ static bool is_repeated(const char *line, unsigned *seen)
     return false;
 }
 
-/* The file: "regent-node 1", key lines, and as its last line "crc XXXXXXXX" over all before it. */
+/* The file: "regent-node 1", lines "key value", and as its last line "crc XXXXXXXX" over all before it. */
 static bool identity_parse(char *data, size_t size, struct raft_node_identity *out)
 {
     char *crc_line = strstr(data, "\ncrc ");
@@ -151,7 +135,8 @@ static bool identity_parse(char *data, size_t size, struct raft_node_identity *o
     char *line = strtok_r(data, "\n", &rest);
     if (line == NULL || strcmp(line, "regent-node 1") != 0) return false;
     while ((line = strtok_r(NULL, "\n", &rest)) != NULL) {
-        if (is_repeated(line, &seen) || !parse_line(line, out)) return false;
+        const char *key = strsep(&line, " ");
+        if (line == NULL || is_repeated(key, &seen) || !parse_value(key, line, out)) return false;
     }
     return out->id != 0 && out->group_id != 0 && out->address[0] != '\0';
 }
