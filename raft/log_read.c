@@ -24,8 +24,8 @@ enum { METADATA_SIZE = 32, INDEX_DIGITS = 16 };
 
 /* The content of the directory. */
 struct listing {
-    struct log_segment *segments;
-    size_t segments_n, room;
+    struct log_segment *segments; /* Room for LOG_SEGMENTS_MAX. */
+    size_t segments_n;
 };
 
 void log_problem(struct log_image *image, const char *format, ...)
@@ -63,24 +63,17 @@ int log_read_file(const struct log_image *image, const char *name, size_t max, u
 
 /* --- names ------------------------------------------------------------------------------------------------------ */
 
-/* Reads a decimal and moves '*at' behind it. */
-static bool take_number(const char **at, uint64_t *out)
+/* Reads the text 'before' and a decimal, and moves '*at' behind them. */
+static bool take_number(const char **at, const char *before, uint64_t *out)
 {
     char digits[24];
-    size_t n = strspn(*at, "0123456789");
+    if (strncmp(*at, before, strlen(before)) != 0) return false;
+    const char *first = *at + strlen(before);
+    size_t n = strspn(first, "0123456789");
     if (n == 0 || n >= sizeof digits) return false;
-    memcpy(digits, *at, n);
-    digits[n] = '\0';
-    *at += n;
+    (void)text_copy(digits, n + 1, first);
+    *at = first + n;
     return text_to_u64(digits, out);
-}
-
-static bool take_text(const char **at, const char *text)
-{
-    size_t n = strlen(text);
-    if (strncmp(*at, text, n) != 0) return false;
-    *at += n;
-    return true;
 }
 
 static bool parse_segment(const char *name, struct log_segment *s)
@@ -88,10 +81,10 @@ static bool parse_segment(const char *name, struct log_segment *s)
     const char *at = name;
     memset(s, 0, sizeof *s);
     if (!TEXT_COPY(s->name, name)) return false;
-    s->open = take_text(&at, "open-");
-    if (s->open) return take_number(&at, &s->counter) && *at == '\0';
-    return strcspn(name, "-") >= INDEX_DIGITS && take_number(&at, &s->first) && take_text(&at, "-") &&
-           take_number(&at, &s->end) && *at == '\0';
+    s->open = take_number(&at, "open-", &s->counter);
+    if (s->open) return *at == '\0';
+    if (strcspn(name, "-") < INDEX_DIGITS) return false;
+    return take_number(&at, "", &s->first) && take_number(&at, "-", &s->end) && *at == '\0';
 }
 
 /* The name of a snapshot's meta data; 's->name' becomes that of its state. */
@@ -99,8 +92,8 @@ static bool parse_snapshot(const char *name, struct log_snapshot *s)
 {
     const char *at = name;
     memset(s, 0, sizeof *s);
-    if (!take_text(&at, "snapshot-") || !take_number(&at, &s->term) || !take_text(&at, "-")) return false;
-    if (!take_number(&at, &s->index) || !take_text(&at, "-") || !take_number(&at, &s->stamp)) return false;
+    if (!take_number(&at, "snapshot-", &s->term)) return false;
+    if (!take_number(&at, "-", &s->index) || !take_number(&at, "-", &s->stamp)) return false;
     size_t n = (size_t)(at - name);
     if (strcmp(at, ".meta") != 0 || n >= sizeof s->name) return false;
     memcpy(s->name, name, n);
@@ -143,13 +136,6 @@ static bool has_bytes(const struct log_image *image, const char *name)
 static int add_segment(struct listing *list, const struct log_segment *s)
 {
     if (list->segments_n == LOG_SEGMENTS_MAX) return -EFBIG;
-    if (list->segments_n == list->room) {
-        size_t room = list->room == 0 ? 64 : 2 * list->room;
-        struct log_segment *segments = realloc(list->segments, room * sizeof *segments);
-        if (segments == NULL) return -ENOMEM;
-        list->segments = segments;
-        list->room = room;
-    }
     list->segments[list->segments_n++] = *s;
     return 0;
 }
@@ -177,7 +163,7 @@ static int list_all(struct log_image *image, struct listing *list, struct err *e
     }
     closedir(d);
     if (rc != 0) return err_errno(e, rc, "list %s", path);
-    if (list->segments_n > 0) qsort(list->segments, list->segments_n, sizeof *list->segments, compare_segments);
+    qsort(list->segments, list->segments_n, sizeof *list->segments, compare_segments);
     qsort(image->snapshots, image->snapshots_n, sizeof *image->snapshots, compare_snapshots);
     return 0;
 }
@@ -259,6 +245,8 @@ static int read_segments(struct log_image *image, const struct listing *list)
 {
     const struct log_segment *incomplete = NULL;
     unsigned problems_n = image->problems_n; /* Those of other files do not end the reading. */
+    image->buffers = calloc(list->segments_n + 1, sizeof *image->buffers);
+    if (image->buffers == NULL) return -ENOMEM;
     for (size_t i = 0; i < list->segments_n && image->problems_n == problems_n; i++) {
         const struct log_segment *s = &list->segments[i];
         size_t before = image->entries_n;
@@ -300,7 +288,8 @@ static void check_whole(struct log_image *image)
 
 static int read_all_parts(struct log_image *image, struct err *e)
 {
-    struct listing list = {0};
+    struct listing list = {.segments = malloc(LOG_SEGMENTS_MAX * sizeof *list.segments)};
+    if (list.segments == NULL) return err_set(e, -ENOMEM, "out of memory");
     int rc = list_all(image, &list, e);
     if (rc == 0) {
         rc = read_both_metadata(image);

@@ -66,8 +66,8 @@ struct log_image {
     char problem[LOG_PROBLEM_SIZE];
     unsigned problems_n; /* Found in all; 'problem' is the first. */
     size_t entries_room;
-    void **buffers; /* Files that the entries point into. */
-    size_t buffers_n, buffers_room, bytes;
+    void **buffers; /* Files that the entries point into; room for each segment. */
+    size_t buffers_n, bytes;
 };
 
 /* Reads DATA_DIR/raft. Returns 0 with '*out' (log_image_free()), also when it is damaged: then out->problem says how.

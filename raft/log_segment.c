@@ -188,23 +188,6 @@ static int read_closed(struct reader *r)
     return 0;
 }
 
-/* Keeps 'data' until the image is freed. */
-static int keep(struct log_image *image, uint8_t *data)
-{
-    if (image->buffers_n == image->buffers_room) {
-        size_t room = image->buffers_room == 0 ? 64 : 2 * image->buffers_room;
-        void **buffers = realloc(image->buffers, room * sizeof *buffers);
-        if (buffers == NULL) {
-            free(data);
-            return -ENOMEM;
-        }
-        image->buffers = buffers;
-        image->buffers_room = room;
-    }
-    image->buffers[image->buffers_n++] = data;
-    return 0;
-}
-
 int log_segment_read(struct log_image *image, const struct log_segment *segment, bool *cut)
 {
     uint8_t *data = NULL;
@@ -215,8 +198,8 @@ int log_segment_read(struct log_image *image, const struct log_segment *segment,
         log_problem(image, "%s: %s", segment->name, rc == -EFBIG ? "it is too large" : "it is gone");
         return 0;
     }
-    if (rc == 0) rc = keep(image, data);
     if (rc != 0) return rc;
+    image->buffers[image->buffers_n++] = data;
     image->bytes += r.size;
     if (image->bytes > LOG_BYTES_MAX) return -EFBIG;
     r.data = data;
