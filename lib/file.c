@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <libgen.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -20,27 +21,13 @@
 
 enum { FILE_PARENT_MODE = 0755 };
 
-/* The directory that holds 'path', into 'to' of PATH_MAX bytes. 'path' fits. */
-static void parent_of(const char *path, char *to)
-{
-    char *slash;
-
-    (void)text_copy(to, PATH_MAX, path);
-    slash = strrchr(to, '/');
-    if (slash == NULL) {
-        (void)text_copy(to, PATH_MAX, ".");
-    } else {
-        slash[slash == to ? 1 : 0] = '\0';
-    }
-}
-
 static int sync_parent(const char *path)
 {
-    char parent[PATH_MAX];
+    char copy[PATH_MAX];
     int fd, rv = 0;
 
-    parent_of(path, parent);
-    fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    (void)TEXT_COPY(copy, path);
+    fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) return -errno;
     if (fsync(fd) != 0) rv = -errno;
     (void)close(fd);

@@ -4,39 +4,29 @@
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 enum { WORD_MAX = 40 };
-
-static unsigned min3(unsigned a, unsigned b, unsigned c)
-{
-    unsigned m = a < b ? a : b;
-
-    return m < c ? m : c;
-}
 
 /* Edits (insert, delete, replace, swap of neighbours) from 'a' to 'b', letter case aside. Both < WORD_MAX long. */
 static unsigned edit_distance(const char *a, const char *b)
 {
-    unsigned rows[3][WORD_MAX + 1], *before2 = rows[0], *before = rows[1], *row = rows[2], *spare;
-    size_t b_len = strlen(b);
+    unsigned d[WORD_MAX][WORD_MAX] = {0}; /* d[i][j]: from the first i characters of 'a' to the first j of 'b'. */
+    size_t a_len = strlen(a), b_len = strlen(b);
 
-    for (unsigned j = 0; j <= b_len; j++) before[j] = before2[j] = j;
-    for (unsigned i = 1; a[i - 1] != '\0'; i++) {
-        row[0] = i;
+    for (unsigned j = 0; j <= b_len; j++) d[0][j] = j;
+    for (unsigned i = 1; i <= a_len; i++) {
+        d[i][0] = i;
         for (unsigned j = 1; j <= b_len; j++) {
             int x = tolower((unsigned char)a[i - 1]), y = tolower((unsigned char)b[j - 1]);
 
-            row[j] = min3(before[j] + 1, row[j - 1] + 1, before[j - 1] + (x == y ? 0 : 1));
+            d[i][j] = MIN(MIN(d[i - 1][j], d[i][j - 1]) + 1, d[i - 1][j - 1] + (x == y ? 0 : 1));
             if (i > 1 && j > 1 && x == tolower((unsigned char)b[j - 2]) && y == tolower((unsigned char)a[i - 2])) {
-                row[j] = min3(row[j], before2[j - 2] + 1, row[j]);
+                d[i][j] = MIN(d[i][j], d[i - 2][j - 2] + 1);
             }
         }
-        spare = before2;
-        before2 = before;
-        before = row;
-        row = spare;
     }
-    return before[b_len];
+    return d[a_len][b_len];
 }
 
 const char *suggest(const char *word, const char *const *names, unsigned names_n)

@@ -3,6 +3,7 @@
 #include "lib/yaml/schema.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/text.h"
@@ -79,18 +80,14 @@ bool schema_parse_duration(const char *text, uint64_t *ms)
         uint64_t ms;
     } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
     size_t digits_n = strspn(text, "0123456789");
-    char digits[12];
-    uint64_t value, each = 0;
+    uint64_t each = 0;
 
-    if (digits_n == 0 || digits_n >= sizeof digits) return false;
-    memcpy(digits, text, digits_n);
-    digits[digits_n] = '\0';
-    if (!text_to_u64(digits, &value)) return false;
+    if (digits_n == 0 || digits_n > 11) return false;
     for (size_t i = 0; i < ARRAY_LEN(units); i++) {
         if (text_equal(text + digits_n, units[i].unit)) each = units[i].ms;
     }
     if (each == 0) return false;
-    *ms = value * each; /* At most 11 digits: no overflow. */
+    *ms = strtoull(text, NULL, 10) * each; /* At most 11 digits: no overflow. */
     return true;
 }
 

@@ -42,31 +42,25 @@ static void print_choices(const struct schema_type *type, uint32_t omitted, FILE
     (void)fputc(']', out);
 }
 
-static void print_value(const struct schema_key *key, const char *from, FILE *out)
+static void print_value(const struct schema_key *key, const void *from, FILE *out)
 {
     const struct schema_type *type = key->type;
     char duration[16];
-    unsigned choice;
-    uint32_t ms;
+    const uint32_t *number = from;
 
     switch (type->kind) {
     case SCHEMA_TEXT:
     case SCHEMA_WORD: print_text(from, out); return;
     case SCHEMA_ENUM:
-        memcpy(&choice, from, sizeof choice);
-        MUST(choice >= 1 && choice <= type->choices_n);
-        (void)fputs(type->choices[choice - 1], out);
+        MUST(*number >= 1 && *number <= type->choices_n);
+        (void)fputs(type->choices[*number - 1], out);
         return;
     case SCHEMA_EITHER: (void)fputs(type->choices[*(const bool *)from], out); return;
     case SCHEMA_BOOL: (void)fputs(*(const bool *)from ? "true" : "false", out); return;
-    case SCHEMA_NUMBER: (void)fprintf(out, "%u", *(const uint32_t *)from); return;
-    case SCHEMA_OMITTED:
-        memcpy(&choice, from, sizeof choice);
-        print_choices(type, choice, out);
-        return;
+    case SCHEMA_NUMBER: (void)fprintf(out, "%u", *number); return;
+    case SCHEMA_OMITTED: print_choices(type, *number, out); return;
     case SCHEMA_DURATION:
-        memcpy(&ms, from, sizeof ms);
-        schema_print_duration(ms, duration);
+        schema_print_duration(*number, duration);
         (void)fputs(duration, out);
         return;
     }

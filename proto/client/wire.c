@@ -85,14 +85,13 @@ int wire_open_unix(struct wire *w, const char *path, struct mono deadline, struc
 
 int wire_open_tcp(struct wire *w, const char *address, bool is_local, struct mono deadline, struct err *e)
 {
-    char host[HOST_SIZE], service[8];
+    char host[HOST_SIZE];
     uint16_t port;
     int rv = address_split(address, host, sizeof(host), &port);
     wire_close(w);
     if (rv != 0) return err_set(e, -EINVAL, "\"%s\" is no address: HOST:PORT, or the path of a socket", address);
-    snprintf(service, sizeof(service), "%u", port);
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *list;
-    rv = getaddrinfo(host, service, &hints, &list);
+    rv = getaddrinfo(host, strrchr(address, ':') + 1, &hints, &list);
     if (rv != 0) return err_set(e, -EHOSTUNREACH, "%s: %s", address, gai_strerror(rv));
     int fd = -EHOSTUNREACH;
     for (const struct addrinfo *a = list; a != NULL && fd < 0; a = a->ai_next)
