@@ -9,22 +9,12 @@
 #include "config/config.h"
 #include "lib/base/text.h"
 #include "lib/net/address.h"
-
-#define LETTERS_DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+#include "lib/tls/tls_identity.h"
 
 enum {
     SOCKET_PATH_MAX = 107, /* sun_path of unix(7), without its NUL. */
     HOST_SIZE = FSM_ADDRESS_SIZE,
 };
-
-/* The first character is a letter or digit, so that no name looks like an option or a path. */
-static bool name_is_right(const char *s)
-{
-    size_t len = strlen(s);
-
-    if (len == 0 || len >= FSM_NAME_SIZE || strchr(LETTERS_DIGITS, s[0]) == NULL) return false;
-    return strspn(s, LETTERS_DIGITS "._-") == len;
-}
 
 static bool address_is_right(const char *s)
 {
@@ -51,7 +41,7 @@ static bool socket_is_right(const char *s)
 const struct schema_type config_type_name = {
     .kind = SCHEMA_TEXT,
     .expected = "a name of at most 63 letters, digits, \".\", \"_\" and \"-\" that begins with a letter or digit",
-    .check = name_is_right,
+    .check = tls_name_is_valid, /* No name looks like an option or a path. */
 };
 const struct schema_type config_type_address = {
     .kind = SCHEMA_TEXT,

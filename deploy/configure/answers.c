@@ -149,8 +149,7 @@ int answers_take_host(struct answers_host *host, const char *word, const char *u
 
 /* --- the file --- */
 
-#define ROW(STRUCT, key, type, member, fallback)                                                                      \
-    {"", key, &type, offsetof(struct STRUCT, member), sizeof(((struct STRUCT *)0)->member), fallback}
+#define ROW(owner, key, type, member, fallback) SCHEMA_KEY(owner, "", key, type, member, fallback)
 
 static const struct schema_key keys[] = {
     ROW(answers, "cluster", answers_type_cluster, cluster, NULL),
@@ -174,13 +173,7 @@ static const struct schema_key host_keys[] = {
 
 static const struct schema_list host_list = {
     .key = "hosts",
-    .keys = host_keys,
-    .keys_n = ARRAY_LEN(host_keys),
-    .offset = offsetof(struct answers, hosts),
-    .item_size = sizeof(struct answers_host),
-    .count_offset = offsetof(struct answers, hosts_n),
-    .count_size = sizeof(unsigned),
-    .max = ANSWERS_HOSTS_MAX,
+    SCHEMA_ENTRIES(host_keys, answers, hosts, hosts_n),
 };
 
 static const struct schema schema = {.keys = keys, .keys_n = ARRAY_LEN(keys), .list = &host_list};

@@ -68,12 +68,9 @@ int tls_alpn_parse(const uint8_t *name, size_t len)
 
 bool tls_name_is_valid(const char *name)
 {
-    size_t len = strlen(name);
+    size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
 
-    if (len == 0 || len >= TLS_NAME_SIZE || !isalnum((unsigned char)name[0])) return false;
-    for (size_t i = 0; i < len; i++)
-        if (!isalnum((unsigned char)name[i]) && strchr("._-", name[i]) == NULL) return false;
-    return true;
+    return name[len] == '\0' && len < TLS_NAME_SIZE && isalnum((unsigned char)name[0]);
 }
 
 static int take_id(struct tls_identity *id, const char *text, struct err *e)
