@@ -18,17 +18,6 @@ static const char *below_datadir(const struct site *site, const char *path)
     return strncmp(path, site->datadir, len) == 0 && path[len] == '/' ? path + len + strspn(path + len, "/") : NULL;
 }
 
-/* The path that an option names; mysqld runs in the data directory. False: it names none. */
-static bool find_path(const struct site *site, const char *key, struct path *path)
-{
-    const char *value = site_option(site, key);
-    if (value == NULL || value[0] == '\0' || strlen(value) >= FSM_PATH_SIZE) return false;
-    while (strncmp(value, "./", 2) == 0) value += 2;
-    if (value[0] == '/') (void)path_fill(path, "%s", value);
-    else (void)path_fill(path, "%s/%s", site->datadir, value);
-    return true;
-}
-
 /* --- what is refused --- */
 
 /* A copy has these files in its own directory, and mysqld would take the old ones. */
@@ -102,7 +91,7 @@ int layout_keep_own(const struct site *site, const char *to, struct err *e)
     globfree(&files);
     for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(keys); i++) {
         struct path path;
-        const char *below = find_path(site, keys[i], &path) ? below_datadir(site, path.text) : NULL;
+        const char *below = site_path(site, keys[i], &path) ? below_datadir(site, path.text) : NULL;
         if (below != NULL) rv = keep_entry(site, below, to, e);
     }
     return rv != 0 ? rv : tree_sync(to, e);
@@ -121,14 +110,14 @@ int layout_make_directories(const struct site *site, struct err *e)
     struct path path;
     int rv = 0;
     for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(log_options); i++) {
-        if (find_path(site, log_options[i], &path)) rv = make_parent(site, &path, e);
+        if (site_path(site, log_options[i], &path)) rv = make_parent(site, &path, e);
     }
     for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(files); i++) {
-        if (!find_path(site, files[i], &path) || below_datadir(site, path.text) == NULL) continue;
+        if (!site_path(site, files[i], &path) || below_datadir(site, path.text) == NULL) continue;
         rv = make_parent(site, &path, e);
     }
     for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(dirs); i++) {
-        if (!find_path(site, dirs[i], &path) || below_datadir(site, path.text) == NULL) continue;
+        if (!site_path(site, dirs[i], &path) || below_datadir(site, path.text) == NULL) continue;
         rv = tree_make(path.text, &site->owner, e);
     }
     return rv;
@@ -139,7 +128,7 @@ int layout_make_directories(const struct site *site, struct err *e)
 /* The directory of an option's logs, and the last part of the option. False: they are inside, or there are none. */
 static bool find_outside(const struct site *site, const char *key, struct path *dir, const char **file)
 {
-    if (!find_path(site, key, dir) || below_datadir(site, dir->text) != NULL) return false;
+    if (!site_path(site, key, dir) || below_datadir(site, dir->text) != NULL) return false;
     char *slash = strrchr(dir->text, '/');
     *slash = '\0';
     *file = slash + 1;

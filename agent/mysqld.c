@@ -176,9 +176,8 @@ static bool start_unit(const struct site *site, int log)
 
 static int open_error_log(const struct site *site)
 {
-    const char *name = site_option(site, "log_error");
-    if (name == NULL || name[0] == '\0' || strlen(name) >= FSM_PATH_SIZE) return -1;
-    return open(name[0] == '/' ? name : PATH("%s/%s", site->datadir, name), O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    struct path path;
+    return site_path(site, "log_error", &path) ? open(path.text, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) : -1;
 }
 
 static off_t size_of(int fd)

@@ -105,12 +105,19 @@ bool site_mentions(const struct site *site, const char *text)
     return false;
 }
 
-bool site_log_base(const struct site *site, const char *key, struct path *base)
+bool site_path(const struct site *site, const char *key, struct path *path)
 {
     const char *value = site_option(site, key);
     if (value == NULL || value[0] == '\0' || strlen(value) >= FSM_PATH_SIZE) return false;
-    if (value[0] == '/') (void)path_fill(base, "%s", value);
-    else (void)path_fill(base, "%s/%s", site->datadir, value);
+    while (strncmp(value, "./", 2) == 0) value += 2;
+    if (value[0] == '/') (void)path_fill(path, "%s", value);
+    else (void)path_fill(path, "%s/%s", site->datadir, value);
+    return true;
+}
+
+bool site_log_base(const struct site *site, const char *key, struct path *base)
+{
+    if (!site_path(site, key, base)) return false;
     /* mysqld drops an extension: MariaDB from the first dot on, MySQL from the last. */
     char *name = strrchr(base->text, '/'), *dot = site->is_mariadb ? strchr(name, '.') : strrchr(name, '.');
     if (dot != NULL) *dot = '\0';

@@ -35,6 +35,8 @@ int site_read(struct site *site, const struct agent_config *config, struct err *
 
 /* The value that counts; "" for an option without a value; NULL: no file has it. 'key' has underscores. */
 const char *site_option(const struct site *site, const char *key);
+/* The path that an option names; mysqld runs in the data directory. False: it names none. */
+bool site_path(const struct site *site, const char *key, struct path *path);
 /* True when any option has this text. */
 bool site_mentions(const struct site *site, const char *text);
 /* The base name of the binary or the relay logs, by the option 'key'. False: no file names them. */
