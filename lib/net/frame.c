@@ -51,11 +51,6 @@ int frame_header_read(struct frame_header *h, const uint8_t from[FRAME_HEADER_SI
     return BOUND(frame_body, h->body_size > FRAME_BODY_MAX) ? -EMSGSIZE : 0;
 }
 
-void frame_reader_init(struct frame_reader *r)
-{
-    *r = (struct frame_reader){0};
-}
-
 void frame_reader_fini(struct frame_reader *r)
 {
     free(r->base);

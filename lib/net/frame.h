@@ -38,12 +38,11 @@ void frame_header_write(uint8_t to[FRAME_HEADER_SIZE], const struct frame_header
 /* Returns 0, or -EMSGSIZE when the length is beyond FRAME_BODY_MAX. */
 int frame_header_read(struct frame_header *h, const uint8_t from[FRAME_HEADER_SIZE]) MUST_CHECK;
 
-/* Collects bytes until frames are whole. Memory never exceeds one whole frame plus one read. */
+/* Collects bytes until frames are whole. Memory never exceeds one whole frame plus one read. All zero: empty. */
 struct frame_reader {
     uint8_t *base;
     size_t size, start, len; /* Bytes allocated; offset of the frame at the head; bytes from there. */
 };
-void frame_reader_init(struct frame_reader *r);
 void frame_reader_fini(struct frame_reader *r);
 /* Appends bytes. Returns 0, -ENOMEM, or -EMSGSIZE when the frame at the head is too long (close the connection). */
 int frame_reader_push(struct frame_reader *r, const void *data, size_t size) MUST_CHECK;

@@ -83,7 +83,6 @@ struct stream *stream_take(struct conn *conn, stream_frame_fn *frame_fn, stream_
     s->on_frame = frame_fn;
     s->on_closed = closed_fn;
     s->arg = arg;
-    frame_reader_init(&s->reader);
     conn_set_hooks(conn, &hooks);
     set_deadline(s);
     return s;

@@ -22,7 +22,6 @@ static const char no_dir[] = "without certificates regent connects only to manag
 static void start_connection(struct link *l)
 {
     wire_init(&l->wire);
-    frame_reader_init(&l->reader);
     l->request = 0;
     l->far_ms = 0;
     l->has_answered = l->is_plain_tcp = false;

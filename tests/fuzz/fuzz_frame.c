@@ -58,14 +58,13 @@ static unsigned count_frames(const uint8_t *stream, size_t size, bool *is_bad)
 
 static bool read_stream(const struct piece_sizes *pieces, const uint8_t *stream, size_t size)
 {
-    struct frame_reader r;
+    struct frame_reader r = {0};
     size_t at = 0, fed = 0;
     unsigned got = 0, expected;
     bool is_bad;
     int rv = 0;
 
     expected = count_frames(stream, size, &is_bad);
-    frame_reader_init(&r);
     for (unsigned i = 0; fed < size && rv == 0; i++) {
         size_t piece = pieces->n == 0 ? size : pieces->size[i % pieces->n] + 1u;
 

@@ -58,10 +58,9 @@ static void feed(struct frame_reader *r, const uint8_t *data, size_t size, struc
 
 static struct taken take(const uint8_t *data, size_t size, size_t first)
 {
-    struct frame_reader r;
+    struct frame_reader r = {0};
     struct taken t = {0};
 
-    frame_reader_init(&r);
     if (first > size) first = size;
     feed(&r, data, first, &t);
     feed(&r, data + first, size - first, &t);

@@ -64,14 +64,13 @@ static void a_length_beyond_the_bound_is_refused(void **state)
 {
     struct frame_header h = {.body_size = FRAME_BODY_MAX};
     uint8_t bytes[FRAME_HEADER_SIZE];
-    struct frame_reader r;
+    struct frame_reader r = {0};
 
     (void)state;
     frame_header_write(bytes, &h);
     assert_int_equal(frame_header_read(&h, bytes), 0);
     bytes[0] = 1;
     assert_int_equal(frame_header_read(&h, bytes), -EMSGSIZE);
-    frame_reader_init(&r);
     assert_int_equal(frame_reader_push(&r, bytes, FRAME_HEADER_SIZE - 1), 0);
     assert_int_equal(frame_reader_push(&r, bytes + FRAME_HEADER_SIZE - 1, 1), -EMSGSIZE);
     assert_true(r.size <= 4096); /* Nothing was allocated for the promise. */
@@ -120,10 +119,9 @@ static void a_stream_may_be_cut_anywhere(void **state)
 
     (void)state;
     for (size_t piece = 1; piece <= len; piece++) {
-        struct frame_reader r;
+        struct frame_reader r = {0};
         unsigned seen = 0;
 
-        frame_reader_init(&r);
         for (size_t at = 0; at < len; at += piece) {
             size_t n = len - at < piece ? len - at : piece;
 
@@ -142,10 +140,9 @@ static void frames_may_be_popped_later(void **state)
     size_t len = make_stream(stream);
     struct frame_header h;
     const uint8_t *body;
-    struct frame_reader r;
+    struct frame_reader r = {0};
 
     (void)state;
-    frame_reader_init(&r);
     for (int round = 0; round < 100; round++) {
         assert_int_equal(frame_reader_push(&r, stream, len), 0);
         /* One frame is left behind, so that the next push finds the reader in the middle of its buffer. */
@@ -167,11 +164,10 @@ static void memory_stays_within_a_frame_and_a_read(void **state)
     struct frame_header h = {.body_size = FRAME_BODY_MAX, .type = 9};
     uint8_t head[FRAME_HEADER_SIZE], *piece = calloc(1, PIECE);
     const uint8_t *body;
-    struct frame_reader r;
+    struct frame_reader r = {0};
 
     (void)state;
     assert_non_null(piece);
-    frame_reader_init(&r);
     frame_header_write(head, &h);
     assert_int_equal(frame_reader_push(&r, head, sizeof head), 0);
     for (size_t sent = 0; sent < FRAME_BODY_MAX; sent += PIECE) {
@@ -197,12 +193,11 @@ static void a_bad_length_behind_a_good_frame_is_found(void **state)
     struct frame_header h = {.type = 1};
     uint8_t bytes[2 * FRAME_HEADER_SIZE];
     const uint8_t *body;
-    struct frame_reader r;
+    struct frame_reader r = {0};
 
     (void)state;
     frame_header_write(bytes, &h);
     memset(bytes + FRAME_HEADER_SIZE, 0xff, FRAME_HEADER_SIZE);
-    frame_reader_init(&r);
     assert_int_equal(frame_reader_push(&r, bytes, sizeof bytes), 0);
     assert_int_equal(frame_reader_peek(&r, &h, &body), 1);
     frame_reader_pop(&r);
