@@ -1,9 +1,9 @@
 /* TLS of a connection, over memory BIOs: OpenSSL never sees the socket.
  *
- * Happy path: received bytes go into 'in', from which the handshake and then SSL_read() take them; the output of
- * OpenSSL is in 'out' after each step and is written at once. Failure modes: a refused certificate or a broken record
- * ends the connection, after an alert for the other side; a close-notify ends it as an end of the stream does. While
- * the owner has paused, at most one read lies in 'in'.
+ * Happy path: received bytes go into one ('in'), from which the handshake and then SSL_read() take them; the output of
+ * OpenSSL is in the other after each step and is written at once. Failure modes: a refused certificate or a broken
+ * record ends the connection, after an alert for the other side; a close-notify ends it as an end of the stream does.
+ * While the owner has paused, at most one read lies in 'in'.
  *
  * An accepted handshake begins when the first record is whole, so that slow bytes and silence cost nothing, and when
  * its address may have one (lib/net/conn_pace.h). Data that is no TLS goes to OpenSSL at once, which refuses it without
@@ -30,15 +30,10 @@ static SSL *make_ssl(const struct conn *conn)
 int conn_tls_begin(struct conn *conn)
 {
     SSL *ssl = make_ssl(conn);
-    BIO *in = BIO_new(BIO_s_mem()), *out = BIO_new(BIO_s_mem());
-    if (ssl == NULL || in == NULL || out == NULL) {
+    if (!tls_use_memory(ssl)) {
         SSL_free(ssl);
-        BIO_free(in);
-        BIO_free(out);
         return -ENOMEM;
     }
-    (void)BIO_set_mem_eof_return(in, -1); /* Empty: more will come. */
-    SSL_set_bio(ssl, in, out);            /* They are freed with it. */
     conn->ssl = ssl;
     return 0;
 }

@@ -284,6 +284,13 @@ SSL *tls_connect_new(struct tls *t, enum frame_protocol protocol)
     return NULL;
 }
 
+bool tls_use_memory(SSL *ssl)
+{
+    if (ssl == NULL) return false;
+    SSL_set_bio(ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+    return SSL_get_rbio(ssl) != NULL && SSL_get_wbio(ssl) != NULL;
+}
+
 /* The certificate of the CA that made the other side trusted. */
 static uint64_t anchor_of(SSL *ssl)
 {

@@ -90,4 +90,7 @@ int tls_why(SSL *ssl, struct err *e);
  * trusted. Returns 0, or -EACCES with the reason in 'e'. Cheap; for a timer of a few seconds and after each reload. */
 int tls_check_again(struct tls *t, const struct tls_identity *peer, struct err *e) MUST_CHECK;
 
+/* Gives 'ssl' buffers in place of a socket; they are freed with it. False: no memory, or 'ssl' is NULL. */
+bool tls_use_memory(SSL *ssl) MUST_CHECK;
+
 #endif

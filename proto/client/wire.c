@@ -200,17 +200,8 @@ static int shake_hands(struct wire *w, struct tls_identity *peer, struct mono de
 
 int wire_shake_hands(struct wire *w, SSL *ssl, struct tls_identity *peer, struct mono deadline, struct err *e)
 {
-    BIO *in = BIO_new(BIO_s_mem()), *out = BIO_new(BIO_s_mem());
-    int rv = 0;
     w->ssl = ssl;
-    if (w->ssl == NULL || in == NULL || out == NULL) rv = err_errno(e, -ENOMEM, "TLS");
-    if (rv == 0) {
-        SSL_set_bio(w->ssl, in, out);
-        rv = shake_hands(w, peer, deadline, e);
-    } else {
-        BIO_free(in);
-        BIO_free(out);
-    }
+    int rv = tls_use_memory(ssl) ? shake_hands(w, peer, deadline, e) : err_errno(e, -ENOMEM, "TLS");
     if (rv != 0) wire_close(w);
     return rv;
 }
