@@ -52,36 +52,33 @@ static const struct schema_type type_vip = {
 static const struct schema_type type_interface = {
     .kind = SCHEMA_TEXT, .expected = "the name of an interface, like eth0", .check = interface_is_right};
 
-/* section, key, type, destination, default (NULL: required; "": may be left out) */
-#define AGENT_KEYS(X)                                                                                                 \
-    X("", "cluster", config_type_name, cluster, NULL)                                                                 \
-    X("", "server", config_type_name, server, NULL)                                                                   \
-    X("", "state_dir", config_type_path, state_dir, "/var/lib/regent-agent")                                          \
-    X("", "backup_dir", config_type_path, backup_dir, "/var/backups/regent")                                          \
-    X("", "auto_rebuild", config_type_bool, auto_rebuild, "true")                                                     \
-    X("", "reject_silent_master", config_type_bool, reject_silent_master, "true")                                     \
-    X("tls", "ca", config_type_path, tls.ca, NULL)                                                                    \
-    X("tls", "cert", config_type_path, tls.cert, NULL)                                                                \
-    X("tls", "key", config_type_path, tls.key, NULL)                                                                  \
-    X("tls", "crl", config_type_path, tls.crl, "")                                                                    \
-    X("mysqld", "run_by", type_runner, runs_mysqld, "systemd")                                                        \
-    X("mysqld", "unit", type_unit, unit, "")                                                                          \
-    X("mysqld", "program", config_type_path, program, "")                                                             \
-    X("mysqld", "defaults_file", config_type_path, defaults_file, "")                                                 \
-    X("mysqld", "option_file", config_type_path, option_file, "")                                                     \
-    X("mysqld", "templates", config_type_path, templates, "/etc/regent")                                              \
-    X("mysqld", "login", config_type_path, login, "")                                                                 \
-    X("copy", "listen", config_type_address, listen, "0.0.0.0:7402")                                                  \
-    X("copy", "limit", type_limit, limit, "none")                                                                     \
-    X("lease", "listen", config_type_address, lease_listen, "0.0.0.0:7406")                                           \
-    X("vip", "address", type_vip, vip_address, "")                                                                    \
-    X("vip", "interface", type_interface, vip_interface, "")                                                          \
-    X("log", "level", config_type_log_level, log_level, "info")                                                       \
-    X("log", "journal", config_type_bool, log_journal, "false")
-
-#define AGENT_ROW(...) SCHEMA_KEY(agent_config, __VA_ARGS__),
-
-static const struct schema_key agent_keys[] = {AGENT_KEYS(AGENT_ROW)};
+/* struct, section, key, type, destination, default (NULL: required; "": may be left out) */
+static const struct schema_key agent_keys[] = {
+    SCHEMA_KEY(agent_config, "", "cluster", config_type_name, cluster, NULL),
+    SCHEMA_KEY(agent_config, "", "server", config_type_name, server, NULL),
+    SCHEMA_KEY(agent_config, "", "state_dir", config_type_path, state_dir, "/var/lib/regent-agent"),
+    SCHEMA_KEY(agent_config, "", "backup_dir", config_type_path, backup_dir, "/var/backups/regent"),
+    SCHEMA_KEY(agent_config, "", "auto_rebuild", config_type_bool, auto_rebuild, "true"),
+    SCHEMA_KEY(agent_config, "", "reject_silent_master", config_type_bool, reject_silent_master, "true"),
+    SCHEMA_KEY(agent_config, "tls", "ca", config_type_path, tls.ca, NULL),
+    SCHEMA_KEY(agent_config, "tls", "cert", config_type_path, tls.cert, NULL),
+    SCHEMA_KEY(agent_config, "tls", "key", config_type_path, tls.key, NULL),
+    SCHEMA_KEY(agent_config, "tls", "crl", config_type_path, tls.crl, ""),
+    SCHEMA_KEY(agent_config, "mysqld", "run_by", type_runner, runs_mysqld, "systemd"),
+    SCHEMA_KEY(agent_config, "mysqld", "unit", type_unit, unit, ""),
+    SCHEMA_KEY(agent_config, "mysqld", "program", config_type_path, program, ""),
+    SCHEMA_KEY(agent_config, "mysqld", "defaults_file", config_type_path, defaults_file, ""),
+    SCHEMA_KEY(agent_config, "mysqld", "option_file", config_type_path, option_file, ""),
+    SCHEMA_KEY(agent_config, "mysqld", "templates", config_type_path, templates, "/etc/regent"),
+    SCHEMA_KEY(agent_config, "mysqld", "login", config_type_path, login, ""),
+    SCHEMA_KEY(agent_config, "copy", "listen", config_type_address, listen, "0.0.0.0:7402"),
+    SCHEMA_KEY(agent_config, "copy", "limit", type_limit, limit, "none"),
+    SCHEMA_KEY(agent_config, "lease", "listen", config_type_address, lease_listen, "0.0.0.0:7406"),
+    SCHEMA_KEY(agent_config, "vip", "address", type_vip, vip_address, ""),
+    SCHEMA_KEY(agent_config, "vip", "interface", type_interface, vip_interface, ""),
+    SCHEMA_KEY(agent_config, "log", "level", config_type_log_level, log_level, "info"),
+    SCHEMA_KEY(agent_config, "log", "journal", config_type_bool, log_journal, "false"),
+};
 
 static const struct schema_list group_list = {
     .key = "group",

@@ -187,28 +187,20 @@ static int check_unfenced(const struct fsm_cluster_spec *s, const struct yaml_fi
                            "cluster never continues where a write may be lost");
 }
 
-static int check_acks(const struct fsm_cluster_spec *s, const struct yaml_file *file, struct err *e)
+/* The rules that the replicated state checks too. */
+static int check_rules(const struct fsm_cluster_spec *s, const struct yaml_file *file, struct err *e)
 {
-    const char *expected = fsm_spec_acks_problem(s);
+    const char *acks = fsm_spec_acks_problem(s);
+    const char *fence = fsm_fence_policy_problem(&s->fence);
+    const char *filters = fsm_filters_problem(s->filters, s->flavour, s->replicas_from_backup);
 
-    if (expected == NULL) return 0;
-    return yaml_file_error(e, file->path, config_line_of(file, NULL, "ackers"), "ackers is %u, expected %s", s->acks_n,
-                           expected);
-}
-
-static int check_fence(const struct fsm_cluster_spec *s, const struct yaml_file *file, struct err *e)
-{
-    const char *problem = fsm_fence_policy_problem(&s->fence);
-
-    return problem == NULL ? 0 : yaml_file_error(e, file->path, config_line_of(file, NULL, "fence"), "%s", problem);
-}
-
-static int check_filters(const struct fsm_cluster_spec *s, const struct yaml_file *file, struct err *e)
-{
-    const char *expected = fsm_filters_problem(s->filters, s->flavour, s->replicas_from_backup);
-
-    if (expected == NULL) return 0;
-    return yaml_file_error(e, file->path, config_line_of(file, NULL, "filters"), "filters: expected %s", expected);
+    if (acks != NULL) {
+        return yaml_file_error(e, file->path, config_line_of(file, NULL, "ackers"), "ackers is %u, expected %s",
+                               s->acks_n, acks);
+    }
+    if (fence != NULL) return yaml_file_error(e, file->path, config_line_of(file, NULL, "fence"), "%s", fence);
+    if (filters == NULL) return 0;
+    return yaml_file_error(e, file->path, config_line_of(file, NULL, "filters"), "filters: expected %s", filters);
 }
 
 /* Frees the tree of 'file'. */
@@ -223,9 +215,7 @@ static int take_cluster(struct fsm_cluster_spec *to, struct yaml_file *file, str
     if (rv == 0) rv = check_single(to, file, ROLE_BACKUP, e);
     if (rv == 0) rv = check_detect(to, file, e);
     if (rv == 0) rv = check_unfenced(to, file, e);
-    if (rv == 0) rv = check_acks(to, file, e);
-    if (rv == 0) rv = check_fence(to, file, e);
-    if (rv == 0) rv = check_filters(to, file, e);
+    if (rv == 0) rv = check_rules(to, file, e);
     store_defaults(to);
     yaml_file_free(file);
     return rv;

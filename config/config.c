@@ -10,38 +10,35 @@
 #include "lib/yaml/schema.h"
 #include "lib/yaml/yaml.h"
 
-/* section, key, type, destination, default (NULL: required; "": may be left out) */
-#define CONFIG_KEYS(X)                                                                                                \
-    X("", "node", config_type_name, node, NULL)                                                                       \
-    X("", "listen", config_type_address, listen, NULL)                                                                \
-    X("", "data_dir", config_type_path, data_dir, NULL)                                                               \
-    X("", "socket", config_type_socket, socket, "")                                                                   \
-    X("", "devices_dir", config_type_path, devices_dir, "/etc/regent/devices")                                        \
-    X("", "insecure_loopback", config_type_bool, insecure_loopback, "false")                                          \
-    X("tls", "ca", config_type_path, tls.ca, "")                                                                      \
-    X("tls", "cert", config_type_path, tls.cert, "")                                                                  \
-    X("tls", "key", config_type_path, tls.key, "")                                                                    \
-    X("tls", "crl", config_type_path, tls.crl, "")                                                                    \
-    X("log", "level", config_type_log_level, log_level, "info")                                                       \
-    X("log", "journal", config_type_bool, log_journal, "false")                                                       \
-    X("raft", "heartbeat", DURATION(10, 10000), heartbeat_ms, "100ms")                                                \
-    X("raft", "election", DURATION(50, 60000), election_ms, "500ms")                                                  \
-    X("http", "listen", config_type_address, http.listen, "")                                                         \
-    X("http", "users", config_type_path, http.users, "")                                                              \
-    X("http", "cert", config_type_path, http.tls.cert, "")                                                            \
-    X("http", "key", config_type_path, http.tls.key, "")                                                              \
-    X("http", "client_ca", config_type_path, http.tls.client_ca, "")                                                  \
-    X("http", "client_crl", config_type_path, http.tls.client_crl, "")                                                \
-    X("http", "insecure_loopback", config_type_bool, http.insecure_loopback, "")                                      \
-    X("http", "host_add", config_type_path, http.host_add, "/run/regent-host-add.sock")                               \
-    X("http", "plain", config_type_address, http.plain, "")                                                           \
-    X("http", "agent_check", config_type_address, http.agent_check, "")                                               \
-    X("alarms", "after", DURATION(1000, 3600000), alarm_after_ms, "10s")                                              \
-    X("alarms", "lag", DURATION(1000, 86400000), alarm_lag_ms, "5m")
-
-#define CONFIG_ROW(...) SCHEMA_KEY(config, __VA_ARGS__),
-
-static const struct schema_key config_keys[] = {CONFIG_KEYS(CONFIG_ROW)};
+/* struct, section, key, type, destination, default (NULL: required; "": may be left out) */
+static const struct schema_key config_keys[] = {
+    SCHEMA_KEY(config, "", "node", config_type_name, node, NULL),
+    SCHEMA_KEY(config, "", "listen", config_type_address, listen, NULL),
+    SCHEMA_KEY(config, "", "data_dir", config_type_path, data_dir, NULL),
+    SCHEMA_KEY(config, "", "socket", config_type_socket, socket, ""),
+    SCHEMA_KEY(config, "", "devices_dir", config_type_path, devices_dir, "/etc/regent/devices"),
+    SCHEMA_KEY(config, "", "insecure_loopback", config_type_bool, insecure_loopback, "false"),
+    SCHEMA_KEY(config, "tls", "ca", config_type_path, tls.ca, ""),
+    SCHEMA_KEY(config, "tls", "cert", config_type_path, tls.cert, ""),
+    SCHEMA_KEY(config, "tls", "key", config_type_path, tls.key, ""),
+    SCHEMA_KEY(config, "tls", "crl", config_type_path, tls.crl, ""),
+    SCHEMA_KEY(config, "log", "level", config_type_log_level, log_level, "info"),
+    SCHEMA_KEY(config, "log", "journal", config_type_bool, log_journal, "false"),
+    SCHEMA_KEY(config, "raft", "heartbeat", DURATION(10, 10000), heartbeat_ms, "100ms"),
+    SCHEMA_KEY(config, "raft", "election", DURATION(50, 60000), election_ms, "500ms"),
+    SCHEMA_KEY(config, "http", "listen", config_type_address, http.listen, ""),
+    SCHEMA_KEY(config, "http", "users", config_type_path, http.users, ""),
+    SCHEMA_KEY(config, "http", "cert", config_type_path, http.tls.cert, ""),
+    SCHEMA_KEY(config, "http", "key", config_type_path, http.tls.key, ""),
+    SCHEMA_KEY(config, "http", "client_ca", config_type_path, http.tls.client_ca, ""),
+    SCHEMA_KEY(config, "http", "client_crl", config_type_path, http.tls.client_crl, ""),
+    SCHEMA_KEY(config, "http", "insecure_loopback", config_type_bool, http.insecure_loopback, ""),
+    SCHEMA_KEY(config, "http", "host_add", config_type_path, http.host_add, "/run/regent-host-add.sock"),
+    SCHEMA_KEY(config, "http", "plain", config_type_address, http.plain, ""),
+    SCHEMA_KEY(config, "http", "agent_check", config_type_address, http.agent_check, ""),
+    SCHEMA_KEY(config, "alarms", "after", DURATION(1000, 3600000), alarm_after_ms, "10s"),
+    SCHEMA_KEY(config, "alarms", "lag", DURATION(1000, 86400000), alarm_lag_ms, "5m"),
+};
 
 static const struct schema_list group_list = {
     .key = "group",
