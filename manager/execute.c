@@ -11,15 +11,11 @@
 
 enum { EXECUTE_PAUSE_MIN_MS = 20, EXECUTE_PAUSE_MAX_MS = 500 };
 
-enum { PARTY_SQL = 0, PARTY_DEVICE, PARTIES_N };
-static const struct party *const parties[PARTIES_N] = {[PARTY_SQL] = &party_sql, [PARTY_DEVICE] = &party_device};
-
 /* One server's slot: the verb that runs there, or the outcome of the last one. */
 struct verb_slot {
     struct execute *owner;
     struct party_task task; /* With the last verb that was begun. */
-    uint8_t party;          /* The party that performs that verb. */
-    void *selves[PARTIES_N]; /* Data of each party for this server. */
+    struct sql_party *sql;
     struct mono ended_at;
     struct verb_outcome *outcome; /* In cluster_slots.outcomes. */
 };
@@ -54,7 +50,7 @@ struct execute *execute_new(const struct ports *ports, struct observe *observe, 
 static void slots_free(struct cluster_slots *slots)
 {
     for (uint8_t i = 0; slots && i < slots->slots_n; i++)
-        for (uint8_t p = 0; p < PARTIES_N; p++) parties[p]->free(slots->slots[i].selves[p]);
+        party_sql_free(slots->slots[i].sql);
     free(slots);
 }
 
@@ -107,7 +103,7 @@ static void slot_init(struct verb_slot *s, struct execute *owner, uint8_t cluste
     s->owner = owner;
     s->task = (struct party_task){
         .ports = owner->ports, .cluster = cluster, .server = server, .ended = slot_ended, .slot = s};
-    for (uint8_t p = 0; p < PARTIES_N; p++) s->selves[p] = parties[p]->make(&s->task);
+    s->sql = party_sql_new(&s->task);
 }
 
 static struct cluster_slots *slots_of(struct execute *x, uint8_t cluster)
@@ -131,7 +127,8 @@ static bool verb_is_same(const struct verb *a, const struct verb *b)
 
 static void slot_cancel(struct verb_slot *s)
 {
-    parties[s->party]->cancel(s->selves[s->party]);
+    if (s->task.verb.kind == VERB_POWER_OFF) party_device_cancel(&s->task);
+    else party_sql_cancel(s->sql);
     *busy_of(s) &= (fsm_set)~FSM_BIT(s->task.server);
 }
 
@@ -149,8 +146,8 @@ static void slot_begin(struct verb_slot *s, const struct verb *verb)
     s->outcome->state = VERB_STATE_RUNNING;
     s->outcome->stale = false;
     *busy_of(s) |= FSM_BIT(s->task.server);
-    s->party = verb->kind == VERB_POWER_OFF ? PARTY_DEVICE : PARTY_SQL;
-    parties[s->party]->begin(s->selves[s->party]);
+    if (s->task.verb.kind == VERB_POWER_OFF) party_device_begin(&s->task);
+    else party_sql_begin(s->sql);
 }
 
 /* True during the pause after a failed attempt. It doubles each time, to spare a dead server a flood of retries. */
@@ -177,7 +174,7 @@ void execute_verb(struct execute *execute, const struct verb *verb)
         MARK(verb_superseded);
         slot_cancel(s);
     }
-    if (parties[s->party]->is_ending(s->selves[s->party])) { /* The planner asks again in a moment. */
+    if (party_sql_is_ending(s->sql)) { /* The planner asks again in a moment. */
         MARK(verb_session_ends);
         execute->ports->clock.wake_at(execute->ports->ctx, mono_add_ms(now_of(execute), 5));
         return;
@@ -195,7 +192,9 @@ void execute_run(struct execute *execute)
         struct cluster_slots *slots = execute->clusters[c];
         for (uint8_t i = 0; slots && slots->busy != 0 && i < slots->slots_n; i++) {
             const struct verb_slot *s = &slots->slots[i];
-            if (slot_is_busy(s)) parties[s->party]->run(s->selves[s->party], now);
+            if (!slot_is_busy(s)) continue;
+            if (s->task.verb.kind == VERB_POWER_OFF) party_device_run(&s->task, now);
+            else party_sql_run(s->sql, now);
         }
     }
 }
@@ -203,13 +202,13 @@ void execute_run(struct execute *execute)
 void execute_hangup(struct execute *execute, uint8_t cluster, uint8_t server)
 {
     const struct cluster_slots *slots = execute->clusters[cluster];
-    if (slots && server < slots->slots_n) party_sql_hangup(slots->slots[server].selves[PARTY_SQL]);
+    if (slots && server < slots->slots_n) party_sql_hangup(slots->slots[server].sql);
 }
 
 static void slot_forget(struct verb_slot *s)
 {
     if (slot_is_busy(s)) slot_cancel(s);
-    for (uint8_t p = 0; p < PARTIES_N; p++) parties[p]->leave(s->selves[p]);
+    party_sql_leave(s->sql);
     memset(s->outcome, 0, sizeof *s->outcome);
     memset(&s->task.verb, 0, sizeof s->task.verb);
 }
@@ -246,7 +245,7 @@ void execute_positions(const struct execute *execute, fsm_position_fn *each, voi
             each(arg, s->task.verb.until);
             fsm_tail_positions(&s->outcome->tail, each, arg);
             for (size_t p = 0; p < FSM_PIECES_MAX; p++) each(arg, s->outcome->pieces[p]);
-            for (uint8_t p = 0; p < PARTIES_N; p++) parties[p]->positions(s->selves[p], each, arg);
+            party_sql_positions(s->sql, each, arg);
         }
     }
 }

@@ -1,8 +1,8 @@
 /* Parties: the ways to perform a verb. Each server has a slot in the executor (manager/execute.c), which uses them.
  *
  * The slot knows which verb is wanted, its deadline, its outcome, and when it is retried. The party performs the verb:
- * by SQL sessions with the server (manager/execute_sql.c), or by its device (manager/execute_device.c). execute.c has
- * the list of parties, and chooses one when a verb begins. A slot runs one verb at a time. */
+ * by SQL sessions with the server (manager/execute_sql.c), or by its device (manager/execute_device.c). A slot runs
+ * one verb at a time. */
 #ifndef REGENT_MANAGER_EXECUTE_PARTY_H
 #define REGENT_MANAGER_EXECUTE_PARTY_H
 
@@ -28,30 +28,28 @@ static inline int64_t party_left_ms(const struct party_task *task, struct mono n
     return (int64_t)task->verb.deadline_ms - mono_since_ms(now, task->began_at);
 }
 
-struct party {
-    /* Makes the party's data for one server, which the other functions get as 'self'. Borrows 'task' for its life.
-     * Never NULL. */
-    void *(*make)(const struct party_task *task);
-    void (*free)(void *self);
-    /* Begins task->verb. Not called while a verb runs, nor while is_ending(). */
-    void (*begin)(void *self);
-    /* One round while a verb runs: does what is due, sets the next wake time. */
-    void (*run)(void *self, struct mono now);
-    /* Cancels the running verb. A statement that was sent may still act; until it has ended, is_ending() is true. */
-    void (*cancel)(void *self);
-    bool (*is_ending)(const void *self);
-    /* Releases what is held on the server: no verb runs, and none is wanted any more. */
-    void (*leave)(void *self);
-    /* Calls 'each' for each position that the party holds (manager/sweep.h). */
-    void (*positions)(const void *self, fsm_position_fn *each, void *arg);
-};
-
 /* Performs verbs by SQL: sends the statements of mysql/verb.h over sessions with the server. */
-extern const struct party party_sql;
-/* To be called when the idle control session with the server has ended, and the user lock with it. 'self' belongs to
- * party_sql. */
-void party_sql_hangup(void *self);
-/* Performs POWER_OFF. */
-extern const struct party party_device;
+struct sql_party;
+/* Borrows 'task' for its life. Never NULL. */
+struct sql_party *party_sql_new(const struct party_task *task);
+void party_sql_free(struct sql_party *s);
+/* Begins task->verb. Not called while a verb runs, nor while one is ending. */
+void party_sql_begin(struct sql_party *s);
+/* One round while a verb runs: does what is due, sets the next wake time. */
+void party_sql_run(struct sql_party *s, struct mono now);
+/* Cancels the running verb. A statement that was sent may still act; until its answer comes, the verb is ending. */
+void party_sql_cancel(struct sql_party *s);
+bool party_sql_is_ending(const struct sql_party *s);
+/* Releases what is held on the server: no verb runs, and none is wanted any more. */
+void party_sql_leave(struct sql_party *s);
+/* Calls 'each' for each position that the party holds (manager/sweep.h). */
+void party_sql_positions(const struct sql_party *s, fsm_position_fn *each, void *arg);
+/* To be called when the idle control session with the server has ended, and the user lock with it. */
+void party_sql_hangup(struct sql_party *s);
+
+/* The same for POWER_OFF, which holds nothing on the server, and no position. */
+void party_device_begin(const struct party_task *task);
+void party_device_run(const struct party_task *task, struct mono now);
+void party_device_cancel(const struct party_task *task);
 
 #endif

@@ -33,7 +33,7 @@ struct sql_party {
     uint64_t cascades_started_s; /* Of struct verb_run, from one verb to the next. */
 };
 
-static void *sql_make(const struct party_task *task)
+struct sql_party *party_sql_new(const struct party_task *task)
 {
     struct sql_party *s = calloc(1, sizeof *s);
     MUST(s);
@@ -41,9 +41,8 @@ static void *sql_make(const struct party_task *task)
     return s;
 }
 
-static void sql_free(void *self)
+void party_sql_free(struct sql_party *s)
 {
-    struct sql_party *s = self;
     free(s->run);
     free(s);
 }
@@ -106,39 +105,35 @@ static void fail(struct sql_party *s, enum verb_state state, const char *error)
     end(s);
 }
 
-static void sql_cancel(void *self)
+void party_sql_cancel(struct sql_party *s)
 {
-    struct sql_party *s = self;
     drop_aside(s);
     drop_session(s);
     forget_run(s);
 }
 
-static bool sql_is_ending(const void *self)
+bool party_sql_is_ending(const struct sql_party *s)
 {
-    const struct sql_party *s = self;
     return s->cancelled;
 }
 
-static void sql_leave(void *self)
+void party_sql_leave(struct sql_party *s)
 {
-    struct sql_party *s = self;
     if (s->lock_token == 0) return;
     s->session = PORT_CONTROL;
     MARK(verb_lock_given_back);
     drop_session(s); /* Releases the user lock at once. */
 }
 
-void party_sql_hangup(void *self)
+void party_sql_hangup(struct sql_party *s)
 {
-    struct sql_party *s = self;
     if (s->lock_token != 0) MARK(verb_lock_lost);
     s->lock_token = 0;
 }
 
 /* --- running --------------------------------------------------------------------------------------------------- */
 
-/* Asks the sequencer what comes next; sending is left to sql_run(). */
+/* Asks the sequencer what comes next; sending is left to party_sql_run(). */
 static void advance(struct sql_party *s, const struct db_result *result)
 {
     struct mono now = now_of(s);
@@ -173,9 +168,8 @@ static void warm_reign_session(const struct sql_party *s)
     if (s->run->locked) (void)task->ports->servers.query(task->ports->ctx, &request);
 }
 
-static void sql_begin(void *self)
+void party_sql_begin(struct sql_party *s)
 {
-    struct sql_party *s = self;
     const struct verb *verb = &s->task->verb;
     const struct ports *p = s->task->ports;
     const char *user = "", *password = "";
@@ -306,9 +300,8 @@ static void send_aside(struct sql_party *s, struct mono now)
     advance(s, NULL);
 }
 
-static void sql_run(void *self, struct mono now)
+void party_sql_run(struct sql_party *s, struct mono now)
 {
-    struct sql_party *s = self;
     if (s->waiting) return;
     bool due = !mono_is_set(s->wake_at) || !mono_before(now, s->wake_at);
     if (due && !s->send && !s->send_aside) {
@@ -320,19 +313,7 @@ static void sql_run(void *self, struct mono now)
     if (mono_is_set(s->wake_at)) wake_at(s, s->wake_at);
 }
 
-static void sql_positions(const void *self, fsm_position_fn *each, void *arg)
+void party_sql_positions(const struct sql_party *s, fsm_position_fn *each, void *arg)
 {
-    const struct sql_party *s = self;
     if (s->run) verb_positions(s->run, each, arg);
 }
-
-const struct party party_sql = {
-    .make = sql_make,
-    .free = sql_free,
-    .begin = sql_begin,
-    .run = sql_run,
-    .cancel = sql_cancel,
-    .is_ending = sql_is_ending,
-    .leave = sql_leave,
-    .positions = sql_positions,
-};
