@@ -7,6 +7,7 @@
 
 #include "config/config.h"
 #include "lib/base/text.h"
+#include "lib/clock.h"
 #include "manager/credentials.h"
 #include "mysql/accounts.h"
 #include "mysql/conn/db.h"
@@ -66,11 +67,6 @@ static const struct fsm_cluster *cluster_of(const struct accounts *a, uint8_t c)
     return &a->ports->consensus.state(a->ports->ctx)->clusters[c];
 }
 
-static struct mono now_of(const struct accounts *a)
-{
-    return a->ports->clock.now(a->ports->ctx);
-}
-
 /* A login costs as much as some probes, so a large group tries more rarely. */
 static int64_t again_ms(const struct accounts *a)
 {
@@ -91,7 +87,7 @@ static void note(struct accounts *a, uint8_t c, uint8_t server, uint8_t kind, co
     struct check *checks = a->checks[c][server];
     struct view_password passwords = {0};
     if (kind < KIND_PROBE) (void)TEXT_COPY(refusals[kind], refusal);
-    checks[kind].due_at = mono_add_ms(now_of(a), pause_ms(a, &checks[kind], kind, refusal[0] != '\0'));
+    checks[kind].due_at = mono_add_ms(clock_mono(), pause_ms(a, &checks[kind], kind, refusal[0] != '\0'));
     for (uint8_t k = 0; k < KINDS_N; k++) {
         passwords.expires |= checks[k].password.expires;
         passwords.is_native |= checks[k].password.is_native;
@@ -109,7 +105,7 @@ static void take_password(struct accounts *a, const struct db_result *result)
     struct view_password *password = &checks[a->kind].password;
     bool did_expire = password->expires;
     if (!accounts_read_password(cluster_of(a, a->cluster)->flavour, result, password)) return;
-    for (uint8_t k = 0; password->expires != did_expire && k < KINDS_N; k++) checks[k].due_at = now_of(a);
+    for (uint8_t k = 0; password->expires != did_expire && k < KINDS_N; k++) checks[k].due_at = clock_mono();
 }
 
 static void answered(void *arg, const struct db_result *result)
@@ -122,7 +118,7 @@ static void answered(void *arg, const struct db_result *result)
     take_password(a, result);
     note(a, a->cluster, a->server, a->kind, is_refused ? error : "");
     a->is_over = true;
-    a->ports->clock.wake_at(a->ports->ctx, now_of(a));
+    a->ports->clock.wake_at(a->ports->ctx, clock_mono());
 }
 
 /* Returns true when it has started a login. */
@@ -154,7 +150,7 @@ static bool try_account(struct accounts *a, uint8_t c, uint8_t server, uint8_t k
     if (a->conn && db_query(a->conn, accounts_password_question, DEADLINE_MS, answered, a) == 0) return true;
     if (a->conn) db_close(a->conn, NULL, NULL);
     a->conn = NULL;
-    a->checks[c][server][kind].due_at = mono_add_ms(now_of(a), AGAIN_MS);
+    a->checks[c][server][kind].due_at = mono_add_ms(clock_mono(), AGAIN_MS);
     return false;
 }
 
@@ -167,7 +163,7 @@ static bool answers(const struct accounts *a, uint8_t c, uint8_t server)
 static void run_cluster(struct accounts *a, uint8_t c)
 {
     const struct fsm_cluster *cluster = cluster_of(a, c);
-    struct mono now = now_of(a);
+    struct mono now = clock_mono();
     if (!cluster->used) return;
     if (a->versions[c] != cluster->version) {
         memset(a->checks[c], 0, sizeof a->checks[c]);
@@ -193,10 +189,10 @@ void accounts_run(struct accounts *accounts)
 {
     struct accounts *a = accounts;
     if (a->is_over) close_conn(a);
-    bool is_early = !a->is_over && mono_is_set(a->look_at) && mono_before(now_of(a), a->look_at);
+    bool is_early = !a->is_over && mono_is_set(a->look_at) && mono_before(clock_mono(), a->look_at);
     a->is_over = false;
     if (a->conn || a->stopping || is_early) return;
-    a->look_at = mono_add_ms(now_of(a), LOOK_MS);
+    a->look_at = mono_add_ms(clock_mono(), LOOK_MS);
     unsigned first = a->cluster, end = fsm_places_end(a->ports->consensus.state(a->ports->ctx));
     for (unsigned i = 0; i < end && !a->conn; i++) run_cluster(a, (uint8_t)((first + i) % end));
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/clock.h"
 #include "lib/net/stream.h"
 #include "plan/evidence.h"
 #include "plan/jobs.h"
@@ -45,6 +46,7 @@ struct list {
 
 struct agents {
     const struct ports *ports;
+    struct driver *driver;
     struct agents_hooks hooks;
     struct agent *all[AGENTS_MAX];
     unsigned all_n;
@@ -57,18 +59,14 @@ struct agents {
     bool is_stopping;
 };
 
-struct agents *agents_new(const struct ports *ports, const struct agents_hooks *hooks)
+struct agents *agents_new(const struct ports *ports, struct driver *driver, const struct agents_hooks *hooks)
 {
     struct agents *a = calloc(1, sizeof *a);
     if (!a) return NULL;
     a->ports = ports;
+    a->driver = driver;
     a->hooks = *hooks;
     return a;
-}
-
-static struct mono now_of(const struct agents *a)
-{
-    return a->ports->clock.now(a->ports->ctx);
 }
 
 static const struct fsm_state *state_of(const struct agents *a)
@@ -115,29 +113,29 @@ void agents_hosts(struct agents *agents, uint8_t cluster, const struct host_view
     for (struct agent *agent = list_of(agents, c->name)->first; agent != NULL; agent = agent->next) {
         if (agent->number == 0 || !text_equal(agent->view.report.cluster, c->name)) continue;
         uint8_t server = fsm_server_find(c, agent->view.report.server);
-        if (server != FSM_SERVER_NONE) hosts[server] = view_of(agent, now_of(agents));
+        if (server != FSM_SERVER_NONE) hosts[server] = view_of(agent, clock_mono());
     }
 }
 
 const struct host_view *agents_at(struct agents *agents, unsigned i)
 {
     for (unsigned at = 0; at < agents->all_n; at++) {
-        if (agents->all[at]->number != 0 && i-- == 0) return view_of(agents->all[at], now_of(agents));
+        if (agents->all[at]->number != 0 && i-- == 0) return view_of(agents->all[at], clock_mono());
     }
     return NULL;
 }
 
 void agents_want_positions(struct agents *agents)
 {
-    if (!mono_before(now_of(agents), agents->positions_until)) agents->has_news = true;
-    agents->positions_until = mono_add_ms(now_of(agents), POSITIONS_MS);
-    agents->ports->clock.wake_at(agents->ports->ctx, now_of(agents));
+    if (!mono_before(clock_mono(), agents->positions_until)) agents->has_news = true;
+    agents->positions_until = mono_add_ms(clock_mono(), POSITIONS_MS);
+    agents->ports->clock.wake_at(agents->ports->ctx, clock_mono());
 }
 
 static bool awaits_answer(const struct agent *agent)
 {
     return agent->question.id != 0 && agent->question.id != agent->view.report.answer.question &&
-           mono_since_ms(now_of(agent->owner), agent->awaited_at) < QUESTION_MS;
+           mono_since_ms(clock_mono(), agent->awaited_at) < QUESTION_MS;
 }
 
 const struct host_answer *agents_ask(struct agents *agents, const struct host_view *host,
@@ -147,7 +145,7 @@ const struct host_answer *agents_ask(struct agents *agents, const struct host_vi
     while (agent != NULL && &agent->view != host) agent = agent->next;
     if (agent == NULL) return NULL;
     struct host_question *last = &agent->question;
-    struct mono now = now_of(agents);
+    struct mono now = clock_mono();
     bool is_same = last->id != 0 && text_equal(last->backup, question->backup) && last->flags == question->flags &&
                    last->server_id == question->server_id;
     if (is_same && mono_since_ms(now, agent->asked_at) <= since_ms) {
@@ -183,7 +181,7 @@ static bool take_place(struct agent *agent, const struct host_report *r)
     for (struct agent *other = list_of(a, r->cluster)->first; other != NULL; other = other->next) {
         const struct host_report *o = &other->view.report;
         if (other->number == 0 || !text_equal(o->cluster, r->cluster) || !text_equal(o->server, r->server)) continue;
-        if (other->stream && mono_since_ms(now_of(a), other->heard_at) < REPLACED_MS) return false;
+        if (other->stream && mono_since_ms(clock_mono(), other->heard_at) < REPLACED_MS) return false;
         if (other->stream) stream_close(other->stream);
         other->number = 0;
     }
@@ -200,7 +198,7 @@ static void take_report(struct agent *agent, uint64_t number, const struct host_
     has_news |= last->reject_token != r->reject_token;
     bool has_ended = is_first || last->lease_ended != r->lease_ended;
     has_news |= has_ended || last->lease_token != r->lease_token;
-    agent->heard_at = now_of(a);
+    agent->heard_at = clock_mono();
     if (has_ended) agent->ended_at = agent->heard_at;
     if (is_first || last->is_running) agent->down_at = agent->heard_at;
     agent->view.clock_ms = (r->time.us - a->ports->clock.wall(a->ports->ctx).us) / 1000;
@@ -259,7 +257,7 @@ void agents_accept(struct agents *agents, struct conn *conn)
 
 static void sample_lag(struct agent *agent, const struct view_observation *o)
 {
-    struct mono now = now_of(agent->owner);
+    struct mono now = clock_mono();
     int64_t lag_ms = o->outcome == VIEW_OK && o->facts.channels_n > 0 ? o->facts.channels[0].lag_ms : -1;
     bool has_sample = mono_is_set(agent->sampled_at) && lag_ms >= 0;
     if (has_sample && mono_since_ms(now, agent->sampled_at) < HOST_GAIN_MS) return;
@@ -284,7 +282,7 @@ static bool has_vip_news(const struct agent *agent)
     uint8_t server = c != NULL ? fsm_server_find(c, r->server) : FSM_SERVER_NONE;
     struct plan_input input;
     if (server == FSM_SERVER_NONE || !a->poked[fsm_cluster_index(state_of(a), c)]) return false;
-    return a->hooks.input(a->hooks.arg, fsm_cluster_index(state_of(a), c), &input) &&
+    return driver_input(a->driver, fsm_cluster_index(state_of(a), c), &input) &&
            judge_writes(&input, server) != agent->writes;
 }
 
@@ -296,7 +294,8 @@ static uint64_t awaiting_token(const struct agent *agent)
     const struct fsm_cluster *c = r->can_reject ? fsm_cluster_find(state_of(a), r->cluster) : NULL;
     uint8_t server = c != NULL && c->plan != 0 ? fsm_server_find(c, r->server) : FSM_SERVER_NONE;
     if (server == FSM_SERVER_NONE) return 0;
-    return fsm_set_has(a->hooks.rejecting(a->hooks.arg, fsm_cluster_index(state_of(a), c)), server) ? c->plan : 0;
+    const struct driver_decision *decision = driver_update(a->driver, fsm_cluster_index(state_of(a), c));
+    return decision != NULL && fsm_set_has(decision->rejecting, server) ? c->plan : 0;
 }
 
 /* The failover's wait begins here, so it ends whatever becomes of the order. True: the order is due. */
@@ -305,7 +304,7 @@ static bool begin_reject(struct agent *agent)
     uint64_t token = awaiting_token(agent);
     if (token == 0 || token == agent->view.reject_token) return false;
     agent->view.reject_token = token;
-    agent->reject_at = now_of(agent->owner);
+    agent->reject_at = clock_mono();
     return true;
 }
 
@@ -321,7 +320,7 @@ static void make_order(struct agent *agent, struct host_order *order)
     uint8_t server = c != NULL ? fsm_server_find(c, agent->view.report.server) : FSM_SERVER_NONE;
     const char *user, *password;
     struct plan_input input;
-    if (server == FSM_SERVER_NONE || !a->hooks.input(a->hooks.arg, fsm_cluster_index(state_of(a), c), &input)) return;
+    if (server == FSM_SERVER_NONE || !driver_input(a->driver, fsm_cluster_index(state_of(a), c), &input)) return;
     sample_lag(agent, evidence_self(input.view, server));
     jobs_order(&input, server, order);
     if (awaits_answer(agent)) jobs_add_question(&input, &agent->question, order);
@@ -329,7 +328,7 @@ static void make_order(struct agent *agent, struct host_order *order)
     if (agent->view.report.has_vip) order->writes = judge_writes(&input, server);
     const struct view_facts *facts = &evidence_self(input.view, server)->facts;
     bool has_failed = facts->channels_n > 0 && facts->channels[0].sql_errno != 0;
-    order->wants_positions = has_failed || mono_before(now_of(a), a->positions_until);
+    order->wants_positions = has_failed || mono_before(clock_mono(), a->positions_until);
     if (!order->needs_account) return;
     /* Without it the job fails, and says why. */
     if (!a->ports->servers.replication_account(a->ports->ctx, input.cluster, &user, &password)) return;
@@ -365,7 +364,7 @@ static void mark_lists(struct agents *a)
 {
     const struct fsm_state *state = state_of(a);
     for (uint8_t c = 0; c < fsm_places_end(state); c++) {
-        bool has_news = a->hooks.take_news(a->hooks.arg, c);
+        bool has_news = driver_take_news(a->driver, c);
         if (!has_news && !a->poked[c] && state->clusters[c].plan == 0) continue;
         struct list *list = list_of(a, state->clusters[c].name);
         list->is_due = true;
@@ -385,7 +384,7 @@ static void run_list(struct list *list, bool leads, bool has_news)
 
 static void sweep(struct agents *a, bool leads)
 {
-    a->sweep_at = mono_add_ms(now_of(a), SWEEP_MS);
+    a->sweep_at = mono_add_ms(clock_mono(), SWEEP_MS);
     for (unsigned i = a->all_n; i-- > 0;) {
         struct agent *agent = a->all[i];
         if (is_kept(agent, leads)) continue;
@@ -409,7 +408,7 @@ void agents_run(struct agents *agents)
     if (agents->all_n > 0) mark_lists(agents);
     for (struct list *list = agents->lists; agents->all_n > 0 && list < agents->lists + LISTS_N; list++)
         if (has_news || list->is_due) run_list(list, leads, has_news || list->has_news);
-    if (has_news || !mono_before(now_of(agents), agents->sweep_at)) sweep(agents, leads);
+    if (has_news || !mono_before(clock_mono(), agents->sweep_at)) sweep(agents, leads);
     memset(agents->poked, 0, sizeof agents->poked);
 }
 

@@ -8,23 +8,19 @@
 #ifndef REGENT_MANAGER_AGENTS_H
 #define REGENT_MANAGER_AGENTS_H
 
-#include "manager/ports.h"
-#include "plan/plan.h"
+#include "manager/driver.h"
 
 struct agents;
 struct conn;
 
 struct agents_hooks {
     void *arg;
-    void (*changed)(void *arg, uint8_t cluster);                         /* A report has news. */
-    bool (*input)(void *arg, uint8_t cluster, struct plan_input *input); /* As driver_input(). */
-    void (*leader)(void *arg, char address[FSM_ADDRESS_SIZE]);           /* Empty: none is known. */
-    fsm_set (*rejecting)(void *arg, uint8_t cluster);                    /* As in the planner's last update. */
-    bool (*take_news)(void *arg, uint8_t cluster);                       /* As driver_take_news(). */
+    void (*changed)(void *arg, uint8_t cluster);               /* A report has news. */
+    void (*leader)(void *arg, char address[FSM_ADDRESS_SIZE]); /* Empty: none is known. */
 };
 
-/* Borrows 'ports', copies 'hooks'. NULL when memory is out. */
-struct agents *agents_new(const struct ports *ports, const struct agents_hooks *hooks);
+/* Borrows 'ports' and 'driver', copies 'hooks'. NULL when memory is out. */
+struct agents *agents_new(const struct ports *ports, struct driver *driver, const struct agents_hooks *hooks);
 /* Takes an accepted connection that speaks FRAME_AGENT. */
 void agents_accept(struct agents *agents, struct conn *conn);
 /* Once a round, after the driver. */

@@ -258,14 +258,14 @@ static int start_modules(struct shell *s, struct err *e)
     s->devices = devices_new(s->config, &s->ports, s->device_checks);
     if (s->observe && s->execute) s->driver = driver_new(&s->ports, s->observe, s->execute);
     s->clients = clients_new(s->consensus, &clients_hooks);
-    const struct agents_hooks agents_hooks = {s, shell_changed, shell_input, shell_leader, shell_rejecting, shell_news};
-    s->agents = agents_new(&s->ports, &agents_hooks);
+    const struct agents_hooks agents_hooks = {s, shell_changed, shell_leader};
+    s->agents = agents_new(&s->ports, s->driver, &agents_hooks);
     s->leases = leases_new(s->consensus);
     s->hand_over = hand_over_new(s->consensus, s->observe, s->driver);
     s->members = members_new(s->consensus);
     s->upgrade = upgrade_new(&s->ports);
     s->relays = relays_new(&s->net, s->agents);
-    if (s->relays) s->verifier = verifier_new(&s->ports, s->relays, shell_input, s);
+    if (s->relays) s->verifier = verifier_new(&s->ports, s->relays, s->driver);
     bool has_servers = s->sessions && s->accounts && s->writers && s->driver;
     bool has_group = s->peers && s->members && s->upgrade;
     if (has_servers && has_group && s->clients && s->agents && s->leases && s->hand_over && s->verifier) return 0;

@@ -176,25 +176,6 @@ static bool await_writers(void *ctx, uint8_t cluster, bool may_repeat)
     return writers_await(s->writers, cluster, may_repeat);
 }
 
-bool shell_input(void *arg, uint8_t cluster, struct plan_input *input)
-{
-    struct shell *s = arg;
-    return driver_input(s->driver, cluster, input);
-}
-
-fsm_set shell_rejecting(void *arg, uint8_t cluster)
-{
-    const struct shell *s = arg;
-    const struct driver_decision *update = driver_update(s->driver, cluster);
-    return update ? update->rejecting : 0;
-}
-
-bool shell_news(void *arg, uint8_t cluster)
-{
-    struct shell *s = arg;
-    return driver_take_news(s->driver, cluster);
-}
-
 void shell_leader(void *arg, char address[FSM_ADDRESS_SIZE])
 {
     struct raft_node_status status;

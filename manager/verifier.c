@@ -7,6 +7,7 @@
 #include "fsm/invariant.h"
 #include "fsm/verify.h"
 #include "fsm/version.h"
+#include "lib/clock.h"
 #include "lib/log.h"
 #include "manager/verifier_child.h"
 #include "manager/verifier_order.h"
@@ -47,8 +48,7 @@ struct task {
 struct verifier {
     const struct ports *ports;
     struct relays *relays;
-    verifier_input_fn *input;
-    void *arg;
+    struct driver *driver;
     struct task *tasks[FSM_CLUSTERS_MAX][WHOLE + 1];
     bool is_busy[FSM_CLUSTERS_MAX]; /* One of its tasks has something to do. */
     uint64_t index;        /* Of the state at the last search for a verification that is due, */
@@ -56,20 +56,14 @@ struct verifier {
     struct fsm_command command;
 };
 
-struct verifier *verifier_new(const struct ports *ports, struct relays *relays, verifier_input_fn *input, void *arg)
+struct verifier *verifier_new(const struct ports *ports, struct relays *relays, struct driver *driver)
 {
     struct verifier *v = calloc(1, sizeof *v);
     if (v == NULL) return NULL;
     v->ports = ports;
     v->relays = relays;
-    v->input = input;
-    v->arg = arg;
+    v->driver = driver;
     return v;
-}
-
-static struct mono now_of(const struct task *t)
-{
-    return t->owner->ports->clock.now(t->owner->ports->ctx);
 }
 
 static const struct fsm_state *state_of(const struct verifier *v)
@@ -95,7 +89,7 @@ static void proposed(void *arg, int status, const struct fsm_result *result)
     struct task *t = arg;
     t->is_proposing = false;
     t->is_committed = status == 0 && result->code == FSM_OK && t->asked != NULL;
-    t->propose_at = status == 0 && result->code == FSM_OK ? MONO_NEVER : mono_add_ms(now_of(t), PROPOSE_AGAIN_MS);
+    t->propose_at = status == 0 && result->code == FSM_OK ? MONO_NEVER : mono_add_ms(clock_mono(), PROPOSE_AGAIN_MS);
 }
 
 static struct fsm_command *new_command(const struct task *t, enum fsm_command_kind kind)
@@ -122,7 +116,7 @@ static struct fsm_cmd_verify *begin_command(const struct task *t, enum fsm_verif
 static void propose(struct task *t)
 {
     const struct ports *p = t->owner->ports;
-    t->propose_at = mono_add_ms(now_of(t), PROPOSE_AGAIN_MS);
+    t->propose_at = mono_add_ms(clock_mono(), PROPOSE_AGAIN_MS);
     t->is_proposing = p->consensus.propose(p->ctx, &t->owner->command, proposed, t) == 0;
 }
 
@@ -146,7 +140,7 @@ static void retry(struct task *t, const char *why)
     log_warn("check.failed", "cluster=%s server=%s check=%s text=\"%s\"", cluster_of(t)->name, s->name,
              fsm_check_name(t->check), why);
     if (has_doubt && !text_equal(s->doubt.text, why)) propose_outcome(t, OUTCOME_RETRY, why, "");
-    t->start_at = mono_add_ms(now_of(t), (int64_t)RETRY_MS << t->tries_n);
+    t->start_at = mono_add_ms(clock_mono(), (int64_t)RETRY_MS << t->tries_n);
     t->tries_n += t->tries_n < DOUBLINGS_MAX;
     json_decref(t->asked);
     t->asked = NULL;
@@ -203,8 +197,8 @@ static void answer(struct task *t, json_t *line)
 /* One slow probe, or a reading from the middle of a plan, is no reason to leave a server out. */
 static bool waits_out(struct task *t, bool has_problem)
 {
-    if (has_problem && !mono_is_set(t->doubt_at)) t->doubt_at = now_of(t);
-    if (has_problem && mono_since_ms(now_of(t), t->doubt_at) < DOUBT_MS) return true;
+    if (has_problem && !mono_is_set(t->doubt_at)) t->doubt_at = clock_mono();
+    if (has_problem && mono_since_ms(clock_mono(), t->doubt_at) < DOUBT_MS) return true;
     t->doubt_at = MONO_NEVER;
     return false;
 }
@@ -226,9 +220,9 @@ static void permit(struct task *t, const struct plan_input *input)
 /* No operator watches a check, and the status has only what is committed. */
 static void log_progress(struct task *t)
 {
-    if (!mono_is_set(t->logged_at)) t->logged_at = now_of(t);
-    if (mono_since_ms(now_of(t), t->logged_at) < LOG_MS) return;
-    t->logged_at = now_of(t);
+    if (!mono_is_set(t->logged_at)) t->logged_at = clock_mono();
+    if (mono_since_ms(clock_mono(), t->logged_at) < LOG_MS) return;
+    t->logged_at = clock_mono();
     log_info("check.progress", "cluster=%s server=%s text=\"%s\"", cluster_of(t)->name,
              cluster_of(t)->servers[t->server].name, t->progress);
 }
@@ -269,7 +263,7 @@ static void start_worker(struct task *t, const struct plan_input *input)
 {
     struct err e = {0};
     bool has_problem = false;
-    if (mono_before(now_of(t), t->start_at)) return;
+    if (mono_before(clock_mono(), t->start_at)) return;
     bool has_room = has_room_for(t);
     (void)TEXT_COPY(t->progress, has_room ? "begins" : "waits for the verifications of other clusters");
     if (!has_room) return;
@@ -287,14 +281,14 @@ static void carry_on(struct task *t)
 {
     struct plan_input input;
     if (t->child.process.pid != 0) listen_to_worker(t);
-    if (t->is_proposing || mono_before(now_of(t), t->propose_at)) return;
+    if (t->is_proposing || mono_before(clock_mono(), t->propose_at)) return;
     bool has_work = t->child.process.pid == 0 || t->asked != NULL;
-    bool is_calm = has_work && t->owner->input(t->owner->arg, t->cluster, &input) && verify_is_calm(&input) &&
+    bool is_calm = has_work && driver_input(t->owner->driver, t->cluster, &input) && verify_is_calm(&input) &&
                    fsm_cluster_invariant(input.state, cluster_of(t)) == NULL;
-    if (is_calm || !has_work) t->calm_at = now_of(t);
+    if (is_calm || !has_work) t->calm_at = clock_mono();
     if (t->child.is_lost) {
         give_up(t, "its process on the leader has ended: see the leader's log, and try again");
-    } else if (mono_since_ms(now_of(t), t->calm_at) > UNCALM_MS) {
+    } else if (mono_since_ms(clock_mono(), t->calm_at) > UNCALM_MS) {
         give_up(t, "for a minute the master did not answer, or a plan ran: see regent status, and try again");
     } else if (!is_calm) {
         if (has_work) (void)TEXT_COPY(t->progress, "waits for the master, or for the end of a plan");
@@ -322,7 +316,7 @@ static bool stop(struct task *t)
 
 static void begin_scheduled(struct task *t)
 {
-    if (mono_before(now_of(t), t->propose_at)) return;
+    if (mono_before(clock_mono(), t->propose_at)) return;
     begin_command(t, VERIFY_ACT_BEGIN)->is_scheduled = true;
     propose(t);
 }
@@ -343,9 +337,9 @@ static bool run_task(struct task *t, uint64_t term, bool is_due)
     if (!runs) return false;
     struct plan_input input;
     bool is_settled = !is_in_the_way && t->id != c->verify.id &&
-                      t->owner->input(t->owner->arg, t->cluster, &input) && input.led_ms > SETTLE_MS;
-    t->start_at = is_settled ? MONO_NEVER : mono_add_ms(now_of(t), SETTLE_MS);
-    t->calm_at = now_of(t);
+                      driver_input(t->owner->driver, t->cluster, &input) && input.led_ms > SETTLE_MS;
+    t->start_at = is_settled ? MONO_NEVER : mono_add_ms(clock_mono(), SETTLE_MS);
+    t->calm_at = clock_mono();
     t->doubt_at = MONO_NEVER;
     t->id = c->verify.id;
     t->epoch = c->epoch;
@@ -363,7 +357,7 @@ static void start_check(struct task *t, const struct plan_input *input)
     const char *problem = doubt_check_problem(input, t->server, t->check, &is_lasting);
     if (waits_out(t, is_lasting)) return;
     if (is_lasting) propose_outcome(t, OUTCOME_NOT_BEGUN, problem, "");
-    if (problem != NULL || mono_before(now_of(t), t->start_at) || !has_room_for(t)) return;
+    if (problem != NULL || mono_before(clock_mono(), t->start_at) || !has_room_for(t)) return;
     json_t *order = order_for_check(input, t->server, t->check, &e);
     if (order == NULL || child_start(&t->child, order, t->owner->relays, cluster_of(t)->name, &e) != 0)
         retry(t, e.text);
@@ -372,7 +366,7 @@ static void start_check(struct task *t, const struct plan_input *input)
 static void carry_on_check(struct task *t, const struct plan_input *input)
 {
     if (t->child.process.pid != 0) listen_to_worker(t);
-    if (t->is_proposing || mono_before(now_of(t), t->propose_at)) return;
+    if (t->is_proposing || mono_before(clock_mono(), t->propose_at)) return;
     enum fsm_outcome outcome = fsm_outcome_parse(text_at(t->asked, "outcome"));
     /* How a run has ended does not depend on the master, and may decide whether there is one. */
     bool is_calm = t->check == CHECK_SHUTDOWN ? input->may_act : verify_is_calm(input);
@@ -429,7 +423,7 @@ static bool run_checks(struct verifier *v, uint8_t cluster, uint64_t term, bool 
     bool has_work = false, is_busy = false;
     for (uint8_t i = 0; term != 0 && c->used && i < c->servers_n; i++)
         has_work |= c->servers[i].relaxed_s != 0 || fsm_doubt_next_check(&c->servers[i].doubt) != fsm_check_none;
-    has_work = has_work && fsm_cluster_invariant(state_of(v), c) == NULL && v->input(v->arg, cluster, &input);
+    has_work = has_work && fsm_cluster_invariant(state_of(v), c) == NULL && driver_input(v->driver, cluster, &input);
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
         enum fsm_check check = has_work && i < c->servers_n ? doubt_find_check(&input, i) : fsm_check_none;
         struct task *t = find_task(v, cluster, i, check != fsm_check_none);

@@ -7,17 +7,13 @@
 #ifndef REGENT_MANAGER_VERIFIER_H
 #define REGENT_MANAGER_VERIFIER_H
 
-#include "manager/ports.h"
-#include "plan/plan.h"
+#include "manager/driver.h"
 
 struct relays;
 struct verifier;
 
-/* As driver_input(). */
-typedef bool verifier_input_fn(void *arg, uint8_t cluster, struct plan_input *input);
-
-/* Borrows 'ports' and 'relays'. NULL when memory is out. */
-struct verifier *verifier_new(const struct ports *ports, struct relays *relays, verifier_input_fn *input, void *arg);
+/* Borrows all arguments. NULL when memory is out. */
+struct verifier *verifier_new(const struct ports *ports, struct relays *relays, struct driver *driver);
 /* Once a round. */
 void verifier_run(struct verifier *verifier);
 /* What the running verification of a cluster does now. Borrowed until the next round. */

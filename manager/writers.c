@@ -6,6 +6,7 @@
 
 #include "config/config.h"
 #include "fsm/kind.h"
+#include "lib/clock.h"
 #include "lib/log.h"
 #include "manager/credentials.h"
 #include "mysql/conn/db.h"
@@ -71,11 +72,6 @@ static const struct fsm_state *state_of(const struct writers *w)
     return w->ports->consensus.state(w->ports->ctx);
 }
 
-static struct mono now_of(const struct writers *w)
-{
-    return w->ports->clock.now(w->ports->ctx);
-}
-
 /* --- one look --- */
 
 /* Where its results belong. NULL: the cluster has other servers, or another master, by now. */
@@ -88,7 +84,7 @@ static struct view_writers *results_of(const struct look *l)
 
 static struct view_watch *new_result(const struct look *l, struct view_writers *results)
 {
-    results->watch = (struct view_watch){.epoch = l->epoch, .kept_until = mono_add_ms(now_of(l->owner), KEPT_MS)};
+    results->watch = (struct view_watch){.epoch = l->epoch, .kept_until = mono_add_ms(clock_mono(), KEPT_MS)};
     return &results->watch;
 }
 
@@ -96,7 +92,7 @@ static struct view_watch *new_result(const struct look *l, struct view_writers *
 static bool judge_master(const struct look *l, struct view_writers *results, int64_t watched_ms)
 {
     results->privileged = l->privileged;
-    writers_note(&l->watch, now_of(l->owner), &results->activity);
+    writers_note(&l->watch, clock_mono(), &results->activity);
     if (l->purpose == FOR_ACCOUNTS) return true;
     struct view_watch *result = new_result(l, results);
     struct text t = TEXT_ON(result->clients);
@@ -120,7 +116,7 @@ static bool judge_replica(const struct look *l, struct view_writer *result, int6
     }
     result->is_new |= is_new;
     result->is_followed = true;
-    result->due_at = mono_add_ms(now_of(l->owner), PAUSE_MS);
+    result->due_at = mono_add_ms(clock_mono(), PAUSE_MS);
     return is_seen || watched_ms >= REPLICA_MS;
 }
 
@@ -149,9 +145,9 @@ static bool take_answer(struct look *l, const struct db_result *result)
         note_failure(l, result->error);
         return true;
     }
-    if (l->watch.samples_n == 1) l->began_at = now_of(l->owner);
+    if (l->watch.samples_n == 1) l->began_at = clock_mono();
     (void)writers_read_accounts(result, true, &l->privileged);
-    int64_t watched_ms = mono_since_ms(now_of(l->owner), l->began_at);
+    int64_t watched_ms = mono_since_ms(clock_mono(), l->began_at);
     if (l->purpose == FOR_REPLICA) return judge_replica(l, &results->on[l->server], watched_ms);
     return judge_master(l, results, watched_ms);
 }
@@ -162,14 +158,14 @@ static void answered(void *arg, const struct db_result *result)
     if (l->owner->stopping) return;
     l->is_over = take_answer(l, result);
     l->is_answered = true;
-    l->owner->ports->clock.wake_at(l->owner->ports->ctx, now_of(l->owner));
+    l->owner->ports->clock.wake_at(l->owner->ports->ctx, clock_mono());
 }
 
 static void end(struct look *l)
 {
     if (l->conn != NULL) db_close(l->conn, NULL, NULL);
     l->conn = NULL;
-    l->valid_until = mono_add_ms(now_of(l->owner), VALID_MS);
+    l->valid_until = mono_add_ms(clock_mono(), VALID_MS);
 }
 
 static void ask(struct look *l)
@@ -230,7 +226,7 @@ bool writers_await(struct writers *w, uint8_t cluster, bool may_repeat)
 {
     struct look *unused = NULL;
     for (struct look *l = &w->looks[1]; l < w->looks + LOOKS_MAX; l++) {
-        if (l->conn == NULL && (!mono_is_set(l->valid_until) || !mono_before(now_of(w), l->valid_until))) {
+        if (l->conn == NULL && (!mono_is_set(l->valid_until) || !mono_before(clock_mono(), l->valid_until))) {
             unused = l;
         } else if (l->cluster == cluster && results_of(l) != NULL) {
             if (l->conn != NULL) return false;
@@ -251,8 +247,8 @@ bool writers_await(struct writers *w, uint8_t cluster, bool may_repeat)
 
 static bool is_due(const struct writers *w, struct mono *due_at, int64_t period_ms)
 {
-    if (w->looks[0].conn != NULL || (mono_is_set(*due_at) && mono_before(now_of(w), *due_at))) return false;
-    *due_at = mono_add_ms(now_of(w), period_ms);
+    if (w->looks[0].conn != NULL || (mono_is_set(*due_at) && mono_before(clock_mono(), *due_at))) return false;
+    *due_at = mono_add_ms(clock_mono(), period_ms);
     return true;
 }
 
@@ -264,7 +260,7 @@ static void search_cluster(struct writers *w, uint8_t cluster)
     const struct view *view = observe_view(w->observe, cluster);
     if (view == NULL || (plan != NULL && fsm_plan_moves_master(plan))) return;
     struct view_writers *results = observe_writers(w->observe, cluster);
-    bool is_kept = results->watch.epoch == c->epoch && mono_before(now_of(w), results->watch.kept_until);
+    bool is_kept = results->watch.epoch == c->epoch && mono_before(clock_mono(), results->watch.kept_until);
     if (!is_kept) results->watch = (struct view_watch){0};
     int64_t accounts_ms = ACCOUNTS_MS * (state_of(w)->last_block + INT64_C(1)); /* A large group asks more rarely. */
     for (uint8_t i = 0; i < c->servers_n; i++) {
@@ -302,8 +298,8 @@ void writers_run(struct writers *w)
             ask(l);
         }
     }
-    if (w->stopping || (mono_is_set(w->search_at) && mono_before(now_of(w), w->search_at))) return;
-    w->search_at = mono_add_ms(now_of(w), SEARCH_MS);
+    if (w->stopping || (mono_is_set(w->search_at) && mono_before(clock_mono(), w->search_at))) return;
+    w->search_at = mono_add_ms(clock_mono(), SEARCH_MS);
     if (!w->ports->consensus.is_established(w->ports->ctx, &term)) return;
     /* One block at a time, so that no round of a large group takes long. */
     unsigned places_n = fsm_places_end(state_of(w));
