@@ -105,7 +105,7 @@ static void shell_round(struct shell *s)
     devices_run(s->devices);
     agents_run(s->agents);
     verifier_run(s->verifier);
-    int64_t wait_ms = members_run(s->members, &status);
+    int64_t wait_ms = members_run(&s->members, &status);
     if (wait_ms >= 0) s->ports.clock.wake_at(s, mono_add_ms(clock_mono(), wait_ms));
     if (status.established) shell_upgrade(s, &status);
     clients_run(s->clients);
@@ -262,13 +262,11 @@ static int start_modules(struct shell *s, struct err *e)
     s->agents = agents_new(&s->ports, s->driver, &agents_hooks);
     s->leases = leases_new(s->consensus);
     s->hand_over = hand_over_new(s->consensus, s->observe, s->driver);
-    s->members = members_new(s->consensus);
-    s->upgrade = upgrade_new(&s->ports);
+    members_init(&s->members, s->consensus);
     s->relays = relays_new(&s->net, s->agents);
     if (s->relays) s->verifier = verifier_new(&s->ports, s->relays, s->driver);
     bool has_servers = s->sessions && s->accounts && s->writers && s->driver;
-    bool has_group = s->peers && s->members && s->upgrade;
-    if (has_servers && has_group && s->clients && s->agents && s->leases && s->hand_over && s->verifier) return 0;
+    if (has_servers && s->peers && s->clients && s->agents && s->leases && s->hand_over && s->verifier) return 0;
     return err_set(e, -ENOMEM, "out of memory");
 }
 
@@ -307,9 +305,7 @@ static void free_all(struct shell *s)
     leases_free(s->leases);
     verifier_free(s->verifier);
     relays_free(s->relays);
-    members_free(s->members);
     hand_over_free(s->hand_over);
-    upgrade_free(s->upgrade);
     consensus_free(s->consensus);
     tls_close(s->net.tls);
 }

@@ -290,7 +290,7 @@ void shell_upgrade(struct shell *s, const struct raft_node_status *status)
     for (unsigned i = 0; i < status->members_n; i++) add_member(&view, status->members[i].id);
     for (uint8_t i = 0; i < state->members_n; i++) add_member(&view, state->members[i].id);
     view.hellos_n = all_hellos(s, status->id, view.hellos, UPGRADE_MEMBERS_MAX);
-    upgrade_run(s->upgrade, &view);
+    upgrade_run(&s->upgrade, &s->ports, &view);
 }
 
 static const char *verify_progress(void *ctx, uint8_t cluster)

@@ -70,10 +70,10 @@ struct shell {
     struct deliveries *deliveries;
     struct sampler sampler;
     struct tally tally;
-    struct members *members;
+    struct members members;
     struct hand_over *hand_over;
     struct raft_node_identity identity;
-    struct upgrade *upgrade;
+    struct upgrade upgrade;
     struct recovery recovery;
     struct report_node node; /* As of the last shell_world(). */
     struct mono wake_at;

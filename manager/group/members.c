@@ -2,7 +2,6 @@
 #include "manager/group/members.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "lib/clock.h"
@@ -164,29 +163,14 @@ void members_next(const struct members_view *view, const struct raft_node_status
 /* --- doing it -------------------------------------------------------------------------------------------------------
  * */
 
-struct members {
-    struct consensus *consensus;
-    bool busy; /* A proposal, a change or a hand-over is under way. */
-    struct mono not_before;
-    uint64_t term;         /* Led now, */
-    struct mono led_since; /* since then. */
-    struct fsm_request_id id;
-    struct members_todo todo;
-};
-
 int64_t members_live_ms(uint32_t election_ms)
 {
     return 2 * (int64_t)election_ms > MEMBERS_LIVE_MIN_MS ? 2 * (int64_t)election_ms : MEMBERS_LIVE_MIN_MS;
 }
 
-struct members *members_new(struct consensus *consensus)
+void members_init(struct members *m, struct consensus *consensus)
 {
-    struct members *m = calloc(1, sizeof *m);
-    if (!m) return NULL;
-    m->consensus = consensus;
-    m->id.client = clock_random() | 1;
-    m->not_before = clock_mono();
-    return m;
+    *m = (struct members){.consensus = consensus, .id.client = clock_random() | 1, .not_before = clock_mono()};
 }
 
 static void finished(struct members *m, int status)
@@ -250,9 +234,8 @@ static void do_it(struct members *m)
     if (rc != 0) finished(m, rc);
 }
 
-int64_t members_run(struct members *members, const struct raft_node_status *status)
+int64_t members_run(struct members *m, const struct raft_node_status *status)
 {
-    struct members *m = members;
     struct raft_node_peer peers[RAFT_NODE_MEMBERS_MAX];
     bool settled;
     if (!status->established || m->busy) return -1;
@@ -269,9 +252,4 @@ int64_t members_run(struct members *members, const struct raft_node_status *stat
     do_it(m);
     if (m->busy) return -1;
     return m->todo.step != MEMBERS_NOTHING || m->todo.waiting ? WAIT_MS : BACKGROUND_MS;
-}
-
-void members_free(struct members *members)
-{
-    free(members);
 }

@@ -50,16 +50,22 @@ struct members_todo {
 };
 void members_next(const struct members_view *view, const struct raft_node_status *status, struct members_todo *out);
 
-struct members;
+struct members {
+    struct consensus *consensus;
+    bool busy; /* A proposal, a change or a hand-over is under way. */
+    struct mono not_before;
+    uint64_t term;         /* Led now, */
+    struct mono led_since; /* since then. */
+    struct fsm_request_id id;
+    struct members_todo todo;
+};
 
 /* How long ago a live member was heard at most. */
 int64_t members_live_ms(uint32_t election_ms);
 
-/* Borrows 'consensus'. NULL when memory is out. */
-struct members *members_new(struct consensus *consensus);
+/* Borrows 'consensus'. '*m' must outlive its proposals. */
+void members_init(struct members *m, struct consensus *consensus);
 /* Once a round. Returns in how many ms to call again; -1: only when something changes. */
-int64_t members_run(struct members *members, const struct raft_node_status *status);
-/* After the consensus has ended all proposals. */
-void members_free(struct members *members);
+int64_t members_run(struct members *m, const struct raft_node_status *status);
 
 #endif

@@ -1,18 +1,9 @@
 /* Raising the active version: see the header. */
 #include "manager/group/upgrade.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "lib/log.h"
-
-struct upgrade {
-    const struct ports *ports;
-    uint64_t client, seq;
-    bool proposing;
-    struct mono next_at;
-    struct fsm_command command;
-};
 
 static const struct hello *find_hello(const struct upgrade_view *view, uint64_t id)
 {
@@ -33,20 +24,6 @@ uint32_t upgrade_target(const struct upgrade_view *view)
     return view->members_n > 0 && lowest > view->active && lowest >= floor ? lowest : 0;
 }
 
-struct upgrade *upgrade_new(const struct ports *ports)
-{
-    struct upgrade *u = calloc(1, sizeof *u);
-    if (!u) return NULL;
-    u->ports = ports;
-    u->client = ports->clock.random(ports->ctx) | 1;
-    return u;
-}
-
-void upgrade_free(struct upgrade *upgrade)
-{
-    free(upgrade);
-}
-
 static void proposed(void *arg, int status, const struct fsm_result *result)
 {
     struct upgrade *u = arg;
@@ -56,10 +33,8 @@ static void proposed(void *arg, int status, const struct fsm_result *result)
                  (unsigned long long)result->index);
 }
 
-void upgrade_run(struct upgrade *upgrade, struct upgrade_view *view)
+void upgrade_run(struct upgrade *u, const struct ports *p, struct upgrade_view *view)
 {
-    struct upgrade *u = upgrade;
-    const struct ports *p = u->ports;
     const struct fsm_state *state = p->consensus.state(p->ctx);
     uint64_t term;
     struct mono now = p->clock.now(p->ctx);
@@ -69,7 +44,7 @@ void upgrade_run(struct upgrade *upgrade, struct upgrade_view *view)
     if (target == 0) return;
     memset(&u->command, 0, sizeof u->command);
     u->command.kind = CMD_VERSION;
-    u->command.id = (struct fsm_request_id){.client = u->client, .seq = ++u->seq, .since = state->index};
+    u->command.id = (struct fsm_request_id){.client = p->clock.random(p->ctx), .seq = 1, .since = state->index};
     u->command.time = p->clock.wall(p->ctx);
     u->command.u.version = (struct fsm_cmd_version){.from = state->version, .to = target};
     u->next_at = mono_add_ms(now, UPGRADE_PAUSE_MS);

@@ -25,13 +25,14 @@ struct upgrade_view {
  * one, or a member has not said hello. */
 uint32_t upgrade_target(const struct upgrade_view *view);
 
-struct upgrade;
+/* All zero at first. It must outlive its proposal. */
+struct upgrade {
+    bool proposing;
+    struct mono next_at;
+    struct fsm_command command;
+};
 
-/* Borrows 'ports'. NULL when memory is out. */
-struct upgrade *upgrade_new(const struct ports *ports);
-/* No proposal of it may be outstanding. */
-void upgrade_free(struct upgrade *upgrade);
 /* Once a round of a leader. 'view' is filled but for 'active'. */
-void upgrade_run(struct upgrade *upgrade, struct upgrade_view *view);
+void upgrade_run(struct upgrade *u, const struct ports *p, struct upgrade_view *view);
 
 #endif
