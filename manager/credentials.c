@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -41,6 +42,14 @@ int credentials_read(struct db_endpoint *to, const char *path, const char *group
     if (db_endpoint_read(to, copy, group, &of_copy) != 0) return rv;
     *e = (struct err){0};
     return 0;
+}
+
+int credentials_read_for(struct db_endpoint *to, const char *path, const char *group, const char *suffix, struct err *e)
+{
+    char own[FSM_NAME_SIZE + 32];
+    (void)snprintf(own, sizeof own, "%s%s", group, suffix);
+    *e = (struct err){0};
+    return credentials_read(to, path, own, e);
 }
 
 /* 0 when 'path' has this account, -EEXIST when it has another one; else as db_endpoint_read(). */

@@ -14,6 +14,9 @@ void credentials_init(const char *data_dir);
 
 /* As db_endpoint_read(); from the copy when the file or its group is missing, or belongs to another user. */
 int credentials_read(struct db_endpoint *to, const char *path, const char *group, struct err *e) MUST_CHECK;
+/* The same from the group with a suffix, such as [regent-control]. */
+int credentials_read_for(struct db_endpoint *to, const char *path, const char *group, const char *suffix,
+                         struct err *e) MUST_CHECK;
 
 /* Appends a group to the copy, unless it is there. Never replaces one: -EEXIST when this manager has another account
  * under that name. Errors hold no secret. */

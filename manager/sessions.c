@@ -264,15 +264,8 @@ static void follow_declaration(struct cluster_links *cl, const struct fsm_cluste
 static int read_account(struct db_endpoint *to, const struct fsm_cluster *cluster, const char *suffix, bool required,
                         struct err *e)
 {
-    char group[FSM_NAME_SIZE + 32];
-    struct text text = TEXT_ON(group);
-    *e = (struct err){0};
-    text_addf(&text, "%s%s", cluster->group, suffix);
-    int rc = credentials_read(to, cluster->defaults_file, group, e);
-    if (rc == -ENOENT && !required && suffix[0] != '\0') {
-        *e = (struct err){0};
-        rc = credentials_read(to, cluster->defaults_file, cluster->group, e);
-    }
+    int rc = credentials_read_for(to, cluster->defaults_file, cluster->group, suffix, e);
+    if (rc == -ENOENT && !required) rc = credentials_read_for(to, cluster->defaults_file, cluster->group, "", e);
     if (rc != 0)
         log_limited(LOG_LEVEL_ERR, "credentials.unreadable", "cluster=%s text=\"%s: this manager cannot log in to the"
                     " cluster's servers until that is corrected\"", cluster->name, e->text);
@@ -281,8 +274,7 @@ static int read_account(struct db_endpoint *to, const struct fsm_cluster *cluste
 
 bool sessions_reads_account(const char *defaults_file, const char *group, struct err *e)
 {
-    struct db_endpoint unwanted;
-    memset(&unwanted, 0, sizeof unwanted);
+    struct db_endpoint unwanted = {0};
     int rc = credentials_read(&unwanted, defaults_file, group, e);
     explicit_bzero(&unwanted, sizeof unwanted);
     return rc == 0;
@@ -296,9 +288,8 @@ static void on_hangup(void *arg)
 
 static int link_open(struct link *l, const struct fsm_cluster *cluster, char *error)
 {
-    struct db_endpoint endpoint;
+    struct db_endpoint endpoint = {0};
     struct err e;
-    memset(&endpoint, 0, sizeof endpoint);
     bool is_probe = l->session == PORT_PROBE || l->session == PORT_KNOCK;
     const char *suffix = is_probe && !l->limited ? "" : "-control";
     if (read_account(&endpoint, cluster, suffix, false, &e) != 0) {
@@ -403,9 +394,8 @@ bool sessions_replication_account(struct sessions *sessions, uint8_t cluster, co
     struct mono now = clock_mono();
     if (!mono_is_set(cl->account_at) || mono_since_ms(now, cl->account_at) > SESSIONS_ACCOUNT_MS) {
         /* Running verbs borrow the account, so it is only replaced by one that was read completely. */
-        struct db_endpoint fresh;
+        struct db_endpoint fresh = {0};
         struct err e;
-        memset(&fresh, 0, sizeof fresh);
         int rc = read_account(&fresh, declared, "-replication", true, &e);
         if (rc == 0) cl->account = fresh;
         explicit_bzero(&fresh, sizeof fresh);
@@ -421,9 +411,8 @@ bool sessions_replication_account(struct sessions *sessions, uint8_t cluster, co
 static void read_optional(struct account *to, const struct fsm_cluster *cluster, const char *server)
 {
     char group[ACCOUNTS_GROUP_SIZE];
-    struct db_endpoint found;
+    struct db_endpoint found = {0};
     struct err e = {0};
-    memset(&found, 0, sizeof found);
     accounts_replication_group(group, cluster->group, server);
     bool is_there = credentials_read(&found, cluster->defaults_file, group, &e) == 0;
     (void)TEXT_COPY(to->user, is_there ? found.user : "");

@@ -14,11 +14,8 @@
 /* Without a group of its own, the probe account is each other account too. NULL: 'e' says why. */
 static json_t *read_account(const struct fsm_cluster *cluster, const char *suffix, struct err *e)
 {
-    char group[2 * FSM_NAME_SIZE];
-    struct text text = TEXT_ON(group);
     struct db_endpoint a = {0};
-    text_addf(&text, "%s%s", cluster->group, suffix);
-    int rv = credentials_read(&a, cluster->defaults_file, group, e);
+    int rv = credentials_read_for(&a, cluster->defaults_file, cluster->group, suffix, e);
     if (rv == -ENOENT && suffix[0] != '\0') rv = credentials_read(&a, cluster->defaults_file, cluster->group, e);
     if (rv != 0) return NULL;
     json_t *password = json_array(); /* It need not be UTF-8. */

@@ -188,10 +188,7 @@ static void ask(struct look *l)
 static struct db_conn *open_session(const struct look *l, const struct fsm_cluster *c, struct err *e)
 {
     struct db_endpoint endpoint = {0};
-    char group[FSM_NAME_SIZE + 32];
-    struct text name = TEXT_ON(group);
-    text_addf(&name, "%s-control", c->group);
-    if (credentials_read(&endpoint, c->defaults_file, group, e) != 0 &&
+    if (credentials_read_for(&endpoint, c->defaults_file, c->group, "-control", e) != 0 &&
         credentials_read(&endpoint, c->defaults_file, c->group, e) != 0) { /* One account may serve for both. */
         return NULL;
     }

@@ -14,6 +14,7 @@
 #include "fsm/version.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "manager/credentials.h"
 #include "mysql/flavour.h"
 #include "mysql/probe.h"
 #include "mysql/survey.h"
@@ -196,12 +197,9 @@ static void begin_logins(struct tasks *tasks, struct looked *l, uint8_t server)
     for (unsigned i = 0; i < SURVEY_ACCOUNTS_N; i++) {
         struct db_endpoint account = {0};
         enum survey_account kind = (enum survey_account)i;
-        char group[FSM_NAME_SIZE + 32];
-        struct text name = TEXT_ON(group);
         struct err e = {0};
-        text_addf(&name, "%s%s", c->group, suffixes[i]);
         /* Without a group of its own the probe account controls, too. */
-        int rv = db_endpoint_read(&account, c->defaults_file, group, &e);
+        int rv = credentials_read_for(&account, c->defaults_file, c->group, suffixes[i], &e);
         if (rv != 0 && kind == SURVEY_CONTROL) rv = db_endpoint_read(&account, c->defaults_file, c->group, &e);
         unsigned most = flavour_find(c->flavour)->channel_password_len_max;
         bool is_long = kind == SURVEY_REPLICATION && strlen(account.password) > most;

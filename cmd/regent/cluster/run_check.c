@@ -26,33 +26,19 @@ static const struct kind {
     bool is_required; /* Else the first account replaces it. */
 } kinds[] = {{"", "probe", true}, {"-control", "control", false}, {"-replication", "replication", true}};
 
-struct found {
-    char group[FSM_NAME_SIZE + 32];
-    char user[128];
-    bool has_password, is_there;
-};
-
-/* Returns 0, also when an optional group is missing ('is_there' is false then). */
-static int find_account(const struct fsm_cluster_spec *spec, const struct kind *kind, struct found *found,
-                        struct err *e)
+/* Returns 0, also when an optional group is missing. */
+static int add_account(const struct fsm_cluster_spec *spec, const struct kind *kind, json_t *list, struct err *e)
 {
     static struct db_endpoint account; /* Large; holds a secret, so it is wiped. */
-    struct text group = TEXT_ON(found->group);
-    int rv;
+    char group[FSM_NAME_SIZE + 32];
 
-    text_addf(&group, "%s%s", spec->group, kind->suffix);
-    rv = db_endpoint_read(&account, spec->defaults_file, found->group, e);
-    found->is_there = rv == 0;
-    found->has_password = rv == 0 && account.password[0] != '\0';
-    (void)TEXT_COPY(found->user, rv == 0 ? account.user : "");
+    (void)snprintf(group, sizeof group, "%s%s", spec->group, kind->suffix);
+    int rv = db_endpoint_read(&account, spec->defaults_file, group, e);
+    json_t *json = json_pack("{s:s, s:s, s:b, s:s, s:b}", "use", kind->use, "group", group, "found", rv == 0, "user",
+                             rv == 0 ? account.user : "", "has_password", rv == 0 && account.password[0] != '\0');
+    MUST(json_array_append_new(list, json) == 0);
     explicit_bzero(&account, sizeof account);
     return rv == -ENOENT && !kind->is_required ? 0 : rv;
-}
-
-static json_t *account_json(const struct found *found, const struct kind *kind)
-{
-    return json_pack("{s:s, s:s, s:b, s:s, s:b}", "use", kind->use, "group", found->group, "found", found->is_there,
-                     "user", found->user, "has_password", found->has_password);
 }
 
 /* The accounts go to 'list'. A file that is missing on this host may exist on those of the managers. */
@@ -60,11 +46,9 @@ static int check_accounts(const struct fsm_cluster_spec *spec, json_t *list, str
 {
     if (access(spec->defaults_file, F_OK) != 0) return 0;
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        struct found found = {0};
-        int rv = find_account(spec, &kinds[i], &found, e);
+        int rv = add_account(spec, &kinds[i], list, e);
 
         if (rv != 0) return rv;
-        MUST(json_array_append_new(list, account_json(&found, &kinds[i])) == 0);
     }
     return 0;
 }

@@ -12,6 +12,7 @@
 #include "cmd/regent/render/render.h"
 #include "cmd/regent/run.h"
 #include "config/config.h"
+#include "manager/credentials.h"
 #include "mysql/flavour.h"
 
 struct job {
@@ -29,16 +30,9 @@ struct job {
 static int read_account(struct job *job, struct err *e)
 {
     const char *given = job->cli->credentials, *path = given != NULL ? given : job->spec.defaults_file;
-    char control[FSM_NAME_SIZE + 32];
-    struct text name = TEXT_ON(control);
-    text_addf(&name, "%s-control", job->spec.group);
-    const char *const groups[] = {control, job->spec.group, "client"};
-    int rv = -ENOENT;
-    for (size_t i = 0; i < ARRAY_LEN(groups) && rv == -ENOENT; i++) {
-        *e = (struct err){0};
-        rv = db_endpoint_read(&job->account, path, groups[i], e);
-    }
-    return rv;
+    int rv = credentials_read_for(&job->account, path, job->spec.group, "-control", e);
+    if (rv == -ENOENT) rv = credentials_read_for(&job->account, path, job->spec.group, "", e);
+    return rv == -ENOENT ? credentials_read_for(&job->account, path, "client", "", e) : rv;
 }
 
 /* --- one server --- */

@@ -23,11 +23,7 @@ enum {
 
 static int read_account(const struct checkup *c, struct db_endpoint *to, const char *suffix, struct err *e)
 {
-    char group[FSM_NAME_SIZE + 32];
-    struct text name = TEXT_ON(group);
-    text_addf(&name, "%s%s", c->spec.group, suffix);
-    *e = (struct err){0};
-    return credentials_read(to, c->spec.defaults_file, group, e);
+    return credentials_read_for(to, c->spec.defaults_file, c->spec.group, suffix, e);
 }
 
 /* A manager that was sent the accounts has only its copy, in the data directory that `regent init` chooses. */
