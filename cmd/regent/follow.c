@@ -217,3 +217,16 @@ json_t *ask_patiently(struct asker *k, enum command_end end, const struct client
     procedure_fini(&p);
     return result;
 }
+
+json_t *ask_dry_run(const struct cli *cli, enum command_end end, const struct client_request *r,
+                    struct client_answer *a)
+{
+    struct client_request dry = *r;
+    struct asker k;
+    dry.dry_run = true;
+    *a = (struct client_answer){.code = CLIENT_USAGE};
+    if (!start_asker(cli, &k)) return NULL;
+    json_t *json = ask_patiently(&k, end, &dry, a);
+    asker_fini(&k);
+    return json;
+}

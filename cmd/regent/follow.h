@@ -12,5 +12,8 @@ enum client_code follow(const struct cli *cli, enum command_end end, const struc
 /* Prints nothing. Returns the JSON, also of a refusal, to be released, or NULL. '*a' has code and text, and holds no
  * memory. Unlike asker_ask(), it repeats a request that has come too early. */
 json_t *ask_patiently(struct asker *k, enum command_end end, const struct client_request *r, struct client_answer *a);
+/* The same for the dry run of 'r', over a connection of its own. */
+json_t *ask_dry_run(const struct cli *cli, enum command_end end, const struct client_request *r,
+                    struct client_answer *a);
 
 #endif

@@ -14,9 +14,13 @@ bool question_is_due(const struct cli *cli)
     return !cli->yes && tcgetpgrp(STDIN_FILENO) == getpid();
 }
 
-static json_t *make_empty_dry_run(void)
+bool question_confirm(const char *verb, const char *name, const char *risk)
 {
-    return json_pack("{s:b, s:s, s:[]}", "dry_run", 1, "result", fsm_code_name(FSM_OK), "steps");
+    char answer[16];
+    fprintf(stderr, "%s %s now%s? [y/N] ", verb, name, risk);
+    if (fgets(answer, sizeof answer, stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y')) return true;
+    fputs("regent: nothing was done\n", stderr);
+    return false;
 }
 
 static void add_steps(json_t *dry_run, const char *lines)
@@ -28,16 +32,11 @@ static void add_steps(json_t *dry_run, const char *lines)
 
 static enum client_code show(const struct cli *cli, const struct question *q)
 {
-    struct asker k;
     struct client_answer a;
-    struct client_request r = *q->request;
-    r.dry_run = true;
-    if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    json_t *dry_run = ask_patiently(&k, cli->command->end, &r, &a);
-    asker_fini(&k);
+    json_t *dry_run = ask_dry_run(cli, cli->command->end, q->request, &a);
     if (dry_run == NULL && a.code == CLIENT_FAILED && !cli->dry_run) {
         fputs("regent: the leader gives no dry run of this command, so its steps and refusals are not shown\n", stderr);
-        dry_run = make_empty_dry_run();
+        dry_run = json_pack("{s:[]}", "steps");
         a.code = CLIENT_OK;
     }
     if (a.code == CLIENT_OK) add_steps(dry_run, q->more_steps);
@@ -48,19 +47,11 @@ static enum client_code show(const struct cli *cli, const struct question *q)
     return print_failure(&a);
 }
 
-enum client_code show_dry_run(const struct cli *cli, struct client_request *r)
-{
-    return show(cli, &(struct question){.request = r});
-}
-
 enum client_code question_ask(const struct cli *cli, const struct question *q)
 {
-    char answer[16];
     if (cli->dry_run) return show(cli, q);
     if (!question_is_due(cli)) return CLIENT_MORE;
     enum client_code code = show(cli, q);
     if (code != CLIENT_OK) return code;
-    fprintf(stderr, "%s %s now? [y/N] ", q->verb, q->name);
-    if (fgets(answer, sizeof answer, stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y')) return CLIENT_MORE;
-    return refuse(CLIENT_FAILED, "nothing was done");
+    return question_confirm(q->verb, q->name, "") ? CLIENT_MORE : CLIENT_FAILED;
 }

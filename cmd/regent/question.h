@@ -12,6 +12,8 @@ struct question {
 
 /* True when the command was typed at a prompt, without --yes. */
 bool question_is_due(const struct cli *cli);
+/* Asks on the terminal. False, after saying that nothing was done, unless the answer begins with y. */
+bool question_confirm(const char *verb, const char *name, const char *risk);
 /* With --dry-run, prints the steps. Typed at a prompt without --yes, prints them to stderr, and asks.
  * Returns CLIENT_MORE when the command is to be carried out, else its exit code. */
 enum client_code question_ask(const struct cli *cli, const struct question *q);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cmd/regent/follow.h"
+#include "cmd/regent/question.h"
 #include "cmd/regent/render/render.h"
 #include "config/config.h"
 #include "lib/base/text.h"
@@ -24,6 +25,12 @@ enum client_code refuse(enum client_code code, const char *format, ...)
     va_end(args);
     fputc('\n', stderr);
     return code;
+}
+
+enum client_code exit_code_of(int rv, const struct err *e)
+{
+    if (rv == 0) return CLIENT_OK;
+    return refuse(rv == -EEXIST ? CLIENT_REFUSED : rv == -EINVAL ? CLIENT_USAGE : CLIENT_FAILED, "%s", e->text);
 }
 
 enum client_code print_failure(const struct client_answer *a)
@@ -185,6 +192,16 @@ json_t *ask_about(struct asker *k, enum client_op op, const char *cluster, struc
     return NULL;
 }
 
+json_t *ask_once_about(const struct cli *cli, enum client_op op, const char *cluster, struct client_answer *a)
+{
+    struct asker k;
+    *a = (struct client_answer){.code = CLIENT_USAGE, .text = "no manager was asked"};
+    if (!start_asker(cli, &k)) return NULL;
+    json_t *json = ask_about(&k, op, cluster, a);
+    asker_fini(&k);
+    return json;
+}
+
 enum client_code ask_change(const struct cli *cli, const struct client_request *r)
 {
     json_t *result = NULL;
@@ -199,7 +216,7 @@ enum client_code run_change(const struct cli *cli)
     struct client_request r;
     enum client_code code = take_request(cli, &r);
     if (code != CLIENT_OK) return code;
-    return r.dry_run ? show_dry_run(cli, &r) : ask_change(cli, &r);
+    return cli->dry_run ? question_ask(cli, &(struct question){.request = &r}) : ask_change(cli, &r);
 }
 
 enum client_code run_command(const struct cli *cli)

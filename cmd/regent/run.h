@@ -20,6 +20,8 @@ enum client_code ask_read(const struct cli *cli, struct client_request *r, json_
 
 /* Prints a line to stderr behind "regent: ". Returns 'code'. */
 enum client_code refuse(enum client_code code, const char *format, ...) REGENT_PRINTF(2, 3);
+/* The exit code for 0 or a negative errno. After an error it prints the text of 'e'. */
+enum client_code exit_code_of(int rv, const struct err *e);
 /* Prints the text of an answer that is not OK to stderr, with the command's name. Returns its code, as an exit code. */
 enum client_code print_failure(const struct client_answer *a);
 
@@ -36,15 +38,14 @@ bool start_asker(const struct cli *cli, struct asker *k);
 /* Sends a request that needs nothing but a cluster's name (or ""). Returns its JSON, to be released, or NULL. '*a' has
  * code and text, and holds no memory. */
 json_t *ask_about(struct asker *k, enum client_op op, const char *cluster, struct client_answer *a);
+/* The same over a connection of its own. */
+json_t *ask_once_about(const struct cli *cli, enum client_op op, const char *cluster, struct client_answer *a);
 
 /* Requests a change, and follows it to the end that the command's row names. Prints its steps, or with --json its
  * result. Returns the exit code. */
 enum client_code ask_change(const struct cli *cli, const struct client_request *r);
 /* The same for the request that the command line gives, or its dry run. */
 enum client_code run_change(const struct cli *cli);
-
-/* Sends the request as a dry run, and prints its steps, or with --json its JSON. Returns the exit code. */
-enum client_code show_dry_run(const struct cli *cli, struct client_request *r);
 
 /* Copies a name of the command line into a field of a request. False after reporting that it is too long. */
 bool take_name(char to[FSM_NAME_SIZE], const char *name);

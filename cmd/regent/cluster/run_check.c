@@ -238,16 +238,10 @@ enum client_code run_cluster_check(const struct cli *cli)
 
 static bool is_declared(const struct cli *cli, const struct fsm_cluster_spec *spec)
 {
-    struct client_request r = {.op = CLIENT_CLUSTER_SHOW};
     struct client_answer a;
-    struct asker k;
 
-    (void)TEXT_COPY(r.cluster, spec->name);
-    if (!start_asker(cli, &k)) return true; /* The request itself reports that, too. */
-    enum client_code code = asker_ask(&k, &r, false, &a);
-    asker_fini(&k);
-    client_answer_fini(&a);
-    return code != CLIENT_FAILED;
+    json_decref(ask_once_about(cli, CLIENT_CLUSTER_SHOW, spec->name, &a));
+    return a.code != CLIENT_FAILED; /* The request itself reports any other failure, too. */
 }
 
 /* What is true for this host alone is the managers' to judge. */

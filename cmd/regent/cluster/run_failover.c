@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "cmd/regent/follow.h"
+#include "cmd/regent/question.h"
 #include "cmd/regent/render/render.h"
 
 static void print_details(json_t *dry)
@@ -27,29 +28,14 @@ static void print_details(json_t *dry)
  * the epoch that was described: the master may change while the operator reads. */
 static enum client_code dry_run(const struct cli *cli, struct client_request *r, FILE *out)
 {
-    struct client_request dry = *r;
     struct client_answer a;
-    struct asker k;
-    dry.dry_run = true;
-    if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    json_t *json = ask_patiently(&k, END_AT_ONCE, &dry, &a);
-    asker_fini(&k);
+    json_t *json = ask_dry_run(cli, END_AT_ONCE, r, &a);
     if (json != NULL && cli->json && cli->dry_run) print_json(json);
     else if (json != NULL) print_lines(out, "  ", field_array(json, "steps"));
     if (json != NULL && !cli->json && cli->dry_run) print_details(json);
     r->number = (uint64_t)json_integer_value(json_object_get(json, "epoch"));
     json_decref(json);
     return print_failure(&a);
-}
-
-/* Asks on the terminal. True when the answer begins with y. */
-static bool confirm(const struct cli *cli)
-{
-    char answer[16] = "";
-    fprintf(stderr, "Replace the master of %s now%s? [y/N] ", cli->args[0],
-            cli->accept_loss ? ", and accept that acknowledged writes may be lost" : "");
-    if (fgets(answer, sizeof(answer), stdin) == NULL) return false;
-    return answer[0] == 'y' || answer[0] == 'Y';
 }
 
 enum client_code run_move(const struct cli *cli)
@@ -64,6 +50,7 @@ enum client_code run_move(const struct cli *cli)
     /* The description names the loss. */
     if (!cli->yes || (r.op == CLIENT_ADOPT && r.accept_loss)) code = dry_run(cli, &r, stderr);
     if (code != CLIENT_OK) return code;
-    if (cli->yes || confirm(cli)) return ask_change(cli, &r);
-    return refuse(CLIENT_FAILED, "nothing was done");
+    const char *risk = cli->accept_loss ? ", and accept that acknowledged writes may be lost" : "";
+    if (!cli->yes && !question_confirm("Replace the master of", cli->args[0], risk)) return CLIENT_FAILED;
+    return ask_change(cli, &r);
 }

@@ -58,13 +58,9 @@ static bool find_obstacle(const struct checkup *c, struct text *why)
 static bool is_linked(struct checkup *c)
 {
     struct client_answer a;
-    json_t *ring = ask_about(&c->asker, CLIENT_CHANNEL_LIST, "", &a), *cluster;
-    bool is_listed = ring == NULL;
-    size_t i;
-    json_array_foreach(field_array(ring, "clusters"), i, cluster)
-    {
-        is_listed |= text_equal(field(cluster, "name"), c->spec.name);
-    }
+    json_t *ring = ask_about(&c->asker, CLIENT_CHANNEL_LIST, "", &a);
+    bool is_listed = ring == NULL || find_named(ring, "clusters", c->spec.name) != NULL;
+
     json_decref(ring);
     return is_listed;
 }

@@ -130,7 +130,5 @@ enum client_code run_configure(const struct cli *cli)
         else if (!cli->json) printf("\nIt was mailed to %s.\n", cli->mail);
     }
     package_free(&package);
-    if (rv == 0) return CLIENT_OK;
-    fprintf(stderr, "regent: %s\n", e.text);
-    return rv == -EEXIST ? CLIENT_REFUSED : rv == -EINVAL ? CLIENT_USAGE : CLIENT_FAILED;
+    return exit_code_of(rv, &e);
 }

@@ -29,14 +29,6 @@ struct addition {
     uint16_t port;
 };
 
-static json_t *ask(struct addition *a, enum client_op op, const char *cluster, enum client_code *code)
-{
-    struct client_answer answer;
-    json_t *json = ask_about(&a->asker, op, cluster, &answer);
-    if (json == NULL) *code = print_failure(&answer);
-    return json;
-}
-
 static int choose_cluster(struct addition *a, struct err *e)
 {
     json_t *clusters = field_array(a->status, "clusters");
@@ -219,9 +211,7 @@ static enum client_code add(struct addition *a, const struct cli *cli)
     if (rv == 0) rv = run_script(a, cli, &e);
     if (rv > 0) return rv == CLIENT_REFUSED || rv == CLIENT_USAGE ? (enum client_code)rv : CLIENT_FAILED;
     if (rv == 0 && !cli->dry_run) rv = await_agent(a, &e);
-    if (rv == 0) return CLIENT_OK;
-    fprintf(stderr, "regent: %s\n", e.text);
-    return rv == -EEXIST ? CLIENT_REFUSED : rv == -EINVAL ? CLIENT_USAGE : CLIENT_FAILED;
+    return exit_code_of(rv, &e);
 }
 
 enum client_code run_host_add(const struct cli *cli)
@@ -229,15 +219,15 @@ enum client_code run_host_add(const struct cli *cli)
     static struct addition a;
     char cluster[FSM_NAME_SIZE];
     struct err e = {0};
-    enum client_code code = CLIENT_FAILED;
+    struct client_answer answer;
     if (cli->json) (void)err_set(&e, -EINVAL, "`host add` does not take --json");
     if (cli->json || take_new_host(&a, cli->args[0], &e) != 0) return refuse(CLIENT_USAGE, "%s", e.text);
     if (!take_name(cluster, cli->cluster != NULL ? cli->cluster : "") || !start_asker(cli, &a.asker)) {
         return CLIENT_USAGE;
     }
-    a.status = ask(&a, CLIENT_STATUS, cluster, &code);
-    a.members = a.status != NULL ? ask(&a, CLIENT_MEMBER_LIST, "", &code) : NULL;
-    if (a.members != NULL) code = add(&a, cli);
+    a.status = ask_about(&a.asker, CLIENT_STATUS, cluster, &answer);
+    a.members = a.status != NULL ? ask_about(&a.asker, CLIENT_MEMBER_LIST, "", &answer) : NULL;
+    enum client_code code = a.members != NULL ? add(&a, cli) : print_failure(&answer);
     json_decref(a.status);
     json_decref(a.members);
     asker_fini(&a.asker);

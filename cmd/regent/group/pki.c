@@ -26,21 +26,13 @@ static int64_t end_s(const struct cli *cli, int64_t days_default)
     return now_s() + (cli->days != 0 ? (int64_t)cli->days : days_default) * PKI_DAY_S;
 }
 
-/* Says why not on stderr. */
-static enum client_code fail(int code, const struct err *e)
-{
-    fprintf(stderr, "regent: %s\n", e->text);
-    if (code == -EEXIST) return CLIENT_REFUSED;
-    return code == -EINVAL ? CLIENT_USAGE : CLIENT_FAILED;
-}
-
 enum client_code run_pki_init(const struct cli *cli)
 {
     const char *name = cli->args_n > 0 ? cli->args[0] : "regent", *dir = dir_of(cli);
     struct err e = {0};
     int rv = pki_init(dir, name, end_s(cli, PKI_CA_DAYS), &e);
 
-    if (rv != 0) return fail(rv, &e);
+    if (rv != 0) return exit_code_of(rv, &e);
     if (cli->json) return show_pki(dir, true);
     printf("Created the Regent CA %s: %s/ca.crt, its key ca.key, and crl.pem, which revokes nothing yet.\nAnyone with "
            "ca.key can act as a manager: keep it secret, best on no host of the group.\nNext: regent pki issue manager "
@@ -122,12 +114,12 @@ enum client_code run_pki_issue(const struct cli *cli)
         return refuse(CLIENT_USAGE, "a name has at most %d characters", TLS_NAME_SIZE - 1);
     }
     rv = join_hosts(cli, s.hosts, &e);
-    if (rv != 0) return fail(rv, &e);
+    if (rv != 0) return exit_code_of(rv, &e);
     p = pki_open(dir_of(cli), true, &e);
-    if (p == NULL) return fail(e.code == -EINVAL ? -EIO : e.code, &e);
+    if (p == NULL) return exit_code_of(e.code == -EINVAL ? -EIO : e.code, &e);
     rv = issue(p, cli, &s, &e);
     pki_close(p);
-    return rv == 0 ? CLIENT_OK : fail(rv, &e);
+    return exit_code_of(rv, &e);
 }
 
 enum client_code run_pki_renew(const struct cli *cli)
@@ -137,11 +129,11 @@ enum client_code run_pki_renew(const struct cli *cli)
     struct pki *p = pki_open(dir_of(cli), true, &e);
     int rv;
 
-    if (p == NULL) return fail(-EIO, &e);
+    if (p == NULL) return exit_code_of(-EIO, &e);
     if (pki_current(p, cli->args[0]) != NULL) old = *pki_current(p, cli->args[0]);
     rv = pki_renew(p, cli->args[0], end_s(cli, PKI_DAYS), &entry, &e);
     pki_close(p);
-    if (rv != 0) return fail(rv, &e);
+    if (rv != 0) return exit_code_of(rv, &e);
     tell_issued(cli, &entry, "renewed");
     tell_cut(&entry, end_s(cli, PKI_DAYS) - 1);
     if (!cli->json && old.not_after_s > now_s())
@@ -157,10 +149,10 @@ enum client_code run_pki_revoke(const struct cli *cli)
     struct pki *p = pki_open(dir, true, &e);
     int n;
 
-    if (p == NULL) return fail(-EIO, &e);
+    if (p == NULL) return exit_code_of(-EIO, &e);
     n = pki_revoke(p, cli->args[0], &e);
     pki_close(p);
-    if (n < 0) return fail(n, &e);
+    if (n < 0) return exit_code_of(n, &e);
     if (cli->json) return show_pki(dir, true);
     if (n == 0) printf("%s was revoked before; %s/crl.pem is written again.\n", cli->args[0], dir);
     else printf("%d certificate%s of %s revoked.\n", n, n == 1 ? "" : "s", cli->args[0]);

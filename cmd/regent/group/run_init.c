@@ -208,28 +208,23 @@ static void remove_key(const struct group *g, const char *owner)
     (void)unlink(path);
 }
 
-static int issue(struct pki *p, const struct pki_subject *subject, struct err *e)
-{
-    struct pki_entry entry;
-    return pki_issue(p, subject, &entry, e);
-}
-
 static int write_certificates(const struct group *g, const char *pki, int64_t now_s, const struct cli *cli,
                               struct err *e)
 {
     int64_t days = cli->days != 0 ? (int64_t)cli->days : PKI_DAYS;
     struct pki_subject s = {.role = TLS_OPERATOR, .not_before_s = now_s - PKI_BACKDATE_S,
                             .not_after_s = now_s + days * PKI_DAY_S};
+    struct pki_entry entry;
     struct pki *p = pki_open(pki, true, e);
     if (p == NULL) return e->code;
     (void)TEXT_COPY(s.name, "operator");
-    int rv = issue(p, &s, e);
+    int rv = pki_issue(p, &s, &entry, e);
     s.role = TLS_MANAGER;
     for (unsigned i = 0; i < g->config.group_n && rv == 0; i++) {
         s.id = i + 1;
         (void)TEXT_COPY(s.name, g->config.group[i].name);
         (void)TEXT_COPY(s.hosts, g->hosts[i]);
-        rv = issue(p, &s, e);
+        rv = pki_issue(p, &s, &entry, e);
     }
     pki_close(p);
     return rv;
@@ -289,7 +284,6 @@ static int start_here(const struct group *g, bool is_quiet, struct err *e)
     if (!is_quiet) puts("\nAll managers are of this machine. Start each in a terminal or service of its own:\n");
     for (unsigned i = 0; i < g->config.group_n && rv == 0; i++) {
         struct text t = TEXT_ON(config);
-        config[0] = '\0';
         text_addf(&t, "%s/%s/regentd.yaml", g->dir, g->config.group[i].name);
         rv = bootstrap(regentd, config, e);
         if (rv == 0 && !is_quiet) printf("    %s --config %s\n", regentd, config);
@@ -343,7 +337,5 @@ enum client_code run_init(const struct cli *cli)
     }
     if (rv == 0 && g.is_here) rv = start_here(&g, cli->json, &e);
     else if (rv == 0 && !cli->json) tell_copies(&g);
-    if (rv == 0) return CLIENT_OK;
-    fprintf(stderr, "regent: %s\n", e.text);
-    return rv == -EEXIST ? CLIENT_REFUSED : rv == -EINVAL ? CLIENT_USAGE : CLIENT_FAILED;
+    return exit_code_of(rv, &e);
 }

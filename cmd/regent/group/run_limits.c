@@ -13,20 +13,11 @@ static enum client_code wrong(const char *setting, const char *problem)
 /* As the managers have them now; without their answer, where to find them. */
 static void add_bounds(struct text *t, const struct cli *cli, enum fsm_limit limit)
 {
-    struct asker k;
     struct client_answer a;
-    json_t *answer = NULL, *row;
-    size_t i, len = t->len;
-    if (start_asker(cli, &k)) {
-        answer = ask_about(&k, CLIENT_LIMITS, "", &a);
-        asker_fini(&k);
-    }
-    json_array_foreach(field_array(answer, "limits"), i, row)
-    {
-        if (text_equal(field(row, "name"), fsm_limit_name(limit)))
-            text_addf(t, "%s to %s", field(row, "lowest"), field(row, "ceiling"));
-    }
-    if (t->len == len) text_add(t, "LOWEST to CEILING of `regent limits show`");
+    json_t *answer = ask_once_about(cli, CLIENT_LIMITS, "", &a);
+    json_t *row = find_named(answer, "limits", fsm_limit_name(limit));
+    if (row != NULL) text_addf(t, "%s to %s", field(row, "lowest"), field(row, "ceiling"));
+    else text_add(t, "LOWEST to CEILING of `regent limits show`");
     json_decref(answer);
 }
 

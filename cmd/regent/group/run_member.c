@@ -58,10 +58,11 @@ static bool print_token(const struct cli *cli, json_t *json, struct token *t, co
 }
 
 /* Asks for a token of 'name'; 'address' may be NULL. */
-static enum client_code create_token(const struct cli *cli, struct asker *k, const char *name, const char *address)
+static enum client_code create_token(const struct cli *cli, const char *name, const char *address)
 {
     struct client_request r = {.op = CLIENT_TOKEN_CREATE};
     struct client_answer a;
+    struct asker k;
     struct token t = {0};
     struct err e = {0};
     if (!take_name(r.server, name)) return CLIENT_USAGE;
@@ -69,7 +70,9 @@ static enum client_code create_token(const struct cli *cli, struct asker *k, con
     if (token_random(t.secret, sizeof(t.secret), &e) != 0) return refuse(CLIENT_FAILED, "%s", e.text);
     token_hash(t.secret, r.member.hash);
     r.member.ttl_s = cli->ttl_s > 0 ? cli->ttl_s : TTL_DEFAULT_S;
-    enum client_code code = asker_ask(k, &r, false, &a);
+    if (!start_asker(cli, &k)) return CLIENT_USAGE;
+    enum client_code code = asker_ask(&k, &r, false, &a);
+    asker_fini(&k);
     json_t *json = code == CLIENT_OK ? answer_json(&a) : NULL;
     code = print_failure(&a);
     if (code == CLIENT_OK && (json == NULL || !print_token(cli, json, &t, address))) {
@@ -83,11 +86,7 @@ static enum client_code create_token(const struct cli *cli, struct asker *k, con
 
 enum client_code run_token_create(const struct cli *cli)
 {
-    struct asker k;
-    if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    enum client_code code = create_token(cli, &k, cli->args[0], cli->args[1]);
-    asker_fini(&k);
-    return code;
+    return create_token(cli, cli->args[0], cli->args[1]);
 }
 
 /* ---- changes ---- */
@@ -99,14 +98,14 @@ static bool is_live(json_t *row)
     return json_is_integer(contact) && json_integer_value(contact) <= 1000;
 }
 
-static enum client_code replace(const struct cli *cli, struct asker *k)
+enum client_code run_member_replace(const struct cli *cli)
 {
     const char *old = cli->args[0];
     char address[FSM_ADDRESS_SIZE];
     struct client_request r = {.op = CLIENT_MEMBER_SET, .member = {.role = MEMBER_GONE}};
     struct client_answer a;
     if (!take_name(r.server, old) || !take_address(address, cli->args[2])) return CLIENT_USAGE;
-    json_t *list = ask_about(k, CLIENT_MEMBER_LIST, "", &a), *row = find_named(list, "members", old);
+    json_t *list = ask_once_about(cli, CLIENT_MEMBER_LIST, "", &a), *row = find_named(list, "members", old);
     bool live = is_live(row), known = row != NULL;
     enum client_code code = print_failure(&a);
     json_decref(list);
@@ -118,16 +117,7 @@ static enum client_code replace(const struct cli *cli, struct asker *k)
     /* Unknown member: an earlier attempt has removed it. */
     if (known) code = follow(cli, END_OF_ROLE, &r, stderr, NULL); /* Only the token goes to stdout. */
     else fprintf(stderr, "regent: there is no member %s (any more)\n", old);
-    return code == CLIENT_OK ? create_token(cli, k, cli->args[1], address) : code;
-}
-
-enum client_code run_member_replace(const struct cli *cli)
-{
-    struct asker k;
-    if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    enum client_code code = replace(cli, &k);
-    asker_fini(&k);
-    return code;
+    return code == CLIENT_OK ? create_token(cli, cli->args[1], address) : code;
 }
 
 enum client_code run_member_set_address(const struct cli *cli)

@@ -12,55 +12,31 @@
 
 enum { STATE_FORMAT = 1, EXPORT_SIZE_MAX = 16 << 20 };
 
-/* Sends the request, and returns the answer's JSON, or NULL after reporting an error. */
-static json_t *ask_json(struct asker *k, struct client_request *r, enum client_code *code)
-{
-    struct client_answer a;
-    *code = asker_ask(k, r, false, &a);
-    json_t *json = *code == CLIENT_OK ? answer_json(&a) : NULL;
-    if (*code != CLIENT_OK) (void)print_failure(&a);
-    else if (json == NULL) *code = CLIENT_FAILED;
-    client_answer_fini(&a);
-    return json;
-}
-
-static enum client_code collect(struct asker *k, const json_t *status, json_t *clusters)
-{
-    enum client_code code = CLIENT_OK;
-    size_t i;
-    json_t *cluster;
-    json_array_foreach(json_object_get(status, "clusters"), i, cluster)
-    {
-        struct client_request r = {.op = CLIENT_CLUSTER_SHOW};
-        if (!take_name(r.cluster, field(cluster, "name"))) return CLIENT_FAILED;
-        json_t *declaration = ask_json(k, &r, &code);
-        if (declaration == NULL) return code;
-        MUST(json_array_append_new(clusters, declaration) == 0);
-    }
-    return CLIENT_OK;
-}
-
 enum client_code run_state_export(const struct cli *cli)
 {
+    struct client_answer a;
     struct asker k;
-    enum client_code code;
-    struct client_request status = {.op = CLIENT_STATUS}, members = {.op = CLIENT_MEMBER_LIST};
+    json_t *cluster;
+    size_t i;
+
     if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    json_t *clusters = json_array();
-    json_t *seen = ask_json(&k, &status, &code);
-    if (seen != NULL) code = collect(&k, seen, clusters);
-    json_t *group = code == CLIENT_OK ? ask_json(&k, &members, &code) : NULL;
+    json_t *status = ask_about(&k, CLIENT_STATUS, "", &a), *clusters = json_array();
+    json_array_foreach(json_object_get(status, "clusters"), i, cluster) {
+        json_t *declaration = ask_about(&k, CLIENT_CLUSTER_SHOW, field(cluster, "name"), &a);
+        if (declaration == NULL) break;
+        MUST(json_array_append_new(clusters, declaration) == 0);
+    }
+    json_t *group = a.code == CLIENT_OK ? ask_about(&k, CLIENT_MEMBER_LIST, "", &a) : NULL;
     asker_fini(&k);
     if (group != NULL) {
-        json_t *out = json_pack("{s:i, s:O, s:O}", "regent_state", STATE_FORMAT, "group", group, "clusters", clusters);
+        json_t *out = json_pack("{s:i, s:o, s:O}", "regent_state", STATE_FORMAT, "group", group, "clusters", clusters);
         MUST(out != NULL);
         print_json(out);
         json_decref(out);
     }
-    json_decref(group);
-    json_decref(seen);
+    json_decref(status);
     json_decref(clusters);
-    return code;
+    return print_failure(&a);
 }
 
 /* ---- import ---- */

@@ -13,31 +13,17 @@ enum client_code run_channel_show(const struct cli *cli)
     if (channel != NULL && cli->json) print_json(channel);
     else if (channel != NULL) render_channel(&style, channel);
     if (code == CLIENT_OK && channel == NULL) {
-        fprintf(stderr, "regent: there is no channel \"%s\": regent channel list\n", cli->args[0]);
-        code = CLIENT_FAILED;
+        code = refuse(CLIENT_FAILED, "there is no channel \"%s\": regent channel list", cli->args[0]);
     }
     json_decref(ring);
     return code;
-}
-
-/* As ask_patiently(). */
-static json_t *ask_dry_run(const struct cli *cli, const struct client_request *r, struct client_answer *a)
-{
-    struct client_request dry = *r;
-    struct asker k;
-    dry.dry_run = true;
-    *a = (struct client_answer){.code = CLIENT_USAGE};
-    if (!start_asker(cli, &k)) return NULL;
-    json_t *json = ask_patiently(&k, END_AT_ONCE, &dry, a);
-    asker_fini(&k);
-    return json;
 }
 
 static enum client_code check(const struct cli *cli, const struct client_request *r, bool is_last)
 {
     const struct style style = style_stdout();
     struct client_answer a;
-    json_t *json = ask_dry_run(cli, r, &a);
+    json_t *json = ask_dry_run(cli, END_AT_ONCE, r, &a);
     if (json != NULL && cli->json && (is_last || a.code != CLIENT_OK)) print_json(json);
     if (json != NULL && !cli->json) render_ring_findings(&style, json);
     if (json != NULL && !cli->json && a.code == CLIENT_OK) render_ring_steps(&style, json, cli->dry_run);
@@ -58,7 +44,7 @@ enum client_code run_channel_change(const struct cli *cli)
 static enum client_code create_indexes(const struct cli *cli, const struct client_request *r)
 {
     struct client_answer a;
-    json_t *json = ask_dry_run(cli, r, &a);
+    json_t *json = ask_dry_run(cli, END_AT_ONCE, r, &a);
     enum client_code code = sql_nodes_create_indexes(cli, field_array(json, "findings"));
     json_decref(json);
     return code;

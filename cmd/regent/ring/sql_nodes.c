@@ -26,11 +26,8 @@ static int read_account(struct sql_nodes *nodes, const struct cli *cli, struct e
 int sql_nodes_find(struct sql_nodes *nodes, const struct cli *cli, const char *cluster, struct err *e)
 {
     struct client_answer a;
-    struct asker k;
-    if (!start_asker(cli, &k)) return err_set(e, -EINVAL, "no manager was asked");
-    json_t *declaration = ask_about(&k, CLIENT_CLUSTER_SHOW, cluster, &a);
+    json_t *declaration = ask_once_about(cli, CLIENT_CLUSTER_SHOW, cluster, &a);
     bool is_read = declaration != NULL && declaration_read(declaration, &nodes->spec);
-    asker_fini(&k);
     json_decref(declaration);
     if (declaration == NULL) return err_set(e, -ENOENT, "%s", a.text);
     if (!is_read || nodes->spec.flavour != FLAVOUR_NDB) return err_set(e, -EINVAL, "%s is no NDB cluster", cluster);

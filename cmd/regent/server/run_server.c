@@ -27,13 +27,10 @@ enum client_code run_server_rebuild(const struct cli *cli)
 static bool may_be_master(const struct cli *cli)
 {
     struct client_answer a;
-    struct asker k;
-    if (!start_asker(cli, &k)) return true;
-    json_t *status = ask_about(&k, CLIENT_STATUS, cli->args[0], &a);
+    json_t *status = ask_once_about(cli, CLIENT_STATUS, cli->args[0], &a);
     json_t *cluster = find_named(status, "clusters", cli->args[0]);
     bool may_be = cluster == NULL || text_equal(text_at(cluster, "master"), cli->args[1]);
     json_decref(status);
-    asker_fini(&k);
     return may_be;
 }
 
