@@ -1,4 +1,4 @@
-/* Reads JSON in which any key may be missing, or of another type. */
+/* Reads JSON in which any key may be missing, or of another type; and adds to JSON. */
 #ifndef REGENT_LIB_JSON_H
 #define REGENT_LIB_JSON_H
 
@@ -35,6 +35,12 @@ static inline json_t *find_named(json_t *object, const char *list, const char *n
         if (text_equal(text_at(item, "name"), name)) return item;
     }
     return NULL;
+}
+
+/* Takes 'value'. Fails only when memory is out. */
+static inline void set_at(json_t *object, const char *key, json_t *value)
+{
+    MUST(json_object_set_new(object, key, value) == 0);
 }
 
 #endif

@@ -8,6 +8,7 @@
 #include "fsm/verify.h"
 #include "fsm/version.h"
 #include "lib/clock.h"
+#include "lib/json.h"
 #include "lib/log.h"
 #include "manager/verifier_child.h"
 #include "manager/verifier_order.h"
@@ -74,12 +75,6 @@ static const struct fsm_state *state_of(const struct verifier *v)
 static const struct fsm_cluster *cluster_of(const struct task *t)
 {
     return &state_of(t->owner)->clusters[t->cluster];
-}
-
-static const char *text_at(json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? text : "";
 }
 
 /* --- commands. One whose outcome is not known is proposed again while the state still asks for it. --- */
@@ -165,8 +160,8 @@ static void add_mark(const struct task *t, json_t *mark, struct fsm_cmd_verify *
     if (job->rebuilt.us >= t->began.us && job->state != PLAN_STATE_FAILED) return; /* It has other data now. */
     struct fsm_difference *d = &c->servers[c->servers_n].difference;
     (void)TEXT_COPY(c->servers[c->servers_n++].name, cluster->servers[server].name);
-    d->is_found = json_is_true(json_object_get(mark, "differs"));
-    d->needs_rebuild = json_is_true(json_object_get(mark, "needs_rebuild"));
+    d->is_found = flag_at(mark, "differs");
+    d->needs_rebuild = flag_at(mark, "needs_rebuild");
     (void)TEXT_COPY(d->table, text_at(mark, "table"));
     if (state_of(t->owner)->version >= FSM_VERSION_FIRST_ROW) (void)TEXT_COPY(d->first, text_at(mark, "first"));
 }
@@ -210,7 +205,7 @@ static void permit(struct task *t, const struct plan_input *input)
     uint8_t server = fsm_server_find(cluster, text_at(t->asked, "ask"));
     const char *problem = NULL;
     if (server == FSM_SERVER_NONE) problem = "it was renamed or removed";
-    else if (json_is_true(json_object_get(t->asked, "repairs"))) problem = verify_repair_problem(input, server);
+    else if (flag_at(t->asked, "repairs")) problem = verify_repair_problem(input, server);
     else if (server != cluster->master && t->check != CHECK_ACCESS) problem = verify_problem(input, server);
     if (waits_out(t, problem != NULL)) return;
     answer(t, json_pack("{s:s, s:I, s:I}", "problem", problem != NULL ? problem : "", "token",

@@ -5,7 +5,6 @@
 #include <time.h>
 
 #include "cmd/regent-notify/notify.h"
-#include "lib/base/text.h"
 #include "lib/clock.h"
 
 enum { ADDRESSES_SIZE = 512, LINE_SIZE = 1024, REPLY_SIZE = 160, BODY_SIZE = 16 << 10 };
@@ -56,13 +55,13 @@ static curl_mime *make_body(CURL *curl, json_t *message)
     struct text t = TEXT_ON(buffer);
     const char *key;
     json_t *value;
-    if (text_equal(notify_field(message, "state"), "resolved")) text_add(&t, "This is over:\r\n");
-    text_addf(&t, "%s\r\n\r\n", notify_field(message, "text"));
+    if (text_equal(text_at(message, "state"), "resolved")) text_add(&t, "This is over:\r\n");
+    text_addf(&t, "%s\r\n\r\n", text_at(message, "text"));
     json_object_foreach(message, key, value)
     {
         char *other = json_is_string(value) ? NULL : json_dumps(value, JSON_ENCODE_ANY);
         if (!json_is_null(value) && !text_equal(key, "text"))
-            text_addf(&t, "%s: %s\r\n", key, other != NULL ? other : notify_field(message, key));
+            text_addf(&t, "%s: %s\r\n", key, other != NULL ? other : text_at(message, key));
         free(other);
     }
     curl_mime *body = curl_mime_init(curl);

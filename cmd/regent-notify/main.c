@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "cmd/regent-notify/notify.h"
-#include "lib/base/text.h"
 #include "lib/text_file.h"
 
 enum { TIMEOUT_MS = 8000, FILE_MAX = 16 << 10 }; /* Within the default timeout of a hook. */
@@ -44,12 +43,6 @@ enum notify_exit notify_fail(enum notify_exit code, const char *format, ...)
     return code;
 }
 
-const char *notify_field(json_t *message, const char *key)
-{
-    const char *text = json_string_value(json_object_get(message, key));
-    return text != NULL ? text : "";
-}
-
 const char *notify_title(json_t *message)
 {
     static const char *const keys[] = {"cluster", "server", "channel", "manager", "severity",
@@ -57,7 +50,7 @@ const char *notify_title(json_t *message)
     static char title[200];
     struct text t = TEXT_ON(title);
     for (unsigned i = 0; i < ARRAY_LEN(keys); i++) {
-        const char *word = notify_field(message, keys[i]);
+        const char *word = text_at(message, keys[i]);
         if (word[0] != '\0') text_addf(&t, "%s%s", t.len > 0 ? " " : "", word);
     }
     for (char *p = title; *p != '\0'; p++)
@@ -134,7 +127,7 @@ static json_t *read_message(const struct notify_options *o)
 
 static enum notify_exit send_message(bool is_mail, const struct notify_options *o, json_t *message)
 {
-    if (o->critical && text_equal(notify_field(message, "severity"), "warning")) return NOTIFY_SENT;
+    if (o->critical && text_equal(text_at(message, "severity"), "warning")) return NOTIFY_SENT;
     CURL *curl = curl_easy_init();
     if (curl == NULL) return notify_fail(NOTIFY_RETRY, "libcurl does not start");
     (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer_error);

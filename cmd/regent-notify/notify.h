@@ -3,10 +3,10 @@
 #define REGENT_CMD_NOTIFY_H
 
 #include <curl/curl.h>
-#include <jansson.h>
 #include <stdbool.h>
 
 #include "lib/base/must.h"
+#include "lib/json.h"
 
 enum notify_exit { NOTIFY_SENT = 0, NOTIFY_FAILED = 1, NOTIFY_USAGE = 2, NOTIFY_RETRY = 75 };
 
@@ -20,8 +20,6 @@ struct notify_options {
 
 /* Prints one line to stderr, and returns 'code'. */
 enum notify_exit notify_fail(enum notify_exit code, const char *format, ...) REGENT_PRINTF(2, 3);
-/* The text at 'key', or "". */
-const char *notify_field(json_t *message, const char *key);
 /* "shop: critical no_writes raised", in ASCII. Static until the next call. */
 const char *notify_title(json_t *message);
 /* The content of a small file without the newlines at its end, to be freed. NULL after an error on stderr. */

@@ -221,10 +221,9 @@ static void begin_own_login(struct tasks *tasks, struct looked *l, uint8_t serve
     explicit_bzero(&account, sizeof account);
 }
 
-void looked_read(struct looked *looked, uint8_t first, const struct db_endpoint *reader, bool has_accounts)
+void looked_read(struct looked *l, uint8_t first, const struct db_endpoint *reader, bool has_accounts)
 {
     struct tasks *tasks = calloc(1, sizeof *tasks);
-    struct looked *l = looked;
     MUST(tasks != NULL);
     for (uint8_t i = first; i < looked_cluster(l)->servers_n; i++) {
         begin(tasks, l, i, reader, NULL);
@@ -236,9 +235,8 @@ void looked_read(struct looked *looked, uint8_t first, const struct db_endpoint 
     free(tasks);
 }
 
-void looked_finish(struct looked *looked)
+void looked_finish(struct looked *l)
 {
-    struct looked *l = looked;
     for (uint8_t i = 0; i < looked_cluster(l)->servers_n; i++) {
         l->read_n += looked_server(l, i)->outcome == VIEW_OK;
         outside_set_apart(looked_cluster(l), &l->view->managers[0], i, &looked_server(l, i)->facts);

@@ -37,8 +37,8 @@ struct looked *looked_new(const struct fsm_cluster_spec *spec);
 struct fsm_cluster *looked_cluster(const struct looked *looked);
 struct view_observation *looked_server(const struct looked *looked, uint8_t server);
 /* Reads the servers from number 'first' on. */
-void looked_read(struct looked *looked, uint8_t first, const struct db_endpoint *reader, bool has_accounts);
+void looked_read(struct looked *l, uint8_t first, const struct db_endpoint *reader, bool has_accounts);
 /* When all are read: counts them, and separates channels from outside of the cluster. */
-void looked_finish(struct looked *looked);
+void looked_finish(struct looked *l);
 
 #endif

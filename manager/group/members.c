@@ -12,15 +12,15 @@ enum { WAIT_MS = 50, RETRY_MS = 1000, BACKGROUND_MS = 1000 };
 /* --- what is to be done: PURE ---------------------------------------------------------------------------------------
  * */
 
-bool members_is_live(const struct members_view *view, const struct raft_node_peer *peer)
+static bool is_live(const struct members_view *view, const struct raft_node_peer *peer)
 {
     return peer->contact_ms >= 0 && peer->contact_ms <= view->live_ms;
 }
 
-static const struct raft_node_peer *find_peer(const struct members_view *s, uint64_t id)
+const struct raft_node_peer *members_find_peer(const struct raft_node_peer *peers, unsigned peers_n, uint64_t id)
 {
-    for (unsigned i = 0; i < s->peers_n; i++) {
-        if (s->peers[i].id == id) return &s->peers[i];
+    for (unsigned i = 0; i < peers_n; i++) {
+        if (peers[i].id == id) return &peers[i];
     }
     return NULL;
 }
@@ -33,7 +33,7 @@ static const char *name_of(const struct members_view *s, const struct raft_node_
 
 bool members_may_leave(const struct members_view *view, uint64_t id, struct text *why)
 {
-    const struct raft_node_peer *leaving = find_peer(view, id);
+    const struct raft_node_peer *leaving = members_find_peer(view->peers, view->peers_n, id);
     char buffer[FSM_TEXT_SIZE];
     struct text silent = TEXT_ON(buffer);
     unsigned remaining = 0, live = 0;
@@ -42,8 +42,8 @@ bool members_may_leave(const struct members_view *view, uint64_t id, struct text
         const struct raft_node_peer *p = &view->peers[i];
         if (p == leaving || p->role != RAFT_NODE_VOTER) continue;
         remaining++;
-        live += members_is_live(view, p);
-        if (!members_is_live(view, p)) text_addf(&silent, "%s%s", silent.len > 0 ? ", " : "", name_of(view, p));
+        live += is_live(view, p);
+        if (!is_live(view, p)) text_addf(&silent, "%s%s", silent.len > 0 ? ", " : "", name_of(view, p));
     }
     if (live > remaining / 2) return true;
     if (remaining == 0) {
@@ -102,7 +102,7 @@ static void change(struct members_todo *out, const struct raft_node_peer *peer, 
 static void next_leave(const struct members_view *s, const struct raft_node_status *status,
                        const struct fsm_member *row, struct members_todo *out)
 {
-    const struct raft_node_peer *peer = find_peer(s, row->id);
+    const struct raft_node_peer *peer = members_find_peer(s->peers, s->peers_n, row->id);
     char buffer[FSM_TEXT_SIZE];
     struct text why = TEXT_ON(buffer);
     bool may_leave = members_may_leave(s, row->id, &why);
@@ -123,14 +123,14 @@ static void next_promote(const struct members_view *s, const struct raft_node_st
                          const struct raft_node_peer *peer, struct members_todo *out)
 {
     bool near = peer->match_index > 0 && status->last_index < peer->match_index + MEMBERS_LAG_MAX;
-    if (members_is_live(s, peer) && near) change(out, peer, RAFT_NODE_TO_VOTER);
+    if (is_live(s, peer) && near) change(out, peer, RAFT_NODE_TO_VOTER);
     else out->waiting = true;
 }
 
 static void next_row(const struct members_view *s, const struct raft_node_status *status, const struct fsm_member *row,
                      struct members_todo *out)
 {
-    const struct raft_node_peer *peer = find_peer(s, row->id);
+    const struct raft_node_peer *peer = members_find_peer(s->peers, s->peers_n, row->id);
     if (peer == NULL) {
         next_absent(row, out);
         return;

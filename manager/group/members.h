@@ -31,8 +31,8 @@ struct members_view {
  * do. PURE. */
 bool members_may_leave(const struct members_view *view, uint64_t id, struct text *why);
 
-/* True when 'peer' was heard within view->live_ms. PURE. */
-bool members_is_live(const struct members_view *view, const struct raft_node_peer *peer);
+/* NULL: none has that id. PURE. */
+const struct raft_node_peer *members_find_peer(const struct raft_node_peer *peers, unsigned peers_n, uint64_t id);
 
 /* The next thing to do about the table and the configuration. PURE: filled by members_next(). */
 enum members_step {

@@ -5,10 +5,10 @@
 
 #include "lib/log.h"
 
-static const struct hello *find_hello(const struct upgrade_view *view, uint64_t id)
+const struct hello *upgrade_find_hello(const struct hello *hellos, unsigned hellos_n, uint64_t id)
 {
-    for (unsigned i = 0; i < view->hellos_n; i++)
-        if (view->hellos[i].manager_id == id) return &view->hellos[i];
+    for (unsigned i = 0; i < hellos_n; i++)
+        if (hellos[i].manager_id == id) return &hellos[i];
     return NULL;
 }
 
@@ -16,7 +16,7 @@ uint32_t upgrade_target(const struct upgrade_view *view)
 {
     uint32_t lowest = UINT32_MAX, floor = 0;
     for (unsigned i = 0; i < view->members_n; i++) {
-        const struct hello *hello = find_hello(view, view->members[i]);
+        const struct hello *hello = upgrade_find_hello(view->hellos, view->hellos_n, view->members[i]);
         if (hello == NULL) return 0;
         if (hello->version_max < lowest) lowest = hello->version_max;
         if (hello->version_min > floor) floor = hello->version_min;

@@ -21,6 +21,8 @@ struct upgrade_view {
     struct hello hellos[UPGRADE_MEMBERS_MAX]; /* Of those that are connected, and of this manager. */
 };
 
+/* PURE. NULL: that manager has not said hello. */
+const struct hello *upgrade_find_hello(const struct hello *hellos, unsigned hellos_n, uint64_t id);
 /* PURE. The version to raise the group to: the highest that all members speak; or 0 when that is not above the active
  * one, or a member has not said hello. */
 uint32_t upgrade_target(const struct upgrade_view *view);

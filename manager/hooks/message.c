@@ -2,12 +2,8 @@
 #include "manager/hooks/message.h"
 
 #include "lib/clock.h"
+#include "lib/json.h"
 #include "plan/evidence.h"
-
-static void put(json_t *message, const char *key, json_t *value)
-{
-    MUST(json_object_set_new(message, key, value) == 0);
-}
 
 /* Puts KEY, KEY_host and KEY_port; null without a server. */
 static void put_server(json_t *message, const char *key, const struct fsm_cluster *c, uint8_t server)
@@ -15,21 +11,19 @@ static void put_server(json_t *message, const char *key, const struct fsm_cluste
     char name[32], host[FSM_ADDRESS_SIZE];
     uint16_t port = 0;
     bool exists = server < c->servers_n && evidence_address(c->servers[server].address, host, &port);
-    put(message, key, exists ? report_string(c->servers[server].name) : json_null());
+    set_at(message, key, exists ? report_string(c->servers[server].name) : json_null());
     (void)snprintf(name, sizeof name, "%s_host", key);
-    put(message, name, exists ? report_string(host) : json_null());
+    set_at(message, name, exists ? report_string(host) : json_null());
     (void)snprintf(name, sizeof name, "%s_port", key);
-    put(message, name, exists ? json_integer(port) : json_null());
+    set_at(message, name, exists ? json_integer(port) : json_null());
 }
 
 static json_t *begin_move(const struct fsm_cluster *c, enum fsm_plan_kind kind, const char *verdict, bool by_operator,
                           struct wall time)
 {
-    char when[32];
-    clock_print(time, when);
-    json_t *message = json_pack("{s:o, s:s, s:o, s:b, s:s}", "cluster", report_string(c->name), "kind",
+    json_t *message = json_pack("{s:o, s:s, s:o, s:b, s:o}", "cluster", report_string(c->name), "kind",
                                 fsm_plan_kind_name(kind), "verdict", report_string(verdict), "by_operator", by_operator,
-                                "time", when);
+                                "time", report_time(time));
     MUST(message != NULL);
     return message;
 }
@@ -43,7 +37,7 @@ json_t *message_before(const struct fsm_cluster *c, const struct fsm_cmd_plan_be
     put_server(message, "candidate", c, b->to);
     text_addf(&t, "%s: %s is about to replace %s as master (%s)", fsm_plan_kind_name(b->kind), c->servers[b->to].name,
               c->servers[b->from].name, b->verdict);
-    put(message, "text", report_string(buffer));
+    set_at(message, "text", report_string(buffer));
     return message;
 }
 
@@ -61,21 +55,21 @@ json_t *message_after(const struct fsm_state *state, const struct fsm_plan *plan
     char buffer[REPORT_TEXT_SIZE];
     struct text t = TEXT_ON(buffer);
     json_t *message = begin_move(c, plan->kind, plan->verdict, plan->by_operator, is_done ? opened : plan->ended);
-    put(message, "plan", json_integer((json_int_t)plan->token));
-    put(message, "result", json_string(is_done ? "done" : "failed"));
+    set_at(message, "plan", json_integer((json_int_t)plan->token));
+    set_at(message, "result", json_string(is_done ? "done" : "failed"));
     put_server(message, "old_master", c, plan->from);
     put_server(message, "candidate", c, plan->to);
     if (is_done) text_addf(&t, "%s: %s has replaced %s as master (%s)", kind, name_of(c, plan->to),
                            name_of(c, plan->from), plan->verdict);
     else text_addf(&t, "%s to %s has failed: %s", kind, name_of(c, plan->to), PHRASE_SHOWN(plan->reason));
-    put(message, "text", report_string(buffer));
+    set_at(message, "text", report_string(buffer));
     return message;
 }
 
 json_t *message_alarm(const struct alarm *alarm, bool is_raised)
 {
     json_t *message = alarm_json(alarm);
-    put(message, "state", json_string(is_raised ? "raised" : "resolved"));
+    set_at(message, "state", json_string(is_raised ? "raised" : "resolved"));
     return message;
 }
 
@@ -84,10 +78,10 @@ void message_complete(json_t *message, const struct config_hook *hook, const cha
 {
     const char *name = json_string_value(json_object_get(message, "cluster"));
     const struct fsm_cluster *c = name != NULL ? fsm_cluster_find(state, name) : NULL;
-    put(message, "hook", json_string(hook->name));
-    put(message, "at", json_string(config_point_name(hook->point)));
-    put(message, "sender", json_string(manager));
+    set_at(message, "hook", json_string(hook->name));
+    set_at(message, "at", json_string(config_point_name(hook->point)));
+    set_at(message, "sender", json_string(manager));
     if (c == NULL) return;
     put_server(message, "master", c, c->master);
-    put(message, "epoch", json_integer((json_int_t)c->epoch));
+    set_at(message, "epoch", json_integer((json_int_t)c->epoch));
 }

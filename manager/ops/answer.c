@@ -196,12 +196,8 @@ static unsigned collect_events(const struct answer_world *w, const struct client
 
 static json_t *events_json(const struct answer_world *w, json_t *list, uint64_t next_index, bool more)
 {
-    json_t *out = json_object();
-    MUST(json_object_set_new(out, "events", list) == 0);
-    MUST(json_object_set_new(out, "next", json_integer((json_int_t)next_index)) == 0);
-    MUST(json_object_set_new(out, "more", json_boolean(more)) == 0);
-    MUST(json_object_set_new(out, "stale", json_boolean(!w->node->established)) == 0);
-    return out;
+    return json_pack("{s:o, s:I, s:b, s:b}", "events", list, "next", (json_int_t)next_index, "more", more, "stale",
+                     !w->node->established);
 }
 
 bool answer_events_since(const struct answer_world *w, const struct client_request *r, uint64_t *next_index,

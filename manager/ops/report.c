@@ -11,16 +11,12 @@
 #include "fsm/phrase_old.h"
 #include "fsm/verify.h"
 #include "lib/clock.h"
+#include "lib/json.h"
 #include "lib/longtext.h"
 #include "manager/ops/maintenance.h"
 #include "plan/foresee.h"
 #include "plan/privileged.h"
 #include "plan/temporary.h"
-
-static void put(json_t *object, const char *key, json_t *value)
-{
-    MUST(json_object_set_new(object, key, value) == 0);
-}
 
 static void push(json_t *array, json_t *value)
 {
@@ -45,7 +41,7 @@ json_t *report_string(const char *s)
 
 static void put_string(json_t *object, const char *key, const char *value)
 {
-    put(object, key, report_string(value));
+    set_at(object, key, report_string(value));
 }
 
 void report_add_failure(json_t *object, enum client_refusal refusal, const char *text)
@@ -57,7 +53,7 @@ void report_add_failure(json_t *object, enum client_refusal refusal, const char 
 /* null instead of an empty text. */
 static void put_name(json_t *object, const char *key, const char *value)
 {
-    put(object, key, value == NULL || value[0] == '\0' ? json_null() : report_string(value));
+    set_at(object, key, value == NULL || value[0] == '\0' ? json_null() : report_string(value));
 }
 
 /* Adds those of a message to "codes" and "fields". Of two fields with one name the first stays. */
@@ -66,8 +62,8 @@ static void add_codes(json_t *out, const char *kind, const char *message)
     struct phrase_reader r;
     char name[FSM_NAME_SIZE];
     if (json_object_get(out, "codes") == NULL) {
-        put(out, "codes", json_array());
-        put(out, "fields", json_object());
+        set_at(out, "codes", json_array());
+        set_at(out, "fields", json_object());
     }
     json_t *codes = json_object_get(out, "codes"), *fields = json_object_get(out, "fields");
     for (phrase_read(&r, kind, message); phrase_next(&r);) {
@@ -88,7 +84,7 @@ static void put_position(json_t *object, const char *key, const char *field)
 
 static void put_number(json_t *object, const char *key, uint64_t value)
 {
-    put(object, key, json_integer((json_int_t)value));
+    set_at(object, key, json_integer((json_int_t)value));
 }
 
 json_t *report_time(struct wall t)
@@ -167,7 +163,7 @@ json_t *report_group_head(const struct report_node *node)
     put_number(head, "term", node->term);
     put_number(head, "index", node->index);
     put_number(head, "group_version", node->version);
-    put(head, "stale", json_boolean(!node->established));
+    set_at(head, "stale", json_boolean(!node->established));
     put_string(head, "from", node->name);
     return head;
 }
@@ -189,13 +185,13 @@ json_t *report_versions(const struct report_node *node)
         json_t *manager = json_object();
         put_number(manager, "id", node->hellos[i].manager_id);
         put_string(manager, "version", node->hellos[i].program);
-        put(manager, "speaks", speaks(&node->hellos[i]));
+        set_at(manager, "speaks", speaks(&node->hellos[i]));
         push(managers, manager);
-        if (node->hellos[i].manager_id == node->id) put(out, "speaks", speaks(&node->hellos[i]));
+        if (node->hellos[i].manager_id == node->id) set_at(out, "speaks", speaks(&node->hellos[i]));
     }
-    put(out, "managers", managers);
+    set_at(out, "managers", managers);
     for (unsigned i = 0; i < node->members_n; i++) push(addresses, report_string(node->members[i].address));
-    put(out, "addresses", addresses);
+    set_at(out, "addresses", addresses);
     return out;
 }
 
@@ -233,15 +229,15 @@ static void put_facts(json_t *object, const struct fsm_cluster *c, uint8_t serve
     bool is_master = server == c->master;
     if (is_master && f != NULL) put_number(object, "lag_ms", 0);
     else if (channel != NULL && channel->lag_ms >= 0) put_number(object, "lag_ms", (uint64_t)channel->lag_ms);
-    else put(object, "lag_ms", json_null());
+    else set_at(object, "lag_ms", json_null());
     put_name(object, "gtid", f != NULL ? longtext_get(f->executed) : NULL);
     if (f != NULL && f->mysql.uuid[0] != '\0') put_string(object, "uuid", f->mysql.uuid);
-    put(object, "read_only", f != NULL ? json_boolean(f->read_only) : json_null());
+    set_at(object, "read_only", f != NULL ? json_boolean(f->read_only) : json_null());
     put_name(object, "version", f != NULL ? f->version : NULL);
     if (channel == NULL || is_master) {
-        put(object, "source", json_null());
-        put(object, "receiver", json_null());
-        put(object, "applier", json_null());
+        set_at(object, "source", json_null());
+        set_at(object, "receiver", json_null());
+        set_at(object, "applier", json_null());
         return;
     }
     if (channel->delay_s > 0) put_number(object, "delay_s", channel->delay_s);
@@ -275,9 +271,9 @@ static json_t *maintenance(const struct report_cluster *c, uint8_t server, const
     if (phase == NULL) return json_null();
     json_t *out = json_object();
     put_string(out, "phase", phase);
-    put(out, "in_place", json_boolean(window->is_in_place));
-    put(out, "temporary_tables", json_integer((json_int_t)temporary_count(c->cluster, c->view, server)));
-    put(out, "until", report_time(window->until));
+    set_at(out, "in_place", json_boolean(window->is_in_place));
+    set_at(out, "temporary_tables", json_integer((json_int_t)temporary_count(c->cluster, c->view, server)));
+    set_at(out, "until", report_time(window->until));
     put_name(out, "reason", window->reason);
     put_string(out, "text", buffer);
     return out;
@@ -329,15 +325,15 @@ static json_t *status_server(const struct report_cluster *c, uint8_t i)
     put_string(out, "health", health);
     put_string(out, "reason", buffer);
     if (s->state == SERVER_QUARANTINED) add_codes(out, OF_QUARANTINE, s->reason);
-    put(out, "maintenance", maintenance(c, i, &s->window));
-    put(out, "differs", json_boolean(s->difference.is_found));
-    put(out, "doubt", report_doubt(s));
-    put(out, "durable", facts != NULL ? json_boolean(facts->durable && s->relaxed_s == 0) : json_null());
+    set_at(out, "maintenance", maintenance(c, i, &s->window));
+    set_at(out, "differs", json_boolean(s->difference.is_found));
+    set_at(out, "doubt", report_doubt(s));
+    set_at(out, "durable", facts != NULL ? json_boolean(facts->durable && s->relaxed_s == 0) : json_null());
     put_facts(out, c->cluster, i, facts);
-    put(out, "other_channels", other_channels(c, facts));
-    put(out, "acker", json_boolean(fsm_set_has(fsm_reign_awaited(c->cluster, reign), i)));
+    set_at(out, "other_channels", other_channels(c, facts));
+    set_at(out, "acker", json_boolean(fsm_set_has(fsm_reign_awaited(c->cluster, reign), i)));
     bool attached = facts != NULL && (i == c->cluster->master ? facts->source_on : facts->replica_on);
-    put(out, "semi_sync", facts != NULL ? json_boolean(attached) : json_null());
+    set_at(out, "semi_sync", facts != NULL ? json_boolean(attached) : json_null());
     report_add_agent(out, c->cluster, i, c->input);
     return out;
 }
@@ -345,12 +341,8 @@ static json_t *status_server(const struct report_cluster *c, uint8_t i)
 static json_t *plan_brief(const struct fsm_plan *plan)
 {
     if (plan == NULL) return json_null();
-    json_t *out = json_object();
-    put_number(out, "token", plan->token);
-    put_string(out, "kind", fsm_plan_kind_name(plan->kind));
-    put_string(out, "state", fsm_plan_state_name(plan->state));
-    put_string(out, "step", fsm_step_name(plan->step));
-    return out;
+    return json_pack("{s:I, s:s, s:s, s:s}", "token", (json_int_t)plan->token, "kind", fsm_plan_kind_name(plan->kind),
+                     "state", fsm_plan_state_name(plan->state), "step", fsm_step_name(plan->step));
 }
 
 /* What a failover now may lose: null when no acknowledged write can be lost. */
@@ -363,8 +355,8 @@ static json_t *possible_loss(const struct report_cluster *c)
     json_t *out = json_object();
     bool is_known = loss.server != FSM_SERVER_NONE && loss.transactions != UINT64_MAX;
     put_name(out, "server", server_name(c->cluster, loss.server));
-    put(out, "transactions", is_known ? json_integer((json_int_t)loss.transactions) : json_null());
-    put(out, "age_ms", is_known ? json_integer((json_int_t)loss.age_ms) : json_null());
+    set_at(out, "transactions", is_known ? json_integer((json_int_t)loss.transactions) : json_null());
+    set_at(out, "age_ms", is_known ? json_integer((json_int_t)loss.age_ms) : json_null());
     return out;
 }
 
@@ -373,10 +365,10 @@ static json_t *failover_now(const struct report_cluster *c)
 {
     if (c->foresight == NULL || !c->foresight->is_known) return json_null();
     json_t *out = json_object();
-    put(out, "possible", json_boolean(c->foresight->is_possible));
+    set_at(out, "possible", json_boolean(c->foresight->is_possible));
     put_name(out, "to", server_name(c->cluster, c->foresight->to));
     put_string(out, "reason", c->foresight->why);
-    put(out, "forecast", report_forecast(c));
+    set_at(out, "forecast", report_forecast(c));
     return out;
 }
 
@@ -398,26 +390,26 @@ static json_t *status_cluster(const struct report_cluster *c)
     put_name(out, "backup", server_name(cluster, cluster->backup));
     put_string(out, "flavour", fsm_flavour_name(cluster->flavour));
     put_string(out, "durability", fsm_durability_name(cluster->durability));
-    put(out, "lossless", json_boolean(reign != NULL && reign->lossless && !is_bypassed && c->broken == NULL));
-    put(out, "caveats", report_caveats(c));
-    put(out, "paused", json_boolean(cluster->paused));
-    put(out, "maintenance", maintenance(c, FSM_SERVER_NONE, &cluster->window));
-    put(out, "brakes", brakes(cluster));
-    put(out, "ackers", names_of_set(cluster, fsm_reign_awaited(cluster, reign)));
+    set_at(out, "lossless", json_boolean(reign != NULL && reign->lossless && !is_bypassed && c->broken == NULL));
+    set_at(out, "caveats", report_caveats(c));
+    set_at(out, "paused", json_boolean(cluster->paused));
+    set_at(out, "maintenance", maintenance(c, FSM_SERVER_NONE, &cluster->window));
+    set_at(out, "brakes", brakes(cluster));
+    set_at(out, "ackers", names_of_set(cluster, fsm_reign_awaited(cluster, reign)));
     put_number(out, "acks", fsm_reign_awaited(cluster, reign) != 0 ? reign->k : 0);
-    put(out, "possible_loss", possible_loss(c));
-    put(out, "failover", failover_now(c));
-    put(out, "verification", report_verification(cluster, false));
-    put(out, "plan", plan_brief(cluster->plan != 0 ? fsm_plan_find(c->state, cluster->plan) : NULL));
+    set_at(out, "possible_loss", possible_loss(c));
+    set_at(out, "failover", failover_now(c));
+    set_at(out, "verification", report_verification(cluster, false));
+    set_at(out, "plan", plan_brief(cluster->plan != 0 ? fsm_plan_find(c->state, cluster->plan) : NULL));
     put_name(out, "verdict", c->diagnosis != NULL ? diagnosis_name(c->diagnosis->row) : NULL);
     json_t *servers = json_array();
     for (uint8_t i = 0; i < cluster->servers_n; i++) push(servers, status_server(c, i));
-    put(out, "servers", servers);
-    if (cluster->flavour == FLAVOUR_NDB) put(out, "nodes", report_nodes(cluster, c));
+    set_at(out, "servers", servers);
+    if (cluster->flavour == FLAVOUR_NDB) set_at(out, "nodes", report_nodes(cluster, c));
     if (cluster->fence.lease_ms != 0 || fsm_lease_phase(cluster) != fsm_lease_phase_none)
-        put(out, "lease", report_lease(cluster));
-    put(out, "writers", writers(c));
-    put(out, "advice", report_advice(c));
+        set_at(out, "lease", report_lease(cluster));
+    set_at(out, "writers", writers(c));
+    set_at(out, "advice", report_advice(c));
     return out;
 }
 
@@ -426,7 +418,7 @@ json_t *report_status(const struct report_node *node, const struct report_cluste
     json_t *out = report_group_head(node);
     json_t *list = json_array();
     for (unsigned i = 0; i < clusters_n; i++) push(list, status_cluster(&clusters[i]));
-    put(out, "clusters", list);
+    set_at(out, "clusters", list);
     return out;
 }
 
@@ -445,12 +437,12 @@ json_t *report_explain(const struct report_cluster *c, const char *next)
     put_name(out, "master", server_name(c->cluster, c->cluster->master));
     put_string(out, "verdict", diagnosis_name(c->diagnosis->row));
     put_string(out, "means", diagnosis_text(c->diagnosis->row));
-    put(out, "acts", json_boolean(c->diagnosis->acts));
-    put(out, "evidence", report_lines(c->diagnosis->evidence));
+    set_at(out, "acts", json_boolean(c->diagnosis->acts));
+    set_at(out, "evidence", report_lines(c->diagnosis->evidence));
     put_string(out, "change", c->diagnosis->change);
     put_string(out, "next", next);
-    put(out, "brakes", brakes(c->cluster));
-    put(out, "plan", plan_brief(c->cluster->plan != 0 ? fsm_plan_find(c->state, c->cluster->plan) : NULL));
+    set_at(out, "brakes", brakes(c->cluster));
+    set_at(out, "plan", plan_brief(c->cluster->plan != 0 ? fsm_plan_find(c->state, c->cluster->plan) : NULL));
     json_t *servers = json_array();
     for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
         char line[REPORT_TEXT_SIZE];
@@ -462,8 +454,8 @@ json_t *report_explain(const struct report_cluster *c, const char *next)
         put_string(server, "reason", line);
         push(servers, server);
     }
-    put(out, "servers", servers);
-    put(out, "advice", report_advice(c));
+    set_at(out, "servers", servers);
+    set_at(out, "advice", report_advice(c));
     return out;
 }
 
@@ -473,7 +465,7 @@ json_t *report_event(const struct fsm_event *event)
     struct text rest = TEXT_ON(buffer);
     json_t *out = json_object();
     put_number(out, "index", event->index);
-    put(out, "time", report_time(event->time));
+    set_at(out, "time", report_time(event->time));
     put_name(out, "cluster", event->cluster);
     put_number(out, "epoch", event->epoch);
     put_string(out, "kind", event->kind);
@@ -504,7 +496,7 @@ json_t *report_salvage(const struct fsm_salvage *s, bool whole)
     put_number(out, "id", s->id);
     put_string(out, "cluster", s->cluster);
     put_string(out, "server", s->server);
-    put(out, "time", report_time(s->time));
+    set_at(out, "time", report_time(s->time));
     put_string(out, "state", salvage_state(s));
     put_number(out, "transactions", s->tail.transactions);
     put_number(out, "bytes", s->tail.size);
@@ -518,7 +510,7 @@ json_t *report_salvage(const struct fsm_salvage *s, bool whole)
         const char *piece = longtext_get(s->pieces[i]);
         MUST(json_array_append_new(pieces, report_string(piece != NULL ? piece : "")) == 0);
     }
-    put(out, "pieces", pieces);
+    set_at(out, "pieces", pieces);
     return out;
 }
 
@@ -535,16 +527,16 @@ static json_t *plan_steps(const struct fsm_plan *plan)
         enum fsm_step s = i < kind->steps_n ? kind->steps[i].step : STEP_DONE;
         struct wall at = plan->step_at[s];
         if (at.us == 0 || (s == STEP_UNDO && plan->step != STEP_UNDO)) continue; /* A second attempt followed. */
-        if (last != NULL) put(last, "took_ms", json_integer((at.us - last_at.us) / 1000));
+        if (last != NULL) set_at(last, "took_ms", json_integer((at.us - last_at.us) / 1000));
         last = json_object();
         last_at = at;
         put_string(last, "step", fsm_step_name(s));
-        put(last, "at", report_time(at));
-        put(last, "took_ms", json_null());
+        set_at(last, "at", report_time(at));
+        set_at(last, "took_ms", json_null());
         push(steps, last);
     }
     if (last != NULL && plan->ended.us != 0)
-        put(last, "took_ms", json_integer((plan->ended.us - last_at.us) / 1000));
+        set_at(last, "took_ms", json_integer((plan->ended.us - last_at.us) / 1000));
     return steps;
 }
 
@@ -595,26 +587,27 @@ json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, 
     put_name(out, "to", server_name(cluster, plan->to));
     put_number(out, "epoch", plan->epoch);
     put_string(out, "verdict", plan->verdict);
-    put(out, "started", report_time(plan->started));
-    put(out, "ended", report_time(plan->ended));
-    put(out, "took_ms", plan->ended.us != 0 ? json_integer((plan->ended.us - plan->started.us) / 1000) : json_null());
+    set_at(out, "started", report_time(plan->started));
+    set_at(out, "ended", report_time(plan->ended));
+    int64_t took_ms = (plan->ended.us - plan->started.us) / 1000;
+    set_at(out, "took_ms", plan->ended.us != 0 ? json_integer(took_ms) : json_null());
     put_string(out, "reason", PHRASE_SHOWN(plan->reason));
     if (plan->reason[0] != '\0') add_codes(out, OF_PLAN, plan->reason);
     if (!whole) return out;
     put_name(out, "acker", server_name(cluster, plan->acker));
-    if (plan->partners != 0) put(out, "ackers", names_of_set(cluster, fsm_plan_ackers(plan)));
+    if (plan->partners != 0) set_at(out, "ackers", names_of_set(cluster, fsm_plan_ackers(plan)));
     put_name(out, "holder", server_name(cluster, plan->holder));
     put_name(out, "fence", plan->fence != fsm_fence_none ? fsm_fence_name(plan->fence) : NULL);
-    put(out, "accept_loss", json_boolean(plan->accept_loss));
-    put(out, "by_operator", json_boolean(plan->by_operator));
-    put(out, "revoked", names_of_set(cluster, plan->revoked));
+    set_at(out, "accept_loss", json_boolean(plan->accept_loss));
+    set_at(out, "by_operator", json_boolean(plan->by_operator));
+    set_at(out, "revoked", names_of_set(cluster, plan->revoked));
     put_position(out, "target", plan->target);
     put_position(out, "last_seen", last_seen(plan));
-    put(out, "found", plan_found(cluster, plan));
-    put(out, "steps", plan_steps(plan));
+    set_at(out, "found", plan_found(cluster, plan));
+    set_at(out, "steps", plan_steps(plan));
     if (plan->kind != PLAN_SWITCHOVER) return out;
-    put(out, "undone", json_boolean(phrase_has(plan->reason, PHRASE_stays_master)));
-    put(out, "details", report_lines(step_evidence(state, plan)));
+    set_at(out, "undone", json_boolean(phrase_has(plan->reason, PHRASE_stays_master)));
+    set_at(out, "details", report_lines(step_evidence(state, plan)));
     return out;
 }
 
@@ -634,12 +627,10 @@ static const struct fsm_plan *plan_before(const struct fsm_state *state, uint64_
 json_t *report_plans(const struct fsm_state *state, const struct fsm_cluster *cluster)
 {
     unsigned slot = cluster != NULL ? fsm_cluster_index(state, cluster) : FSM_CLUSTERS_MAX;
-    json_t *out = json_object();
     json_t *plans = json_array();
     const struct fsm_plan *p = plan_before(state, 0, slot);
     for (; p != NULL; p = plan_before(state, p->token, slot)) push(plans, report_plan(state, p, false));
-    put(out, "plans", plans);
-    return out;
+    return json_pack("{s:o}", "plans", plans);
 }
 
 /* ---- declarations ---- */
@@ -647,11 +638,11 @@ json_t *report_plans(const struct fsm_state *state, const struct fsm_cluster *cl
 json_t *report_declaration(const struct fsm_cluster *c)
 {
     json_t *out = config_settings_to_json(c, report_string);
-    if (c->untested_version) put(out, "untested_version", json_true());
+    if (c->untested_version) set_at(out, "untested_version", json_true());
     json_t *servers = json_array();
     for (uint8_t i = 0; i < c->servers_n; i++) push(servers, config_server_to_json(&c->servers[i], report_string));
-    put(out, "servers", servers);
-    if (c->flavour == FLAVOUR_NDB) put(out, "nodes", report_nodes(c, NULL));
+    set_at(out, "servers", servers);
+    if (c->flavour == FLAVOUR_NDB) set_at(out, "nodes", report_nodes(c, NULL));
     put_number(out, "epoch", c->epoch);
     put_name(out, "master", server_name(c, c->master));
     put_number(out, "version", c->version);

@@ -5,12 +5,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "cmd/regent/commands.h"
 #include "cmd/regent/group/log.h"
 #include "cmd/regent/render/render.h"
 #include "lib/base/text.h"
+#include "lib/clock.h"
 #include "manager/group/replay.h"
 #include "proto/command_text.h"
 
@@ -18,7 +18,7 @@ struct dump {
     const struct log_dir *dir;
     bool json;
     struct fsm_state *state; /* The state before the entry; NULL: not known. */
-    struct fsm_command *command;
+    struct fsm_command command;
     const struct fsm_cluster *cluster; /* Of the command that is printed, or NULL. */
     char line[8192];
     struct text text;
@@ -27,13 +27,8 @@ struct dump {
 
 static void iso_time(struct wall at, char to[40])
 {
-    time_t s = (time_t)(at.us / 1000000);
-    struct tm tm;
-    char seconds[24];
     to[0] = '\0';
-    if (at.us <= 0 || gmtime_r(&s, &tm) == NULL) return;
-    (void)strftime(seconds, sizeof seconds, "%Y-%m-%dT%H:%M:%S", &tm);
-    (void)snprintf(to, 40, "%s.%06dZ", seconds, (int)(at.us % 1000000));
+    if (at.us > 0) clock_print(at, to);
 }
 
 /* --- fields of a command ---------------------------------------------------------------------------------------- */
@@ -216,7 +211,7 @@ static void dump_entry(struct dump *d, const struct log_entry *entry)
     case LOG_ENTRY_BARRIER: dump_barrier(d, entry); break;
     case LOG_ENTRY_CHANGE: dump_configuration(d, entry); break;
     }
-    if (d->state != NULL && replay_entry(d->state, entry, d->command, NULL, &e) != 0) {
+    if (d->state != NULL && replay_entry(d->state, entry, &d->command, NULL, &e) != 0) {
         free(d->state);
         d->state = NULL;
     }
@@ -281,17 +276,13 @@ static void begin_state(struct dump *d)
 enum client_code run_log_dump(const struct cli *cli)
 {
     struct log_dir dir;
-    struct dump *d = calloc(1, sizeof *d);
-    MUST(d != NULL);
-    if (!log_dir_open(&dir, cli->args[0])) {
-        free(d);
-        return CLIENT_FAILED;
-    }
+    static struct dump dump; /* Large. */
+    struct dump *d = &dump;
+
+    if (!log_dir_open(&dir, cli->args[0])) return CLIENT_FAILED;
     d->dir = &dir;
     d->json = cli->json;
     d->text = TEXT_ON(d->line);
-    d->command = malloc(sizeof *d->command);
-    MUST(d->command != NULL);
     begin_state(d);
     const struct log_snapshot *s = log_newest(dir.image);
     if (s != NULL && s->problem[0] == '\0') dump_snapshot(d, s);
@@ -300,8 +291,6 @@ enum client_code run_log_dump(const struct cli *cli)
     bool good = dir.image->problem[0] == '\0';
     if (!good) fprintf(stderr, "regent: %s is damaged: %s\n", dir.path, dir.image->problem);
     log_dir_close(&dir);
-    free(d->command);
     free(d->state);
-    free(d);
     return good ? CLIENT_OK : CLIENT_FAILED;
 }

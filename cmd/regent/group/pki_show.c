@@ -8,6 +8,7 @@
 #include "cmd/regent/render/render.h"
 #include "cmd/regent/run.h"
 #include "lib/clock.h"
+#include "manager/ops/report.h"
 
 enum { CA_WARN_DAYS = 420 }; /* A leaf of full length, and a month to act. */
 
@@ -16,14 +17,6 @@ static int64_t days_left(int64_t end_s, int64_t now_s)
     int64_t s = end_s - now_s;
 
     return s >= 0 ? s / PKI_DAY_S : -((-s + PKI_DAY_S - 1) / PKI_DAY_S);
-}
-
-static void set_time(json_t *object, const char *key, int64_t s)
-{
-    char text[32];
-
-    clock_print((struct wall){s * 1000000}, text);
-    MUST(json_object_set_new(object, key, s != 0 ? json_string(text) : json_null()) == 0);
 }
 
 static const char *state_of(const struct pki_entry *entry, int64_t now_s)
@@ -42,8 +35,8 @@ json_t *pki_entry_json(const struct pki_entry *entry, int64_t now_s)
 
     MUST(json != NULL);
     if (entry->id != 0) MUST(json_object_set_new(json, "id", json_integer((json_int_t)entry->id)) == 0);
-    set_time(json, "not_after", entry->not_after_s);
-    if (entry->state == PKI_REVOKED) set_time(json, "revoked_at", entry->revoked_s);
+    set_at(json, "not_after", report_time((struct wall){entry->not_after_s * 1000000}));
+    if (entry->state == PKI_REVOKED) set_at(json, "revoked_at", report_time((struct wall){entry->revoked_s * 1000000}));
     return json;
 }
 
@@ -60,8 +53,8 @@ static json_t *pki_json(const struct pki *p, const char *dir, int64_t now_s)
     ca = json_pack("{s:s, s:I, s:b}", "name", about.ca_name, "days_left",
                    (json_int_t)days_left(about.not_after_s, now_s), "has_key", (int)about.has_key);
     MUST(ca != NULL);
-    set_time(ca, "not_after", about.not_after_s);
-    set_time(ca, "crl_until", about.crl_until_s);
+    set_at(ca, "not_after", report_time((struct wall){about.not_after_s * 1000000}));
+    set_at(ca, "crl_until", report_time((struct wall){about.crl_until_s * 1000000}));
     json = json_pack("{s:s, s:o, s:o}", "dir", dir, "ca", ca, "certificates", list);
     MUST(json != NULL);
     return json;

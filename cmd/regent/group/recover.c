@@ -15,27 +15,23 @@
 #include "lib/file.h"
 #include "raft/node.h"
 
-static const struct log_member *newest_members(const struct log_image *image, struct log_configuration *c, unsigned *n)
+static struct log_configuration newest_configuration(const struct log_image *image)
 {
     const struct log_snapshot *snapshot = log_newest(image);
-    *n = 0;
-    if (snapshot != NULL) *c = snapshot->configuration;
-    if (snapshot != NULL) *n = c->n;
+    struct log_configuration newest = snapshot != NULL ? snapshot->configuration : (struct log_configuration){0}, c;
     for (size_t i = 0; i < image->entries_n; i++) {
         const struct log_entry *entry = &image->entries[i];
-        if (entry->kind == LOG_ENTRY_CHANGE && log_configuration_decode(entry->data, entry->size, c)) *n = c->n;
+        if (entry->kind == LOG_ENTRY_CHANGE && log_configuration_decode(entry->data, entry->size, &c)) newest = c;
     }
-    return c->members;
+    return newest;
 }
 
 static void print_plan(const struct log_dir *d)
 {
-    struct log_configuration c;
-    unsigned n = 0;
-    const struct log_member *members = newest_members(d->image, &c, &n);
+    const struct log_configuration c = newest_configuration(d->image);
     printf("The group of managers\n    id      %016" PRIx64 "\n    members", d->identity.group_id);
-    for (unsigned i = 0; i < n; i++) printf(" %" PRIu64 " at %s%s", members[i].id, members[i].address,
-                                            i + 1 < n ? "," : "\n");
+    for (unsigned i = 0; i < c.n; i++) printf(" %" PRIu64 " at %s%s", c.members[i].id, c.members[i].address,
+                                            i + 1 < c.n ? "," : "\n");
     printf("\nThe survivor\n    id      %" PRIu64 " at %s\n    log     up to entry %" PRIu64 " of term %" PRIu64 "\n\n",
            d->identity.id, d->identity.address, log_last_index(d->image),
            log_term_at(d->image, log_last_index(d->image)));

@@ -8,7 +8,7 @@
 #include "cmd/regent/render/render.h"
 #include "lib/base/must.h"
 
-enum { RING = 16, RING_SIZE = 512, COLUMNS_MAX = 16, POSITION_LENGTH = 60 };
+enum { RING = 16, RING_SIZE = 512, POSITION_LENGTH = 60 };
 
 static char *ring_next(void)
 {
@@ -52,16 +52,12 @@ json_t *field_array(json_t *object, const char *key)
 const char *field_names(json_t *object, const char *key)
 {
     json_t *names = field_array(object, key), *name;
-    char *text = ring_next();
-    size_t i, len = 0;
-    text[0] = '\0';
-    json_array_foreach(names, i, name)
-    {
-        if (!json_is_string(name) || len >= RING_SIZE) continue;
-        int n = snprintf(text + len, RING_SIZE - len, "%s%s", len > 0 ? ", " : "", json_string_value(name));
-        len += n > 0 ? (size_t)n : 0;
+    struct text t = text_on(ring_next(), RING_SIZE);
+    size_t i;
+    json_array_foreach(names, i, name) {
+        if (json_is_string(name)) text_addf(&t, "%s%s", t.len > 0 ? ", " : "", json_string_value(name));
     }
-    return text[0] != '\0' ? text : "none";
+    return t.len > 0 ? t.base : "none";
 }
 
 /* Length of a control character or of one that YAML takes for the end of a line, in UTF-8; 0: 's' begins with none. */
