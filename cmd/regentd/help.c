@@ -8,7 +8,7 @@ void print_help(FILE *out)
           "usage: regentd --config FILE [--print-config | --bootstrap]\n"
           "       regentd --config FILE --join ADDR --token-file FILE [--standby]\n"
           "       regentd --check FILE\n\n", out);
-#define X(name, takes, value, help) fprintf(out, "  --%-13s %-5s %s\n", #name, value, help);
+#define X(name, field, value, help) fprintf(out, "  --%-13s %-5s %s\n", #name, value, help);
     OPTIONS(X)
 #undef X
     fputs("\nSee `man regentd.yaml` for the configuration and `regent --help` for the command line.\n", out);
@@ -35,7 +35,7 @@ void print_man(FILE *out)
           "Three or more managers, each on a host of its own, agree which server is master of each cluster, and "
           "replace it when it fails. \\fBregent\\fR(1) shows what they see and do, and steers them.\n.PP\n"
           "SIGTERM and SIGINT end a manager in order. SIGHUP reads its certificates again.\n.SH OPTIONS\n", out);
-#define X(name, takes, value, help) roff_option(out, #name, value, help);
+#define X(name, field, value, help) roff_option(out, #name, value, help);
     OPTIONS(X)
 #undef X
     fputs(".SH EXIT STATUS\n0 after a signal, 1 after a failure, 2 when the command line is wrong. A service of "

@@ -1,5 +1,6 @@
 /* regentd: the manager. Reads its configuration, then hands over to manager/shell.c. */
 #include <errno.h>
+#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,65 +20,41 @@
 /* As a service: regentd.service knows that a restart would be useless. Others know 1 for every failure. */
 enum { EXIT_REMOVED = 3 };
 
-enum option_id {
-    OPTION_CONFIG = 256,
-    OPTION_CHECK,
-    OPTION_TEST_DEVICES,
-    OPTION_PRINT,
-    OPTION_BOOTSTRAP,
-    OPTION_JOIN,
-    OPTION_TOKEN_FILE,
-    OPTION_STANDBY,
-    OPTION_VERSION,
-    OPTION_MAN,
-    OPTION_HELP,
-};
-
 static const struct option OPTION_TABLE[] = {
-#define X(name, takes, value, help) {#name, takes, NULL, 0},
+#define X(name, field, value, help) {#name, sizeof(value) > 1 ? required_argument : no_argument, NULL, 0},
     OPTIONS(X)
 #undef X
     {NULL, 0, NULL, 0},
 };
 
+/* NULL: not given. An option without a value is "". */
 struct arguments {
-    const char *config, *check;
-    struct join_options join;
-    bool test_devices, print, bootstrap, version, man, help;
+    const char *config, *check, *join, *token_file;
+    const char *test_devices, *print, *bootstrap, *standby, *version, *man, *help;
 };
 
 /* Returns false after a usage error, which getopt or this function has reported. */
 static bool read_arguments(int argc, char **argv, struct arguments *a)
 {
-    int at = -1;
-    for (;;) {
-        int c = getopt_long(argc, argv, "", OPTION_TABLE, &at);
-        if (c == -1) break;
-        if (c != 0) return false;
-        switch ((enum option_id)(OPTION_CONFIG + at)) {
-        case OPTION_CONFIG: a->config = optarg; break;
-        case OPTION_CHECK: a->check = optarg; break;
-        case OPTION_TEST_DEVICES: a->test_devices = true; break;
-        case OPTION_PRINT: a->print = true; break;
-        case OPTION_BOOTSTRAP: a->bootstrap = true; break;
-        case OPTION_JOIN: a->join.addresses = optarg; break;
-        case OPTION_TOKEN_FILE: a->join.token_file = optarg; break;
-        case OPTION_STANDBY: a->join.standby = true; break;
-        case OPTION_VERSION: a->version = true; break;
-        case OPTION_MAN: a->man = true; break;
-        case OPTION_HELP: a->help = true; break;
-        }
+    const char **const fields[] = {
+#define X(name, field, value, help) &a->field,
+        OPTIONS(X)
+#undef X
+    };
+    for (int found, at = 0; (found = getopt_long(argc, argv, "", OPTION_TABLE, &at)) != -1;) {
+        if (found != 0) return false;
+        *fields[at] = optarg != NULL ? optarg : "";
     }
     if (optind < argc) {
         fprintf(stderr, "regentd: unexpected argument '%s'\n", argv[optind]);
         return false;
     }
-    if ((a->join.token_file || a->join.standby || a->join.addresses) &&
-        (!a->join.addresses || !a->join.token_file || !a->config || a->print || a->bootstrap)) {
+    if ((a->token_file || a->standby || a->join) &&
+        (!a->join || !a->token_file || !a->config || a->print || a->bootstrap)) {
         fputs("regentd: --join ADDR and --token-file FILE go together, with --config FILE\n", stderr);
         return false;
     }
-    if (a->test_devices && (!a->config || a->print || a->bootstrap || a->join.addresses)) {
+    if (a->test_devices && (!a->config || a->print || a->bootstrap || a->join)) {
         fputs("regentd: --test-devices goes with --config FILE alone\n", stderr);
         return false;
     }
@@ -172,7 +149,8 @@ int main(int argc, char **argv)
     /* Root could write there, and the service could then not start. */
     if (geteuid() == 0 && file_check_owner(config.data_dir, &e) != 0) return fail(&e);
     if (a.bootstrap) return bootstrap(&config);
-    if (a.join.addresses && join(&config, &a.join, &e) != 0) return fail(&e);
+    const struct join_options joining = {.addresses = a.join, .token_file = a.token_file, .standby = a.standby != NULL};
+    if (a.join && join(&config, &joining, &e) != 0) return fail(&e);
     size_pool();
     allow_more_files();
     log_init((enum log_level)log_level_parse(config.log_level), config.log_journal, config.node);

@@ -2,22 +2,21 @@
 #ifndef REGENT_CMD_REGENTD_OPTIONS_H
 #define REGENT_CMD_REGENTD_OPTIONS_H
 
-#include <getopt.h>
 #include <stdio.h>
 
-/* X(long name, takes a value, value's name, help) */
+/* X(long name, its field in struct arguments, value's name or "", help) */
 #define OPTIONS(X)                                                                                                    \
-    X(config, required_argument, "FILE", "run the manager of this configuration in the foreground")                   \
-    X(check, required_argument, "FILE", "check a configuration file and exit")                                        \
-    X(test-devices, no_argument, "", "with --config: ask each fence device for its status, and exit")                 \
-    X(print-config, no_argument, "", "with --config: print it in normal form, with defaults, and exit")               \
-    X(bootstrap, no_argument, "", "with --config: initialise the empty data directory of this first member and exit") \
-    X(join, required_argument, "ADDR", "with --config: join the group of the managers at ADDR[,ADDR...], then run")   \
-    X(token-file, required_argument, "FILE", "with --join: the token that `regent token create` printed")             \
-    X(standby, no_argument, "", "with --join: get the log, but stay without a vote")                                  \
-    X(version, no_argument, "", "print the version and exit")                                                         \
-    X(man, no_argument, "", "print the manual page (roff) and exit")                                                  \
-    X(help, no_argument, "", "print this help and exit")
+    X(config, config, "FILE", "run the manager of this configuration in the foreground")                              \
+    X(check, check, "FILE", "check a configuration file and exit")                                                    \
+    X(test-devices, test_devices, "", "with --config: ask each fence device for its status, and exit")                \
+    X(print-config, print, "", "with --config: print it in normal form, with defaults, and exit")                     \
+    X(bootstrap, bootstrap, "", "with --config: initialise the empty data directory of this first member and exit")   \
+    X(join, join, "ADDR", "with --config: join the group of the managers at ADDR[,ADDR...], then run")                \
+    X(token-file, token_file, "FILE", "with --join: the token that `regent token create` printed")                    \
+    X(standby, standby, "", "with --join: get the log, but stay without a vote")                                      \
+    X(version, version, "", "print the version and exit")                                                             \
+    X(man, man, "", "print the manual page (roff) and exit")                                                          \
+    X(help, help, "", "print this help and exit")
 
 /* For people at a terminal. */
 void print_help(FILE *out);
