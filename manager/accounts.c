@@ -185,9 +185,8 @@ static void close_conn(struct accounts *a)
     a->conn = NULL;
 }
 
-void accounts_run(struct accounts *accounts)
+void accounts_run(struct accounts *a)
 {
-    struct accounts *a = accounts;
     if (a->is_over) close_conn(a);
     bool is_early = !a->is_over && mono_is_set(a->look_at) && mono_before(clock_mono(), a->look_at);
     a->is_over = false;

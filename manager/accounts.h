@@ -17,7 +17,7 @@ struct accounts;
 struct accounts *accounts_new(struct uv_loop_s *loop, const struct ports *ports, struct observe *observe);
 
 /* Called once per round. */
-void accounts_run(struct accounts *accounts);
+void accounts_run(struct accounts *a);
 
 /* Ends the running login; its handles leave the loop soon after. */
 void accounts_stop(struct accounts *accounts);

@@ -430,9 +430,8 @@ static void take_leadership(struct driver *d, struct mono now)
     driver_poke_all(d);
 }
 
-void driver_run(struct driver *driver)
+void driver_run(struct driver *d)
 {
-    struct driver *d = driver;
     struct mono now = d->ports->clock.now(d->ports->ctx);
     uint64_t term = 0;
     bool leads = d->ports->consensus.is_established(d->ports->ctx, &term);

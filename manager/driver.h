@@ -23,7 +23,7 @@ struct driver *driver_new(const struct ports *ports, struct observe *observe, st
 void driver_free(struct driver *driver);
 
 /* One round over the clusters that are due. */
-void driver_run(struct driver *driver);
+void driver_run(struct driver *d);
 
 /* Makes the driver decide about a cluster in the next round, because something changed. */
 void driver_poke(struct driver *driver, uint8_t cluster);

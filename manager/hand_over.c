@@ -187,9 +187,8 @@ static void settle(struct hand_over *h)
     compare_from(h, mono_add_ms(now, h->busy ? HAND_OVER_KEPT_MS : 0));
 }
 
-void hand_over_run(struct hand_over *hand_over)
+void hand_over_run(struct hand_over *h)
 {
-    struct hand_over *h = hand_over;
     const struct fsm_state *state = consensus_state(h->consensus);
     uint64_t term;
     if (h->busy || mono_before(clock_mono(), h->not_before) || !consensus_is_established(h->consensus, &term)) return;

@@ -33,7 +33,7 @@ struct hand_over;
 /* Borrows all arguments. NULL when memory is out. */
 struct hand_over *hand_over_new(struct consensus *consensus, struct observe *observe, struct driver *driver);
 /* Called once per round; acts on an established leader only. */
-void hand_over_run(struct hand_over *hand_over);
+void hand_over_run(struct hand_over *h);
 /* To be called after the Raft node has ended. */
 void hand_over_free(struct hand_over *hand_over);
 

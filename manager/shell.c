@@ -23,8 +23,9 @@ static void on_idle(uv_idle_t *idle)
     (void)idle; /* The idle handle only keeps poll from waiting: the round runs in on_check(). */
 }
 
-void shell_wake(struct shell *s)
+void shell_wake(void *shell)
 {
+    struct shell *s = shell;
     if (!s->stopping) uv_idle_start(&s->idle, on_idle);
 }
 
@@ -192,7 +193,7 @@ static void init_handles(struct shell *s)
     uv_signal_start(&s->sigint, on_signal, SIGINT);
     uv_signal_start(&s->sigterm, on_signal, SIGTERM);
     shell_tls_init(s);
-    service_init(&s->service, &s->loop, shell_woken, s);
+    service_init(&s->service, &s->loop, shell_wake, s);
 }
 
 /* The id of a first member is its place in 'group'. Later the id comes from the data directory. */
@@ -273,7 +274,7 @@ static int start_modules(struct shell *s, struct err *e)
 static int start_all(struct shell *s, struct err *e)
 {
     struct raft_node_config node;
-    struct consensus_hooks hooks = {s, shell_applied, shell_woken, shell_fatal, shell_committed};
+    struct consensus_hooks hooks = {s, shell_applied, shell_wake, shell_fatal, shell_committed};
     fill_node_config(s->config, &node);
     node.net = &s->net;
     int rc = shell_tls_open(s, e);

@@ -328,11 +328,6 @@ void shell_applied(void *arg)
     s->applied = true;
 }
 
-void shell_woken(void *arg)
-{
-    shell_wake(arg);
-}
-
 void shell_fatal(void *arg, const char *text)
 {
     struct shell *s = arg;

@@ -87,7 +87,7 @@ struct shell {
 };
 
 /* Makes a round follow in this turn of the loop or the next. */
-void shell_wake(struct shell *s);
+void shell_wake(void *shell);
 /* Makes a round follow at s->wake_at at the latest. */
 void shell_arm(struct shell *s);
 /* Ends everything in order; the loop ends when the last handle is closed. */
@@ -125,7 +125,6 @@ void shell_hosts(void *arg, uint8_t cluster, const struct host_view **out);
 gate_fn shell_gate;
 json_t *shell_alarms(void *arg);
 json_t *shell_history(void *arg, const char *cluster, const char *server);
-void shell_woken(void *arg);
 void shell_fatal(void *arg, const char *text);
 void shell_accept(void *arg, enum frame_protocol protocol, struct conn *conn);
 

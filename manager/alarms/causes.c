@@ -126,52 +126,48 @@ static void find_risk(struct search *s, const struct report_cluster *c)
 }
 
 /* An open alarm stays until the forecast is known to be well within the budget, so that it does not flap. */
-static void find_slow_failover(const struct search *of_cluster, const struct report_cluster *c)
+static void find_slow_failover(struct search *s, const struct report_cluster *c)
 {
-    struct search s = *of_cluster; /* It explains no state of the cluster. */
     const struct forecast *f = &c->foresight->forecast;
     uint32_t budget_ms = fsm_failover_budget_ms(c->cluster->failover_budget_ms);
     bool is_near = (f->outage_ms >= 0 ? f->outage_ms : f->most_ms) > budget_ms / 4 * 3;
-    if (!c->foresight->is_possible || !(f->is_over_budget || (s.causes->has_budget_alarm && is_near))) return;
+    if (!c->foresight->is_possible || !(f->is_over_budget || (s->causes->has_budget_alarm && is_near))) return;
     char buffer[REPORT_TEXT_SIZE];
     struct text outage = TEXT_ON(buffer);
     forecast_describe(c->cluster, f, &outage);
-    found(&s, ALARM_FAILOVER_BUDGET, "", "failover_budget is %g s, and the expected outage is %s. A failover would "
+    found(s, ALARM_FAILOVER_BUDGET, "", "failover_budget is %g s, and the expected outage is %s. A failover would "
           "wait for that. Pause batch jobs; SHOW PROCESSLIST on %s shows what its applier does", budget_ms / 1000.0,
           buffer, c->cluster->servers[f->server].name);
 }
 
 /* A name that was not moved to the new master is an outage that no probe shows. */
-static void find_failed_hook(const struct search *of_cluster, const struct report_cluster *c)
+static void find_failed_hook(struct search *s, const struct report_cluster *c)
 {
-    struct search s = *of_cluster; /* It explains no state of the cluster. */
     const struct fsm_state *state = c->state;
-    for (uint64_t n = state->events_n - s.causes->quiet_events_n, first = fsm_events_first(state); n > first; n--) {
+    for (uint64_t n = state->events_n - s->causes->quiet_events_n, first = fsm_events_first(state); n > first; n--) {
         const struct fsm_event *e = fsm_event_at(state, n - 1);
         if (c->input->wall.us - e->time.us > HOOK_S * INT64_C(1000000)) return;
-        if (!text_equal(e->kind, "hook.failed") || !text_equal(e->cluster, s.cluster)) continue;
+        if (!text_equal(e->kind, "hook.failed") || !text_equal(e->cluster, s->cluster)) continue;
         if (text_equal(EVENT_FIELD(e, "point"), "alarm")) continue; /* That alarm would fail too, and be the next. */
-        found(&s, ALARM_HOOK, "", "a hook has failed within the last hour: %s", PHRASE_SHOWN(e->text));
+        found(s, ALARM_HOOK, "", "a hook has failed within the last hour: %s", PHRASE_SHOWN(e->text));
         return;
     }
 }
 
 /* No operator waits for the result of a scheduled run. Differences are alarms of their servers. */
-static void find_failed_verification(const struct search *of_cluster, const struct fsm_cluster *cluster)
+static void find_failed_verification(struct search *s, const struct fsm_cluster *cluster)
 {
-    struct search s = *of_cluster; /* It explains no state of the cluster. */
     const struct fsm_verify *v = &cluster->verify;
     if (!v->is_scheduled || v->state != VERIFY_FAILED || cluster->verify_spec.every_ms == 0) return;
-    found(&s, ALARM_VERIFY, "", "the scheduled verification has failed: %s; then: regent verify %s",
-          PHRASE_SHOWN(v->text), s.cluster);
+    found(s, ALARM_VERIFY, "", "the scheduled verification has failed: %s; then: regent verify %s",
+          PHRASE_SHOWN(v->text), s->cluster);
 }
 
-static void find_expiring_passwords(const struct search *of_cluster, const struct report_cluster *c)
+static void find_expiring_passwords(struct search *s, const struct report_cluster *c)
 {
-    struct search s = *of_cluster; /* It explains no state of the cluster. */
     char buffer[REPORT_TEXT_SIZE];
     struct text why = TEXT_ON(buffer);
-    if (report_expiring_passwords(c, &why)) found(&s, ALARM_PASSWORD, "", "%s", buffer);
+    if (report_expiring_passwords(c, &why)) found(s, ALARM_PASSWORD, "", "%s", buffer);
 }
 
 /* True while a plan moves the master, and clients can write. */
@@ -230,6 +226,7 @@ bool causes_of_cluster(const struct causes *causes, const struct report_cluster 
     find_failed_hook(&s, c);
     find_slow_failover(&s, c);
     find_failed_verification(&s, c->cluster);
+    s.found_n = 0; /* Those explain no state of the cluster. */
     find_channels(&s, c);
     find_nodes(&s, c);
     if (find_servers(&s, c)) return true;

@@ -10,8 +10,6 @@
 #include "lib/log.h"
 #include "lib/net/stream.h"
 
-struct clients;
-
 /* One connection. Memory lives until the stream is closed and no barrier or proposal points here. */
 struct client {
     struct clients *owner;
