@@ -23,7 +23,9 @@
 
 enum { CONNECT_MS = 3000, ANSWER_MS = 8000, PATIENCE_MS = 20000 };
 
-enum question { ASK_PROBE, ASK_SURVEY, ASK_TABLES, ASK_NAME, ASK_MANAGED, ASK_LOGIN, ASK_PASSWORD, ASK_PRIVILEGED };
+enum question {
+    ASK_NOTHING, ASK_PROBE, ASK_SURVEY, ASK_TABLES, ASK_NAME, ASK_MANAGED, ASK_LOGIN, ASK_PASSWORD, ASK_PRIVILEGED
+};
 
 /* One connection. */
 struct task {
@@ -69,7 +71,7 @@ static void ask(struct task *t, enum question question, struct text *sql)
     if (question == ASK_MANAGED) text_add(sql, survey_managed_question);
     if (question == ASK_LOGIN) survey_write_login(flavour, t->account, sql);
     if (question == ASK_PASSWORD) text_add(sql, accounts_password_question);
-    if (question == ASK_PRIVILEGED) writers_write_accounts(sql);
+    if (question == ASK_PRIVILEGED && flavour == FLAVOUR_MARIADB) writers_write_accounts(sql);
     t->asked_wall_ms = clock_wall().us / 1000;
 }
 
@@ -111,14 +113,6 @@ static void take_name(struct task *t, const struct db_result *result)
     (void)TEXT_COPY(t->l->surveys[t->server].reader_missing_on, login.missing_on);
 }
 
-/* The reader and the control account both ask, since either may lack the grant. */
-static bool asks_privileged(const struct task *t, const struct db_result *result)
-{
-    if (result->session_lost || looked_cluster(t->l)->flavour != FLAVOUR_MARIADB) return false;
-    return t->question == ASK_NAME || t->question == ASK_MANAGED ||
-           (t->question == ASK_PASSWORD && t->account == SURVEY_CONTROL);
-}
-
 static void take_privileged(struct task *t, const struct db_result *result)
 {
     struct view_privileged read, *kept = &t->l->surveys[t->server].privileged;
@@ -128,51 +122,51 @@ static void take_privileged(struct task *t, const struct db_result *result)
     if (is_control ? !kept->is_known : read.is_known) *kept = read;
 }
 
+/* Returns the next question. */
+static enum question take_answer(struct task *t, const struct db_result *result)
+{
+    const struct view_observation *o = looked_server(t->l, t->server);
+    struct survey *survey = &t->l->surveys[t->server];
+
+    switch (t->question) {
+    case ASK_PROBE:
+        take_probe(t, result);
+        if (o->outcome == VIEW_OK) return ASK_SURVEY;
+        /* A living session that answers with an error may lack a privilege. */
+        return result->status == DB_ERROR && result->sets_n > 0 ? ASK_NAME : ASK_NOTHING;
+    case ASK_SURVEY:
+        take_survey(t, result);
+        return o->facts.read_only ? ASK_NAME : ASK_TABLES;
+    case ASK_TABLES:
+        survey_read_tables(result, survey);
+        return ASK_NAME;
+    case ASK_NAME:
+        take_name(t, result);
+        return survey->is_managed ? ASK_MANAGED : ASK_PRIVILEGED;
+    case ASK_MANAGED:
+        survey_read_managed(result, survey);
+        return ASK_PRIVILEGED;
+    case ASK_LOGIN:
+        take_login(t, result);
+        return result->status == DB_OK ? ASK_PASSWORD : ASK_NOTHING;
+    case ASK_PASSWORD:
+        (void)accounts_read_password(looked_cluster(t->l)->flavour, result, &t->login->password);
+        /* The reader and the control account both ask, since either may lack the grant. */
+        return t->account == SURVEY_CONTROL ? ASK_PRIVILEGED : ASK_NOTHING;
+    case ASK_PRIVILEGED: take_privileged(t, result); break;
+    case ASK_NOTHING: break;
+    }
+    return ASK_NOTHING;
+}
+
 /* The next question, or the end of the connection. */
 static void answered(void *arg, unsigned step, const struct db_result *result, struct text *sql)
 {
     struct task *t = arg;
-    bool is_open = !looked_server(t->l, t->server)->facts.read_only;
-    if (step == 0) {
-        ask(t, t->login != NULL ? ASK_LOGIN : ASK_PROBE, sql);
-        return;
-    }
-    switch (t->question) {
-    case ASK_PROBE:
-        take_probe(t, result);
-        if (looked_server(t->l, t->server)->outcome == VIEW_OK) {
-            ask(t, ASK_SURVEY, sql);
-            return;
-        }
-        /* A living session that answers with an error may lack a privilege. */
-        if (result->status != DB_ERROR || result->session_lost || result->sets_n == 0) break;
-        ask(t, ASK_NAME, sql);
-        return;
-    case ASK_SURVEY:
-        take_survey(t, result);
-        if (result->session_lost) break;
-        ask(t, is_open ? ASK_TABLES : ASK_NAME, sql);
-        return;
-    case ASK_TABLES:
-        survey_read_tables(result, &t->l->surveys[t->server]);
-        if (result->session_lost) break;
-        ask(t, ASK_NAME, sql);
-        return;
-    case ASK_NAME:
-        take_name(t, result);
-        if (result->session_lost || !t->l->surveys[t->server].is_managed) break;
-        ask(t, ASK_MANAGED, sql);
-        return;
-    case ASK_MANAGED: survey_read_managed(result, &t->l->surveys[t->server]); break;
-    case ASK_LOGIN:
-        take_login(t, result);
-        if (result->status != DB_OK) break;
-        ask(t, ASK_PASSWORD, sql);
-        return;
-    case ASK_PASSWORD: (void)accounts_read_password(looked_cluster(t->l)->flavour, result, &t->login->password); break;
-    case ASK_PRIVILEGED: take_privileged(t, result); break;
-    }
-    if (asks_privileged(t, result)) ask(t, ASK_PRIVILEGED, sql);
+    enum question next = t->login != NULL ? ASK_LOGIN : ASK_PROBE;
+
+    if (step > 0) next = take_answer(t, result);
+    if (step == 0 || !result->session_lost) ask(t, next, sql);
 }
 
 /* 'login': for an account of the credentials file; NULL for the reader. */
