@@ -403,13 +403,7 @@ static const char *probe_sql(struct observe *o, enum fsm_flavour flavour)
     if (o->sql[0] != '\0' && o->sql_flavour == flavour) return o->sql;
     struct text sql = TEXT_ON(o->sql);
     probe_write(flavour, &sql);
-    struct text binlog_sql = TEXT_ON(o->binlog_sql);
-    probe_write_binlog(flavour, &binlog_sql);
-    struct text commits_sql = TEXT_ON(o->commits_sql);
-    probe_write_commits(flavour, &commits_sql);
-    struct text readers_sql = TEXT_ON(o->readers_sql);
-    probe_write_readers(flavour, &readers_sql);
-    MUST(!sql.cut && !binlog_sql.cut && !commits_sql.cut && !readers_sql.cut);
+    MUST(!sql.cut);
     o->sql_flavour = flavour;
     return o->sql;
 }
@@ -474,26 +468,26 @@ static bool asks_readers(const struct observe_cluster *cl, const struct observe_
 static void probe_start(struct observe *o, struct observe_server *s, struct mono now)
 {
     struct observe_cluster *cl = o->clusters[s->cluster];
-    const char *sql = probe_sql(o, cl->flavour);
+    struct text special = TEXT_ON(o->special_sql);
     const struct account *own = o->ports->servers.own_accounts(o->ports->ctx, s->cluster);
     (void)TEXT_COPY(cl->view.own_users[s->server], own ? own[s->server].user : "");
     if (asks_binlog(cl, s, now)) {
-        sql = o->binlog_sql;
+        probe_write_binlog(cl->flavour, &special);
         s->binlog_asked_at = now;
     } else if (asks_commits(cl, s, now)) {
-        sql = o->commits_sql;
+        probe_write_commits(cl->flavour, &special);
         s->commits_asked_at = now;
     } else if (asks_readers(cl, s, now)) {
-        sql = o->readers_sql;
+        probe_write_readers(cl->flavour, &special);
         s->readers_asked_at = now;
     } else if (s->knows_plugins) {
         const struct view_facts *last = &cl->view.managers[cl->view.self].servers[s->server].facts;
-        struct text again = TEXT_ON(o->again_sql);
-        if (probe_write_again(cl->flavour, last, &again)) sql = o->again_sql;
+        (void)probe_write_again(cl->flavour, last, &special);
     }
+    MUST(!special.cut);
     s->started_at = now;
     uint32_t deadline_ms = view_deadline_ms(cl->timeout_ms);
-    sql = with_name(o, s->cluster, sql);
+    const char *sql = with_name(o, s->cluster, special.len > 0 ? special.base : probe_sql(o, cl->flavour));
     char error[VIEW_ERROR_SIZE] = "";
     struct port_request request = {
         s->cluster, s->server, PORT_PROBE, sql, deadline_ms, observe_probe_answered, s, error};

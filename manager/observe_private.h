@@ -114,10 +114,7 @@ struct observe {
     struct observe_managers group; /* and the managers, on which these rest. */
     struct view_facts scratch;
     char sql[PROBE_SQL_SIZE]; /* Empty, or the probe of 'sql_flavour'. */
-    char binlog_sql[PROBE_SQL_SIZE]; /* The same with the question of probe_write_binlog(). */
-    char commits_sql[PROBE_SQL_SIZE]; /* The same with the question of probe_write_commits(). */
-    char readers_sql[PROBE_SQL_SIZE]; /* The same with the question of probe_write_readers(). */
-    char again_sql[PROBE_SQL_SIZE]; /* That of probe_write_again(), until it is sent. */
+    char special_sql[PROBE_SQL_SIZE]; /* A probe with more questions, or fewer, until it is sent. */
     char named_sql[PROBE_SQL_SIZE]; /* One of them behind probe_write_name(), until it is sent. */
     enum fsm_flavour sql_flavour;
 };
