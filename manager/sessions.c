@@ -365,16 +365,11 @@ int sessions_query(struct sessions *sessions, const struct port_request *request
     int rc = check_files(l, request->error);
     if (rc == 0 && !l->conn) rc = link_open(l, declared, request->error);
     if (rc != 0) return rc;
-    port_answer_fn *old_done = l->done;
-    void *old_arg = l->arg;
+    if (db_query(l->conn, request->sql, request->deadline_ms, answered, l) != 0) return -EBUSY;
     l->done = request->done;
     l->arg = request->arg;
-    rc = db_query(l->conn, request->sql, request->deadline_ms, answered, l);
-    l->asked_n += rc == 0;
-    if (rc == 0) return 0;
-    l->done = old_done;
-    l->arg = old_arg;
-    return -EBUSY;
+    l->asked_n++;
+    return 0;
 }
 
 void sessions_drop(struct sessions *sessions, uint8_t cluster, uint8_t server, enum port_session session)
