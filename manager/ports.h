@@ -63,7 +63,6 @@ struct ports_servers {
 struct port_manager {
     uint64_t id;
     char name[FSM_NAME_SIZE];
-    char address[FSM_ADDRESS_SIZE];
 };
 
 struct ports_peers {

@@ -121,7 +121,6 @@ static uint8_t managers(void *ctx, struct port_manager *out, uint8_t max, uint8_
     for (unsigned i = 0; i < node.members_n && n < max; i++) {
         out[n].id = node.members[i].id;
         TEXT_COPY(out[n].name, node.members[i].name);
-        TEXT_COPY(out[n].address, node.members[i].address);
         if (out[n].id == node.id) *self = n;
         votes |= out[n].id == node.id;
         n++;
@@ -132,7 +131,6 @@ static uint8_t managers(void *ctx, struct port_manager *out, uint8_t max, uint8_
     *self = n;
     out[n].id = node.id;
     TEXT_COPY(out[n].name, node.name);
-    TEXT_COPY(out[n].address, s->config->listen);
     return (uint8_t)(n + 1);
 }
 

@@ -254,7 +254,6 @@ static uint8_t port_managers(void *ctx, struct port_manager *out, uint8_t max, u
     for (unsigned i = 0; i < status->members_n && n < max; i++) {
         out[n].id = status->members[i].id;
         memcpy(out[n].name, status->members[i].name, sizeof out[n].name);
-        memcpy(out[n].address, status->members[i].address, sizeof out[n].address);
         if (out[n].id == m->id) *self = n;
         n++;
     }
