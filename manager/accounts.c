@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "lib/net/address.h"
 #include "manager/credentials.h"
 #include "mysql/accounts.h"
 #include "mysql/conn/db.h"
@@ -138,7 +138,7 @@ static bool try_account(struct accounts *a, uint8_t c, uint8_t server, uint8_t k
         note(a, c, server, kind, kind == 0 || rc == -EMFILE || rc == -ENFILE ? "" : e.text);
         return false;
     }
-    rc = config_split_address(cluster->servers[server].address, endpoint.host, sizeof endpoint.host, &endpoint.port);
+    rc = address_split(cluster->servers[server].address, endpoint.host, sizeof endpoint.host, &endpoint.port);
     MUST(rc == 0); /* Checked when the cluster was declared. */
     endpoint.connect_timeout_ms = DEADLINE_MS;
     (void)TEXT_COPY(endpoint.program, "regent-check");

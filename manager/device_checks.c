@@ -7,6 +7,7 @@
 #include "config/types.h"
 #include "lib/clock.h"
 #include "lib/log.h"
+#include "lib/net/address.h"
 #include "manager/hooks/device.h"
 
 enum {
@@ -119,8 +120,8 @@ static bool is_own_host(const struct config *config, const char *address)
 {
     char own[FSM_ADDRESS_SIZE], its[FSM_ADDRESS_SIZE];
     uint16_t port;
-    if (config_split_address(config_own_address(config), own, sizeof own, &port) != 0) return false;
-    if (config_split_address(address, its, sizeof its, &port) != 0) return false;
+    if (address_split(config_own_address(config), own, sizeof own, &port) != 0) return false;
+    if (address_split(address, its, sizeof its, &port) != 0) return false;
     return text_equal(own, its) && !config_address_is_loopback(address); /* On one machine the hosts are pretended. */
 }
 

@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/log.h"
+#include "lib/net/address.h"
 #include "manager/credentials.h"
 #include "manager/file_budget.h"
 #include "mysql/conn/db.h"
@@ -298,7 +298,7 @@ static int link_open(struct link *l, const struct fsm_cluster *cluster, char *er
         return -ENOENT;
     }
     const char *address = cluster->servers[l->server].address;
-    int rc = config_split_address(address, endpoint.host, sizeof endpoint.host, &endpoint.port);
+    int rc = address_split(address, endpoint.host, sizeof endpoint.host, &endpoint.port);
     MUST(rc == 0); /* Checked when the cluster was declared. */
     endpoint.connect_timeout_ms = cluster->timeout_ms;
     const struct flavour *flavour = flavour_find(cluster->flavour);

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
 #include "fsm/kind.h"
 #include "lib/clock.h"
 #include "lib/log.h"
+#include "lib/net/address.h"
 #include "manager/credentials.h"
 #include "mysql/conn/db.h"
 #include "mysql/flavour.h"
@@ -192,7 +192,7 @@ static struct db_conn *open_session(const struct look *l, const struct fsm_clust
         credentials_read(&endpoint, c->defaults_file, c->group, e) != 0) { /* One account may serve for both. */
         return NULL;
     }
-    MUST(config_split_address(c->servers[l->server].address, endpoint.host, sizeof endpoint.host, &endpoint.port) == 0);
+    MUST(address_split(c->servers[l->server].address, endpoint.host, sizeof endpoint.host, &endpoint.port) == 0);
     endpoint.connect_timeout_ms = DEADLINE_MS;
     endpoint.init_sql = flavour_find(c->flavour)->session_settings;
     (void)TEXT_COPY(endpoint.program, "regent-check");

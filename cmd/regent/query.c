@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
+#include "lib/net/address.h"
 #include "mysql/conn/session.h"
 #include "mysql/flavour.h"
 
@@ -34,7 +34,7 @@ static void begin(struct line *line, enum fsm_flavour flavour)
     struct db_endpoint endpoint = *line->talk->account;
     if (line->talk->address != NULL) {
         /* The address was checked when it was declared, or found. */
-        MUST(config_split_address(line->talk->address, endpoint.host, sizeof endpoint.host, &endpoint.port) == 0);
+        MUST(address_split(line->talk->address, endpoint.host, sizeof endpoint.host, &endpoint.port) == 0);
         (void)TEXT_COPY(endpoint.program, "regent-check");
     }
     if (endpoint.connect_timeout_ms == 0) endpoint.connect_timeout_ms = line->answer_ms;

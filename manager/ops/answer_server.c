@@ -1,5 +1,5 @@
 /* Requests about one server: enrol, remove, rename, move. No sockets. */
-#include "config/config.h"
+#include "lib/net/address.h"
 #include "manager/ops/answer_private.h"
 #include "plan/servers.h"
 
@@ -24,7 +24,7 @@ static bool is_address(const char *address)
 {
     char host[FSM_ADDRESS_SIZE];
     uint16_t port;
-    return config_split_address(address, host, sizeof(host), &port) == 0;
+    return address_split(address, host, sizeof(host), &port) == 0;
 }
 
 enum answer_kind answer_server(const struct answer_world *w, const struct client_request *r,

@@ -21,6 +21,7 @@
 #include "config/config.h"
 #include "lib/base/text.h"
 #include "lib/file.h"
+#include "lib/net/address.h"
 #include "mysql/accounts.h"
 
 enum { PASSWORD_LEN = 28, ACCOUNTS_MAX = SURVEY_ACCOUNTS_N + FSM_SERVERS_MAX, FILE_SIZE = 512 * ACCOUNTS_MAX };
@@ -256,7 +257,7 @@ static int create(struct job *job, struct db_endpoint *admin, struct err *e)
     struct text t = TEXT_ON(sql);
     const char *address = NULL;
     int rv = find_master(job, admin, &address, e);
-    if (rv == 0) rv = config_split_address(address, admin->host, sizeof admin->host, &admin->port);
+    if (rv == 0) rv = address_split(address, admin->host, sizeof admin->host, &admin->port);
     accounts_write_question(job->accounts, job->accounts_n, &t);
     if (rv == 0) rv = query_run(&(struct query){job->spec.flavour, admin, sql, read_accounts, job, 0}, e);
     for (unsigned i = 0; i < job->accounts_n && rv == 0; i++) {

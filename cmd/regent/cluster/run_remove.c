@@ -11,7 +11,7 @@
 #include "cmd/regent/question.h"
 #include "cmd/regent/render/render.h"
 #include "cmd/regent/run.h"
-#include "config/config.h"
+#include "lib/net/address.h"
 #include "manager/credentials.h"
 #include "mysql/flavour.h"
 
@@ -117,7 +117,7 @@ static int restore(struct job *job, const char *address, struct err *e)
     struct db_endpoint *to = &job->account;
     *e = job->obstacle;
     if (e->code != 0) return e->code;
-    if (config_split_address(address, to->host, sizeof to->host, &to->port) != 0) {
+    if (address_split(address, to->host, sizeof to->host, &to->port) != 0) {
         return err_set(e, -EINVAL, "%s is no address", address);
     }
     int rv = run_part(job, RELEASE_ASK, e);

@@ -7,8 +7,8 @@
 
 #include "cmd/regent/follow.h"
 #include "cmd/regent/render/render.h"
-#include "config/config.h"
 #include "lib/json.h"
+#include "lib/net/address.h"
 #include "lib/tls/token.h"
 
 enum { TTL_DEFAULT_S = 3600 };
@@ -17,7 +17,7 @@ static bool take_address(char to[FSM_ADDRESS_SIZE], const char *address)
 {
     char host[FSM_ADDRESS_SIZE];
     uint16_t port;
-    if (config_split_address(address, host, sizeof(host), &port) == 0 && text_copy(to, FSM_ADDRESS_SIZE, address))
+    if (address_split(address, host, sizeof(host), &port) == 0 && text_copy(to, FSM_ADDRESS_SIZE, address))
         return true;
     fprintf(stderr, "regent: \"%.100s\" is no address: HOST:PORT\n", address);
     return false;

@@ -6,7 +6,7 @@
 
 #include "cmd/regent/cluster/declaration.h"
 #include "cmd/regent/render/render.h"
-#include "config/config.h"
+#include "lib/net/address.h"
 #include "mysql/seed.h"
 #include "plan/channels.h"
 
@@ -41,7 +41,7 @@ int sql_nodes_query(struct sql_nodes *nodes, uint8_t server, struct query query,
     query.flavour = FLAVOUR_NDB;
     query.endpoint = to;
     query.patience_ms = nodes->patience_ms;
-    if (config_split_address(nodes->spec.servers[server].address, to->host, sizeof to->host, &to->port) != 0) {
+    if (address_split(nodes->spec.servers[server].address, to->host, sizeof to->host, &to->port) != 0) {
         return err_set(e, -EINVAL, "%s is no address", nodes->spec.servers[server].address);
     }
     if (query_run(&query, &cause) == 0) return 0;
