@@ -44,6 +44,12 @@ enum verb_next script_failed(struct script *s)
     return VERB_END;
 }
 
+enum verb_next script_pause(struct script *s, uint32_t ms)
+{
+    s->run->wait_ms = ms < s->run->left_ms ? ms : s->run->left_ms;
+    return VERB_WAIT;
+}
+
 static enum verb_next poll_again(struct script *s)
 {
     struct verb_run *run = s->run;
@@ -51,8 +57,7 @@ static enum verb_next poll_again(struct script *s)
 
     if (run->left_ms == 0) return script_failed(s);
     if (run->polls < UINT32_MAX) run->polls++;
-    run->wait_ms = wait_ms < run->left_ms ? wait_ms : run->left_ms;
-    return VERB_WAIT;
+    return script_pause(s, wait_ms);
 }
 
 /* The text becomes the outcome's error if the deadline passes while the verb waits. */

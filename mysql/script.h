@@ -32,6 +32,8 @@ enum verb_next script_done(struct script *s);
 /* Ends the verb as FAILED with the text of s->error; script_fail() writes that text first. */
 enum verb_next script_failed(struct script *s);
 #define script_fail(s, ...) (text_addf(&(s)->error, __VA_ARGS__), script_failed(s))
+/* Looks again in 'ms', or at the deadline. */
+enum verb_next script_pause(struct script *s, uint32_t ms);
 /* Looks again soon. If the deadline passes, the error names 'awaited' and the channels' errors. */
 enum verb_next script_poll(struct script *s, const char *awaited);
 /* The same for a running applier: the error names its own error, or what it does at the moment. */

@@ -135,6 +135,5 @@ void maria_rotate_long_log(struct script *s)
     if (s->run->verb.is_async || strncmp(s->facts->version, "10.", 3) != 0) return;
     text_add(&s->sql, "IF (SELECT COUNT(*) FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME ="
                       " 'BINLOG_SNAPSHOT_POSITION' AND VARIABLE_VALUE + 0 > 2000000) = 1 THEN\n");
-    script_guard(s);
-    text_add(&s->sql, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\nEND IF;\n");
+    script_statement(s, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\nEND IF;\n");
 }

@@ -117,9 +117,7 @@ static enum verb_next make_room(struct script *s)
 {
     s->run->mark[MARK_ROOMS]++;
     s->run->stage &= ~(unsigned)STAGE_SENT;
-    script_block(s);
-    script_set_global(s, "max_connections", "@@GLOBAL.max_connections + 8");
-    return script_send(s);
+    return script_send_global(s, "max_connections", "@@GLOBAL.max_connections + 8");
 }
 
 static void give_room_back(struct script *s)

@@ -34,8 +34,7 @@ enum verb_next maria_resume_at_freeze(struct script *s)
     if (!find_idle_domains(s, &idle)) return script_fail(s, too_many_domains);
     script_block(s);
     script_signal_unless(s, "@@GLOBAL.read_only", GUARD_OPEN);
-    script_guard(s);
-    text_add(&s->sql, "SET GLOBAL gtid_slave_pos = CONCAT(");
+    script_statement(s, "SET GLOBAL gtid_slave_pos = CONCAT(");
     text_add_sql(&s->sql, s->facts->binlog);
     text_addf(&s->sql, ", '%s');\n", buffer);
     return script_send(s);

@@ -163,8 +163,7 @@ enum verb_next maria_forget_own(struct script *s)
     }
     if (s->facts->binlog[0] == '\0' && script_once(s, STAGE_STATE)) {
         script_block(s);
-        script_guard(s);
-        text_add(&s->sql, begin_log);
+        script_statement(s, begin_log);
         return script_send(s);
     }
     bool has_no_source = (goes_back(s) || s->run->verb.may_refetch) && !script_is_receiving(s->facts);

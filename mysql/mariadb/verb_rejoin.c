@@ -51,8 +51,7 @@ static enum verb_next set_position(struct script *s)
 static enum verb_next make_table(struct script *s)
 {
     script_block(s);
-    text_add(&s->sql, "DECLARE missing TEXT;\n");
-    maria_need(&s->sql, "SELECT 'BINLOG REPLAY' AS p");
+    s->dialect->need(s, "SELECT 'BINLOG REPLAY' AS p");
     script_guard(s);
     text_addf(&s->sql, "%s;\n", undo_table);
     return script_send(s);
@@ -80,8 +79,7 @@ static enum verb_next reset_log(struct script *s)
     set_to_target(s, "gtid_slave_pos");
     script_set_global(s, "gtid_strict_mode", "1");
     add_unchanged(s);
-    script_guard(s);
-    text_add(&s->sql, "RESET MASTER;\n");
+    script_statement(s, "RESET MASTER;\n");
     return script_send(s);
 }
 

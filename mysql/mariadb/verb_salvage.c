@@ -199,13 +199,6 @@ bool maria_takes_page(struct script *s, enum verb_next *next)
 
 /* --- executing it --- */
 
-static enum verb_next stop_applier(struct script *s)
-{
-    script_block(s);
-    script_on_channel(s, "STOP", s->run->mariadb.relay_log.channel, "SQL_THREAD");
-    return script_send(s);
-}
-
 /* MASTER_LOG_FILE has no effect here, but without it a parallel applier crashes the server (10.11.19). */
 static enum verb_next start_applier(struct script *s)
 {
@@ -228,25 +221,20 @@ static enum verb_next start_applier(struct script *s)
 static enum verb_next set_serial(struct script *s)
 {
     script_block(s);
-    script_guard(s);
-    text_add(&s->sql, "SET @parallel = @@GLOBAL.slave_parallel_threads;\n");
+    script_statement(s, "SET @parallel = @@GLOBAL.slave_parallel_threads;\n");
     script_set_global(s, "slave_parallel_threads", "0");
     return script_send(s);
 }
 
 static enum verb_next set_parallel(struct script *s)
 {
-    script_block(s);
-    script_set_global(s, "slave_parallel_threads", "IFNULL(@parallel, @@GLOBAL.slave_parallel_threads)");
-    return script_send(s);
+    return script_send_global(s, "slave_parallel_threads", "IFNULL(@parallel, @@GLOBAL.slave_parallel_threads)");
 }
 
 static enum verb_next drop_relay_log(struct script *s)
 {
     script_block(s);
-    script_guard(s);
-    maria_add_statement(&s->sql, "CHANGE MASTER", s->run->mariadb.relay_log.channel, "TO");
-    text_add(&s->sql, " MASTER_USE_GTID=slave_pos;\n");
+    maria_change_channel(s, s->run->mariadb.relay_log.channel, "MASTER_USE_GTID=slave_pos");
     return script_send(s);
 }
 
@@ -310,7 +298,9 @@ static enum verb_next decide(struct script *s)
         /* An earlier attempt has started it. A stop would roll back a transaction that outlasts each attempt. */
         bool is_at_work = !channel->gtid && !relay_log_is_read(channel);
         bool is_over = log->is_read ? script_contains(s, facts->executed, log->whole) : !is_at_work;
-        if (is_over && script_once(s, STAGE_STOPPED)) return stop_applier(s);
+        if (is_over && script_once(s, STAGE_STOPPED)) {
+            return script_send_on_channel(s, "STOP", log->channel, "SQL_THREAD");
+        }
         return script_poll(s, "the applier to execute what the relay log holds");
     }
     return log->is_read ? after_reading(s, channel) : ask_page(s);

@@ -31,8 +31,7 @@ static void add_guarded(struct script *s, const char *action, const char *channe
 
 void my_end_half(struct script *s, const char *channel)
 {
-    script_guard(s);
-    text_add(&s->sql, "CALL regent.end_half_2(");
+    script_statement(s, "CALL regent.end_half_2(");
     text_add_sql(&s->sql, channel);
     text_addf(&s->sql, ", %d, ", s->facts->channels_n + s->facts->outside_n == 1);
     my_add_deadline(s);
@@ -100,8 +99,7 @@ static bool needs_reset(const struct view_facts *facts)
 void my_change_source(struct script *s, const char *channel, const char *user, const char *password)
 {
     if (s->facts->mysql.admins_write) { /* The applier is idle now, so it takes no time. */
-        script_guard(s);
-        text_add(&s->sql, "SET @regent_lifted = 1;\n" MY_RESTORE);
+        script_statement(s, "SET @regent_lifted = 1;\n" MY_RESTORE);
     }
     bool resets = needs_reset(s->facts);
     if (resets) add_guarded(s, "RESET", channel, "");
@@ -141,12 +139,6 @@ static enum verb_next change_channel(struct script *s, const struct view_channel
     return script_send(s);
 }
 
-static enum verb_next send_on_receiver(struct script *s, const char *action)
-{
-    my_on_channel(s, action, s->facts->channels[0].name, "IO_THREAD");
-    return script_send(s);
-}
-
 /* A replica that was set up by file and position may lack the GTIDs of its copy. Auto-position would then fetch those
  * transactions again, so it must have the target first. */
 enum verb_next my_adjust(struct script *s)
@@ -167,10 +159,10 @@ enum verb_next my_adjust(struct script *s)
     /* Only an acker's relay log must be executed first: auto-position fetches that of another replica again. */
     bool is_plain = !s->facts->replica_enabled && !s->facts->replica_on && channel->io == VIEW_IO_YES;
     if (channel->applier && (channel->gtid || is_plain)) return change_channel(s, channel);
-    if (script_once(s, STAGE_STOPPED)) return send_on_receiver(s, "STOP");
+    if (script_once(s, STAGE_STOPPED)) return script_send_on_channel(s, "STOP", channel->name, "IO_THREAD");
     if (script_has_all_received(s)) return change_channel(s, channel);
     bool has_time = script_waited_ms(s) < APPLY_MS && s->run->left_ms > APPLY_MS / 4;
     if (has_time) return script_poll_applier(s, "the applier to execute what was received");
     s->run->stage |= STAGE_GIVEN_UP;
-    return send_on_receiver(s, "START");
+    return script_send_on_channel(s, "START", channel->name, "IO_THREAD");
 }

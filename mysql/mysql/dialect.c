@@ -60,8 +60,7 @@ void my_store(struct script *s)
 
 static void make_reign(struct script *s)
 {
-    script_guard(s);
-    text_add(&s->sql, "CALL regent.make_reign_1();\n");
+    script_statement(s, "CALL regent.make_reign_1();\n");
 }
 
 static void keep_former(struct script *s, void (*guard)(struct script *s), const char *names)

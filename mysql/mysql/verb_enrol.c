@@ -115,8 +115,7 @@ static enum verb_next make_fence(struct script *s)
 /* After an error the session still logs; the next guard refuses that, and the takeover is repeated. */
 static enum verb_next make_reign(struct script *s)
 {
-    script_guard(s);
-    text_add(&s->sql, "SET SESSION sql_log_bin = 1;\nCALL regent.make_reign_1();\nSET SESSION sql_log_bin = 0;\n");
+    script_statement(s, "SET SESSION sql_log_bin = 1;\nCALL regent.make_reign_1();\nSET SESSION sql_log_bin = 0;\n");
     return script_send(s);
 }
 

@@ -86,8 +86,7 @@ static enum verb_next reset_log(struct script *s)
     if (!my_next_file(s, &file)) return script_fail(s, "it names no file of its binary log");
     my_need_tags(s, s->facts->executed);
     script_signal_unless(s, "@@GLOBAL.read_only", GUARD_OPEN);
-    script_guard(s);
-    text_add(&s->sql, "SET @regent_after = GTID_SUBTRACT(@@GLOBAL.gtid_executed, ");
+    script_statement(s, "SET @regent_after = GTID_SUBTRACT(@@GLOBAL.gtid_executed, ");
     text_add_sql(&s->sql, s->run->verb.target);
     text_addf(&s->sql, ");\n%s TO %llu;\nSET GLOBAL gtid_purged = @regent_after;\n",
               words_for(s->facts, WORD_RESET_BINLOGS), (unsigned long long)file);

@@ -29,8 +29,7 @@ bool my_has_forgotten(const struct script *s, unsigned c)
 /* An applier reads the setting as it starts. One guard, so that no deadline leaves the server without workers. */
 static enum verb_next start_without_workers(struct script *s, const char *channel)
 {
-    script_guard(s);
-    text_add(&s->sql, "SET @parallel = " WORKERS_NOW ";\nSET GLOBAL " WORKERS " = 0;\n");
+    script_statement(s, "SET @parallel = " WORKERS_NOW ";\nSET GLOBAL " WORKERS " = 0;\n");
     my_add_on_channel(&s->sql, s->facts, "START", channel, "SQL_THREAD");
     text_add(&s->sql, "SET GLOBAL " WORKERS " = @parallel;\n");
     return script_send(s);
@@ -62,10 +61,7 @@ enum verb_next my_execute_relay_log(struct script *s)
 
     if (may_be_torn && stays_idle(s, channel) && script_once(s, STAGE_DISCARDED)) return discard(s, channel->name);
     if (channel->applier) return script_poll_applier(s, "the applier to execute what the relay log holds");
-    if (script_once(s, STAGE_STARTED)) {
-        my_start_applier(s, channel->name);
-        return script_send(s);
-    }
+    if (script_once(s, STAGE_STARTED)) return script_send_start_applier(s);
     if (!may_be_torn || channel->sql_errno != 0) {
         return script_fail(s, "its applier has stopped; the relay log is kept, do not change its source (error %u: %s)",
                            channel->sql_errno, channel->error);

@@ -21,12 +21,6 @@ enum { IDLE_READINGS = 3, CONNECT_MS = 3000 };
 static const char pulse[] =
     "INSERT INTO regent.pulse VALUES (@@GLOBAL.server_id, 1) ON DUPLICATE KEY UPDATE beats = beats + 1;\n";
 
-static void add_guarded(struct script *s, const char *statement)
-{
-    script_guard(s);
-    text_add(&s->sql, statement);
-}
-
 /* --- ENLIST --- */
 
 static enum verb_next make_fence(struct script *s)
@@ -48,7 +42,7 @@ static enum verb_next make_fence(struct script *s)
 /* The table is created logged, so that it precedes its rows on every replica, also on one that Regent does not know. */
 static enum verb_next write_pulse(struct script *s)
 {
-    add_guarded(s, "SET SESSION sql_log_bin = 1;\n");
+    script_statement(s, "SET SESSION sql_log_bin = 1;\n");
     if (!text_equal(script_cell(s->result, 0, "has_pulse"), "1")) {
         text_addf(&s->sql, "%sCREATE TABLE IF NOT EXISTS regent.pulse (server_id INT UNSIGNED NOT NULL PRIMARY KEY,"
                            " beats BIGINT UNSIGNED NOT NULL) ENGINE=NDB;\n", script_schema);
@@ -77,7 +71,7 @@ static enum verb_next drop_link(struct script *s, const struct view_channel *lin
     if (!script_once(s, STAGE_DROPPED)) return script_fail(s, "its link is still there after RESET REPLICA ALL");
     if (link->io != VIEW_IO_NO) my_on_channel(s, "STOP", "", "IO_THREAD");
     my_stop_link(s, link);
-    add_guarded(s, "SET GLOBAL ndb_clear_apply_status = OFF;\n");
+    script_statement(s, "SET GLOBAL ndb_clear_apply_status = OFF;\n");
     my_on_channel(s, "RESET", "", "ALL");
     return script_send(s);
 }
@@ -177,7 +171,7 @@ static enum verb_next point_link(struct script *s)
     add_ignored(&s->sql, &run->verb.route);
     text_add(&s->sql, ",");
     my_end_change(s, "", true);
-    add_guarded(s, "START REPLICA");
+    script_statement(s, "START REPLICA");
     if (run->verb.route.only_fetches) text_add(&s->sql, " UNTIL ");
     if (run->verb.route.only_fetches) add_place(&s->sql, &run->ndb.end);
     text_add(&s->sql, " FOR CHANNEL '';\n");
@@ -188,7 +182,7 @@ static enum verb_next point_link(struct script *s)
 static enum verb_next pass_gap(struct script *s, const struct view_channel *link)
 {
     if (link == NULL || link->sql_errno != VIEW_LOST_EVENTS) return script_fail(s, "its link is not at a gap any more");
-    add_guarded(s, "SET GLOBAL sql_replica_skip_counter = 1;\n");
+    script_statement(s, "SET GLOBAL sql_replica_skip_counter = 1;\n");
     my_on_channel(s, "START", "", "");
     return script_send(s);
 }

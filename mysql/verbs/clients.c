@@ -37,12 +37,6 @@ static bool has_clients(const struct script *s)
     return script_cell(s->result, 0, "client_id") != NULL;
 }
 
-static enum verb_next pause_for(struct script *s, uint32_t ms)
-{
-    s->run->wait_ms = ms < s->run->left_ms ? ms : s->run->left_ms;
-    return VERB_WAIT;
-}
-
 /* It does not poll the transactions, for EVICT needs a new list of them. */
 enum verb_next script_grace(struct script *s)
 {
@@ -54,13 +48,13 @@ enum verb_next script_grace(struct script *s)
         return script_send(s);
     }
     bool is_needed = s->run->verb.has_proxy || has_clients(s);
-    return is_needed && script_once(s, STAGE_WAITED) ? pause_for(s, s->run->verb.patience_ms) : script_done(s);
+    return is_needed && script_once(s, STAGE_WAITED) ? script_pause(s, s->run->verb.patience_ms) : script_done(s);
 }
 
 enum verb_next script_settle(struct script *s)
 {
-    return has_clients(s) && script_waited_ms(s) < s->run->verb.patience_ms ? pause_for(s, STATEMENT_MS)
-                                                                            : script_done(s);
+    if (has_clients(s) && script_waited_ms(s) < s->run->verb.patience_ms) return script_pause(s, STATEMENT_MS);
+    return script_done(s);
 }
 
 /* --- EVICT --- */
@@ -96,7 +90,7 @@ enum verb_next script_evict(struct script *s)
     if ((run->stage & STAGE_LAST) != 0) return script_done(s);
     if (!script_once(s, STAGE_SENT)) {
         run->stage &= ~(unsigned)STAGE_SENT;
-        return pause_for(s, (uint32_t)run->mark[MARK_PAUSE_MS]);
+        return script_pause(s, (uint32_t)run->mark[MARK_PAUSE_MS]);
     }
     if (script_once(s, STAGE_WAITED)) run->mark[MARK_SPARED_ID] = 0; /* The verb may have begun again. */
     text_addf(&where, "ID <> IFNULL(IS_USED_LOCK('regent.close'), 0) AND %s", s->dialect->sessions.is_client);
@@ -107,9 +101,7 @@ enum verb_next script_evict(struct script *s)
     text_add(&where, s->dialect->sessions.order);
     if (where.cut) return script_fail(s, "the ids of its sessions do not fit into a statement");
     if (!spares || run->verb.leaves_busy) run->stage |= STAGE_LAST;
-    script_block_killing(s);
-    script_guard(s);
-    script_kill(s, buffer);
+    script_block_and_kill(s, buffer);
     if (spares && s->dialect->refuse_frozen != NULL) s->dialect->refuse_frozen(s);
     return script_send(s);
 }

@@ -34,9 +34,7 @@ static void kill_clients(struct script *s, const char *first, const char *second
     text_addf(&text, " AND %s", first);
     if (second != NULL) text_addf(&text, " AND %s", second);
     MUST(!text.cut);
-    script_block_killing(s);
-    script_guard(s);
-    script_kill(s, where);
+    script_block_and_kill(s, where);
 }
 
 /* The statements that wait for the lock would run when it ends, so they go first. */
@@ -64,8 +62,7 @@ enum verb_next script_rotate(struct script *s)
 {
     if (!script_once(s, STAGE_SENT)) return script_done(s);
     script_block(s);
-    script_guard(s);
-    text_add(&s->sql, "SET @released = RELEASE_ALL_LOCKS();\nFLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\n");
+    script_statement(s, "SET @released = RELEASE_ALL_LOCKS();\nFLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\n");
     s->run->locked = false;
     return script_send(s);
 }
@@ -131,8 +128,7 @@ static enum verb_next let_writes_pass(struct script *s)
     uint32_t ms = PASS_MS + (uint32_t)script_waited_ms(s) / 10;
 
     s->run->stage &= ~(unsigned)STAGE_WITHDRAWN;
-    s->run->wait_ms = ms < s->run->left_ms ? ms : s->run->left_ms;
-    return VERB_WAIT;
+    return script_pause(s, ms);
 }
 
 enum verb_next script_freeze(struct script *s)

@@ -36,9 +36,7 @@ static enum verb_next end_sessions(struct script *s, struct db_reader *in)
     }
     text_addf(&text, IS_IN_THE_WAY " AND %s", s->dialect->sessions.is_client, s->dialect->sessions.is_not_committing);
     MUST(!text.cut);
-    script_block_killing(s);
-    script_guard(s);
-    script_kill(s, where);
+    script_block_and_kill(s, where);
     return script_send(s);
 }
 

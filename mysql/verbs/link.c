@@ -61,9 +61,7 @@ static enum verb_next await_drain(struct script *s, const struct view_channel *l
 {
     if (link->applier) return script_poll(s, "the applier of its link to execute what was received");
     if (can_start_applier(s, link) && script_once(s, STAGE_APPLIER)) {
-        script_block(s);
-        script_on_channel(s, "START", link->name, "SQL_THREAD");
-        return script_send(s);
+        return script_send_on_channel(s, "START", link->name, "SQL_THREAD");
     }
     return script_fail(s, "the applier of '%s' is stopped, and its relay log has more (error %u: %s)", link->name,
                        link->sql_errno, link->error);

@@ -30,24 +30,14 @@ static bool is_to_run(const struct view_channel *channel)
     return channel->applier && (channel->io != VIEW_IO_NO || has_failed);
 }
 
-static void add_each(struct script *s, const char *what)
+void script_on_outside(struct script *s, const char *action)
 {
     const struct view_facts *facts = s->facts;
 
     for (uint8_t i = 0; i < facts->outside_n; i++) {
         const struct view_channel *channel = &facts->channels[facts->channels_n + i];
-        if (is_to_run(channel)) script_on_channel(s, what, channel->name, "IO_THREAD");
+        if (is_to_run(channel)) script_on_channel(s, action, channel->name, "IO_THREAD");
     }
-}
-
-void script_stop_outside(struct script *s)
-{
-    add_each(s, "STOP");
-}
-
-void script_start_outside(struct script *s)
-{
-    add_each(s, "START");
 }
 
 bool script_has_outside(const struct view_facts *facts)

@@ -34,9 +34,7 @@ bool script_may_apply(const struct script *s)
 enum verb_next script_hold_applier(struct script *s)
 {
     if (!script_is_receiving(s->facts) || !script_once(s, STAGE_HELD)) return script_poll(s, "the applier to stop");
-    script_block(s);
-    script_on_channel(s, "STOP", s->facts->channels[0].name, "SQL_THREAD");
-    return script_send(s);
+    return script_send_on_channel(s, "STOP", s->facts->channels[0].name, "SQL_THREAD");
 }
 
 enum verb_next script_resume_applier(struct script *s)
@@ -44,7 +42,5 @@ enum verb_next script_resume_applier(struct script *s)
     bool is_due = s->run->verb.resumes && script_is_receiving(s->facts) && !script_is_applying(s->facts);
 
     if (!is_due || !script_once(s, STAGE_RESUMED)) return script_done(s);
-    script_block(s);
-    s->dialect->start_applier(s, s->facts->channels[0].name);
-    return script_send(s);
+    return script_send_start_applier(s);
 }

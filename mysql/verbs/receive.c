@@ -40,7 +40,7 @@ static bool may_be_torn(const struct script *s)
     return s->facts->channels_n == 1 && relay_log_may_be_torn(&s->facts->channels[0]);
 }
 
-static enum verb_next send_start_applier(struct script *s)
+enum verb_next script_send_start_applier(struct script *s)
 {
     script_block(s);
     s->dialect->start_applier(s, s->facts->channels[0].name);
@@ -127,7 +127,7 @@ enum verb_next script_revoke(struct script *s)
     s->run->outcome.stuck = !script_has_all_received(s) && !script_is_applying(s->facts);
     /* Such a server could be neither promoted nor fetched from. */
     bool may_apply = s->run->outcome.stuck && can_continue(s) && s->facts->channels[0].sql_errno == 0;
-    if (may_apply && !s->run->outcome.forgotten && script_once(s, STAGE_APPLIER)) return send_start_applier(s);
+    if (may_apply && !s->run->outcome.forgotten && script_once(s, STAGE_APPLIER)) return script_send_start_applier(s);
     if (!s->run->outcome.forgotten) return script_done(s);
     if (s->dialect->keeps_relay_log) {
         s->run->outcome.stuck = false; /* Only SALVAGE can tell. */
@@ -199,7 +199,7 @@ enum verb_next script_apply(struct script *s)
     if (may_be_torn(s)) return s->dialect->execute_relay_log(s);
     bool is_alone = facts->channels_n == 1 && facts->outside_n == 0;
     bool may_start = can_continue(s) || (is_alone && facts->channels[0].io != VIEW_IO_NO);
-    if (may_start && script_once(s, STAGE_APPLIER)) return send_start_applier(s);
+    if (may_start && script_once(s, STAGE_APPLIER)) return script_send_start_applier(s);
     return fail_not_applied(s);
 }
 
@@ -260,11 +260,11 @@ static enum verb_next point_at_source(struct script *s, const char *flag)
     bool must_stop = the_channel(s) != NULL && !(s->dialect->keeps_relay_log && the_channel(s)->gtid);
 
     script_block(s);
-    script_stop_outside(s);
+    script_on_outside(s, "STOP");
     if (must_stop || may_be_torn(s)) script_on_channel(s, "STOP", name, ""); /* CHANGE then discards the relay log. */
     script_set_semi_sync(s, WORD_REPLICA_ENABLED, flag);
     s->dialect->make_reign(s); /* Not logged. Without the table the applier would stop at the next reign row. */
-    script_start_outside(s);
+    script_on_outside(s, "START");
     if (own != NULL) s->dialect->change_source(s, name, own->user, own->password);
     else s->dialect->change_source(s, name, run->repl_user, run->repl_password);
     if (run->verb.has_gaps) s->dialect->start_in_gap(s, name);
@@ -279,10 +279,10 @@ static enum verb_next point_at_source(struct script *s, const char *flag)
 static enum verb_next restart_receiver(struct script *s, const char *flag)
 {
     script_block(s);
-    script_stop_outside(s);
+    script_on_outside(s, "STOP");
     if (the_channel(s)->io != VIEW_IO_NO) script_on_channel(s, "STOP", channel_name(s), "IO_THREAD");
     script_set_semi_sync(s, WORD_REPLICA_ENABLED, flag);
-    script_start_outside(s);
+    script_on_outside(s, "START");
     script_on_channel(s, "START", channel_name(s), "IO_THREAD");
     return script_send(s);
 }
@@ -318,7 +318,7 @@ static enum verb_next point(struct script *s, bool is_acker)
         if (script_is_applying(facts) && is_acker && s->run->verb.ends_locks) return await_applier(s, awaited);
         if (may_be_torn(s)) return s->dialect->execute_relay_log(s);
         if (script_is_applying(facts)) return script_poll(s, awaited);
-        if (can_continue(s) && script_once(s, STAGE_APPLIER)) return send_start_applier(s);
+        if (can_continue(s) && script_once(s, STAGE_APPLIER)) return script_send_start_applier(s);
         if (!is_at_source) return fail_not_applied(s);
     }
     /* Not checked before: a working applier writes the binlog before its position. */
@@ -426,7 +426,7 @@ static enum verb_next start_applier(struct script *s)
     if (!script_once(s, STAGE_APPLIER)) {
         return script_fail(s, "the applier stopped again with error %u: %s", channel->sql_errno, channel->error);
     }
-    return send_start_applier(s);
+    return script_send_start_applier(s);
 }
 
 /* True for the old master of a switchover that has written nothing since, and lacks its position as a replica. */

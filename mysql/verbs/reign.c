@@ -81,9 +81,7 @@ static void block_ending_dumps(struct script *s)
     }
     text_add(&text, ")");
     MUST(!text.cut);
-    script_block_killing(s);
-    script_guard(s);
-    script_kill(s, where);
+    script_block_and_kill(s, where);
 }
 
 /* --- PROMOTE --- */
@@ -98,10 +96,8 @@ static bool is_source_set(const struct script *s)
 static void make_durable(struct script *s)
 {
     script_set_global(s, "sync_binlog", "1");
-    script_guard(s);
-    text_add(&s->sql, s->dialect->sync_engine);
-    script_guard(s);
-    text_add(&s->sql, "FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS, BINARY LOGS;\n");
+    script_statement(s, s->dialect->sync_engine);
+    script_statement(s, "FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS, BINARY LOGS;\n");
 }
 
 static enum verb_next make_source(struct script *s)
@@ -114,11 +110,8 @@ static enum verb_next make_source(struct script *s)
     if (!s->run->verb.is_async && !s->facts->durable && !MUTANT(promotes_relaxed)) make_durable(s);
     if (s->dialect->prepare_source != NULL) s->dialect->prepare_source(s);
     script_set_semi_sync(s, WORD_REPLICA_ENABLED, "0");
-    if (s->run->verb.is_async) {
-        script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
-        return script_send(s);
-    }
-    script_set_lossless(s);
+    if (s->run->verb.is_async) script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
+    else script_set_lossless(s);
     return script_send(s);
 }
 
@@ -223,11 +216,9 @@ static enum verb_next insert_reign(struct script *s)
     script_block(s);
     s->dialect->make_reign(s);
     if (s->dialect->before_write[0] != '\0') { /* Not taken back: that would hang behind a row that waits. */
-        script_guard(s);
-        text_add(&s->sql, s->dialect->before_write);
+        script_statement(s, s->dialect->before_write);
     }
-    script_guard(s);
-    text_add(&s->sql, "INSERT INTO regent.reign (cluster, epoch, master, token, at) VALUES (");
+    script_statement(s, "INSERT INTO regent.reign (cluster, epoch, master, token, at) VALUES (");
     text_add_sql(&s->sql, verb->cluster_name);
     text_addf(&s->sql, ", %llu, ", (unsigned long long)verb->epoch);
     text_add_sql(&s->sql, verb->master_name);
@@ -304,8 +295,8 @@ enum verb_next script_open(struct script *s)
 static enum verb_next restart_outside(struct script *s)
 {
     script_block(s);
-    script_stop_outside(s);
-    script_start_outside(s);
+    script_on_outside(s, "STOP");
+    script_on_outside(s, "START");
     return script_send(s);
 }
 

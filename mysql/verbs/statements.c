@@ -77,6 +77,12 @@ enum verb_next script_send_aside(struct script *s)
     return VERB_SEND_SECOND_SESSION;
 }
 
+void script_statement(struct script *s, const char *sql)
+{
+    script_guard(s);
+    text_add(&s->sql, sql);
+}
+
 void script_set_global(struct script *s, const char *variable, const char *value)
 {
     script_guard(s);
@@ -95,6 +101,20 @@ void script_set_semi_sync(struct script *s, enum word variable, const char *valu
 void script_on_channel(struct script *s, const char *action, const char *channel, const char *part)
 {
     s->dialect->on_channel(s, action, channel, part);
+}
+
+enum verb_next script_send_on_channel(struct script *s, const char *action, const char *channel, const char *part)
+{
+    script_block(s);
+    script_on_channel(s, action, channel, part);
+    return script_send(s);
+}
+
+enum verb_next script_send_global(struct script *s, const char *variable, const char *value)
+{
+    script_block(s);
+    script_set_global(s, variable, value);
+    return script_send(s);
 }
 
 void script_use_schema(struct script *s)
@@ -123,6 +143,13 @@ void script_add_missing(struct text *sql, const char *privileges)
 void script_kill(struct script *s, const char *where)
 {
     s->dialect->kill(s, where);
+}
+
+void script_block_and_kill(struct script *s, const char *where)
+{
+    script_block_killing(s);
+    script_guard(s);
+    script_kill(s, where);
 }
 
 void script_take_lock(struct script *s)

@@ -88,9 +88,7 @@ bool script_is_target(const struct script *s, const char *position)
 
 enum verb_next script_cut_off_replicas(struct script *s)
 {
-    script_block_killing(s);
-    script_guard(s);
-    script_kill(s, s->dialect->sessions.is_dump);
+    script_block_and_kill(s, s->dialect->sessions.is_dump);
     return script_send(s);
 }
 

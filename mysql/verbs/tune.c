@@ -30,9 +30,7 @@ static enum verb_next set_net_timeout(struct script *s)
 static enum verb_next stop_admins(struct script *s)
 {
     if (!script_once(s, STAGE_CLOSED)) return script_fail(s, "super_read_only is off again after it was set");
-    script_block(s);
-    script_set_global(s, "super_read_only", "@@GLOBAL.read_only");
-    return script_send(s);
+    return script_send_global(s, "super_read_only", "@@GLOBAL.read_only");
 }
 
 enum verb_next script_tune(struct script *s)

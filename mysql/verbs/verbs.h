@@ -42,6 +42,7 @@ bool script_logs_position(struct script *s, unsigned stage);
 script_fn script_revoke, script_apply, script_catch_up, script_promote, script_follow, script_attached,
     script_reign_row, script_open, script_protect, script_count, script_clear, script_tune, script_stop_being_source;
 script_fn script_fail_replay; /* UNDO: ends the verb, since the account may not replay events. */
+script_fn script_send_start_applier; /* Of the first channel. */
 script_fn script_grace, script_settle;
 script_fn script_acknowledge;
 script_fn script_cut, script_link, script_unlink; /* R1 */
@@ -65,12 +66,17 @@ void script_on_channel(struct script *s, const char *action, const char *channel
 void script_set_global(struct script *s, const char *variable, const char *value);
 void script_set_semi_sync(struct script *s, enum word variable, const char *value);
 void script_set_net_timeout(struct script *s);
+void script_statement(struct script *s, const char *sql);
+/* Each is a whole request of one such statement. */
+enum verb_next script_send_on_channel(struct script *s, const char *action, const char *channel, const char *part);
+enum verb_next script_send_global(struct script *s, const char *variable, const char *value);
 /* Ends the request with the error 'code' unless 'condition' is true on the server. */
 void script_signal_unless(struct script *s, const char *condition, enum script_guard code);
 /* Appends " FROM ...", whose column p has those of 'privileges' (as in dialect.need) that the account lacks. */
 void script_add_missing(struct text *sql, const char *privileges);
 /* Ends sessions: KILL CONNECTION for each id that 'where' selects from the process list. */
 void script_kill(struct script *s, const char *where);
+void script_block_and_kill(struct script *s, const char *where); /* Begins a request with that, guarded. */
 /* Takes the control session on a server that has a fence row. */
 void script_take_session(struct script *s);
 /* Inside a block: ends the other sessions of the control account and takes the user lock regent.control. Also takes and
@@ -101,9 +107,8 @@ enum verb_next script_end_holder(struct script *s);
 void script_set_outside(const struct verb *verb, struct view_facts *facts);
 /* True when one of their receivers runs, or failed because the cluster's receiver was stopped or restarted. */
 bool script_has_outside(const struct view_facts *facts);
-/* Inside a block: stops those receivers before the semi-sync flag is changed, and starts them after that. */
-void script_stop_outside(struct script *s);
-void script_start_outside(struct script *s);
+/* Inside a block: "STOP" for those receivers before the semi-sync flag is changed, and "START" after that. */
+void script_on_outside(struct script *s, const char *action);
 /* The name for a new channel of the cluster. */
 const char *script_free_name(const struct view_facts *facts);
 
