@@ -65,5 +65,5 @@ void verb_positions(const struct verb_run *run, fsm_position_fn *each, void *arg
     each(arg, run->reading.received);
     each(arg, run->reading.executed);
     each(arg, run->tail_end);
-    each(arg, run->mariadb.relay_log.whole);
+    each(arg, run->relay_log.whole);
 }

@@ -57,7 +57,7 @@ struct verb_run {
     bool held_up;   /* The takeover timed out waiting for a lock. */
     bool has_ended; /* The session that most likely held the lock was ended just now. */
     char tail_end[FSM_GTID_SIZE]; /* FETCH_TAIL: the end of the binary log when the tail was requested. */
-    struct mariadb_run mariadb; /* Further state: one member for each module. */
+    struct mariadb_relay_log relay_log; /* Further state: one member for each module. */
     struct mysql_run mysql;
     struct ndb_run ndb;
     uint32_t wait_ms;

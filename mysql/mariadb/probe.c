@@ -18,7 +18,7 @@
 #include "mysql/mariadb/reigns.h"
 #include "mysql/probe.h"
 #include "mysql/readers.h"
-#include "mysql/verbs/clients.h"
+#include "mysql/verbs/verbs.h"
 
 /* Global variables, under the names that read_variables() knows. */
 static const char ask_variables[] =
@@ -81,9 +81,7 @@ void probe_mariadb_write(struct text *sql)
 void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind, bool with_events)
 {
     text_add(sql, PROBE_VERSION);
-    /* Before the positions, which are final only under that lock (verb_freeze.c). */
-    if (kind == VERB_FREEZE) text_add(sql, "SELECT IS_USED_LOCK('regent.frozen') AS frozen_by;\n");
-    text_add(sql, clients_question(kind));
+    text_add(sql, script_question(kind));
     text_add(sql, ask_variables);
     text_add(sql, ask_status);
     text_add(sql, "SHOW ALL SLAVES STATUS;\n");

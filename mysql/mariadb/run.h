@@ -20,8 +20,4 @@ struct mariadb_relay_log {
     char before[FSM_GTID_SIZE];  /* Executed position when first_file was found. */
 };
 
-struct mariadb_run {
-    struct mariadb_relay_log relay_log;
-};
-
 #endif

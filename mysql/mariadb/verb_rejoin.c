@@ -100,7 +100,7 @@ static enum verb_next remove_tail(struct script *s)
     return script_poll(s, "the binary log to end at the target");
 }
 
-static enum verb_next rewind_log(struct script *s)
+enum verb_next maria_rewind_log(struct script *s)
 {
     const struct view_facts *facts = s->facts;
 
@@ -111,9 +111,4 @@ static enum verb_next rewind_log(struct script *s)
     if (is_reset && script_once(s, STAGE_STATE)) return begin_log(s);
     if (facts->binlog[0] != '\0' && text_equal(facts->binlog, s->run->verb.until)) return remove_tail(s);
     return script_fail_off_target(s);
-}
-
-enum verb_next maria_rejoin(struct script *s)
-{
-    return script_rejoin(s, rewind_log);
 }

@@ -67,7 +67,7 @@ bool maria_has_forgotten(const struct script *s, unsigned c)
 
 static enum verb_next ask_page(struct script *s)
 {
-    struct mariadb_relay_log *log = &s->run->mariadb.relay_log;
+    struct mariadb_relay_log *log = &s->run->relay_log;
 
     if (log->rows == 0) log->rows = 1; /* The first event shows the name of the first file. */
     log->is_asked = true;
@@ -105,7 +105,7 @@ static bool go_to_next_file(struct mariadb_relay_log *log)
 static bool begin_transaction(struct script *s, const char *info, const char *file, uint64_t pos)
 {
     static const char mark[] = "GTID ";
-    struct mariadb_relay_log *log = &s->run->mariadb.relay_log;
+    struct mariadb_relay_log *log = &s->run->relay_log;
     const char *gtid = strstr(info, mark);
 
     if (gtid == NULL || !TEXT_COPY(log->open, gtid + strlen(mark))) return false;
@@ -137,7 +137,7 @@ static bool end_transaction(struct mariadb_relay_log *log)
 /* Reads a page of the relay log. Returns false when the answer does not have the expected shape. */
 static bool take_page(struct script *s)
 {
-    struct mariadb_relay_log *log = &s->run->mariadb.relay_log;
+    struct mariadb_relay_log *log = &s->run->relay_log;
     struct db_reader in = db_reader_of(s->result, "Event_type");
 
     log->is_asked = false;
@@ -164,14 +164,14 @@ static bool is_unread(const struct script *s)
     const struct db_result *r = s->result;
     bool is_refused = r->status == DB_ERROR && r->code == NO_SUCH_EVENT && !r->session_lost;
 
-    return s->run->verb.kind == VERB_SALVAGE && s->run->mariadb.relay_log.is_asked && (r->cut || is_refused);
+    return s->run->verb.kind == VERB_SALVAGE && s->run->relay_log.is_asked && (r->cut || is_refused);
 }
 
 /* The page has an event that cannot be read, or a statement that is too long for a result. Asks for fewer rows, then
  * skips the long statement. An unreadable event ends its file. */
 static enum verb_next read_less(struct script *s)
 {
-    struct mariadb_relay_log *log = &s->run->mariadb.relay_log;
+    struct mariadb_relay_log *log = &s->run->relay_log;
 
     if (log->file[0] == '\0') return script_fail(s, "its relay log cannot be read: %s", s->result->error);
     if (log->rows > 1) {
@@ -202,7 +202,7 @@ bool maria_takes_page(struct script *s, enum verb_next *next)
 /* MASTER_LOG_FILE has no effect here, but without it a parallel applier crashes the server (10.11.19). */
 static enum verb_next start_applier(struct script *s)
 {
-    struct mariadb_relay_log *log = &s->run->mariadb.relay_log;
+    struct mariadb_relay_log *log = &s->run->relay_log;
 
     s->run->stage &= ~(unsigned)STAGE_STOPPED;
     script_block(s);
@@ -234,21 +234,21 @@ static enum verb_next set_parallel(struct script *s)
 static enum verb_next drop_relay_log(struct script *s)
 {
     script_block(s);
-    maria_change_channel(s, s->run->mariadb.relay_log.channel, "MASTER_USE_GTID=slave_pos");
+    maria_change_channel(s, s->run->relay_log.channel, "MASTER_USE_GTID=slave_pos");
     return script_send(s);
 }
 
 static enum verb_next fail_kept(struct script *s, const struct view_channel *channel)
 {
     return script_fail(s, "its relay log holds transactions up to %s, and its applier stopped at %s (error %u: %s): the"
-                          " relay log is kept, do not start its replication", s->run->mariadb.relay_log.whole,
+                          " relay log is kept, do not start its replication", s->run->relay_log.whole,
                        s->facts->executed, channel->sql_errno, channel->error);
 }
 
 /* Decides the next step while the applier is stopped and the relay log was read. */
 static enum verb_next after_reading(struct script *s, const struct view_channel *channel)
 {
-    struct mariadb_relay_log *log = &s->run->mariadb.relay_log;
+    struct mariadb_relay_log *log = &s->run->relay_log;
     bool is_over = script_contains(s, s->facts->executed, log->whole);
 
     /* The applier made progress, so the start is found again. That may show only later: a reading has the position
@@ -270,11 +270,11 @@ static enum verb_next after_reading(struct script *s, const struct view_channel 
     return script_fail(s, "its relay log is executed, but CHANGE MASTER did not remove it");
 }
 
-static enum verb_next decide(struct script *s)
+enum verb_next maria_salvage(struct script *s)
 {
     const struct view_facts *facts = s->facts;
     const struct view_channel *channel = &facts->channels[0];
-    struct mariadb_relay_log *log = &s->run->mariadb.relay_log;
+    struct mariadb_relay_log *log = &s->run->relay_log;
 
     s->run->outcome.forgotten = false;
     if (log->is_asked && !take_page(s)) {
@@ -304,14 +304,4 @@ static enum verb_next decide(struct script *s)
         return script_poll(s, "the applier to execute what the relay log holds");
     }
     return log->is_read ? after_reading(s, channel) : ask_page(s);
-}
-
-enum verb_next maria_salvage(struct script *s)
-{
-    enum verb_next next = decide(s);
-    struct verb_outcome *o = &s->run->outcome;
-
-    /* Not stuck when only the deadline has passed: the applier still runs. */
-    o->stuck = next == VERB_END && o->state == VERB_STATE_FAILED && s->run->left_ms > 0;
-    return next;
 }

@@ -9,7 +9,7 @@
     "USER NOT IN ('system user', 'event_scheduler') AND COMMAND NOT IN"                                               \
     " ('Binlog Dump', 'Daemon', 'Slave_IO', 'Slave_SQL', 'Slave_worker')"
 
-script_fn maria_enrol, maria_close, maria_salvage, maria_tail, maria_rejoin,
+script_fn maria_enrol, maria_close, maria_salvage, maria_tail, maria_rewind_log,
     maria_adjust, maria_send_freeze, maria_resume_at_freeze, maria_events_on, maria_events_park;
 
 /* SALVAGE: true when the answer is a page of the relay log that was refused or is too long. Asks for a smaller one. */

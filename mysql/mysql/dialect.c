@@ -1,6 +1,7 @@
 /* MySQL's dialect: a request is a list of plain statements, each behind a call of the guard (procedures.c). The first
  * error ends the request on the server. PURE. */
 #include "lib/base/mutant.h"
+#include "model/position.h"
 #include "mysql/mysql/module.h"
 #include "mysql/mysql/verbs.h"
 
@@ -72,6 +73,17 @@ static void keep_former(struct script *s, void (*guard)(struct script *s), const
                        " UPDATE was = IFNULL(was, is_now);\n" MY_RESTORE, names);
 }
 
+/* In a set no transaction takes the place of another one. */
+static enum script_place place(const struct view_facts *facts, const char *target)
+{
+    return position_contains(FLAVOUR_MYSQL, facts->executed, target) ? PLACE_AT : PLACE_BEFORE;
+}
+
+bool my_has_written(const struct script *s)
+{
+    return !text_equal(s->facts->binlog, s->facts->executed);
+}
+
 const char *my_status(const struct script *s, const char *name)
 {
     struct db_reader in = db_reader_of(s->result, "status_name");
@@ -129,22 +141,22 @@ const struct dialect dialect_mysql = {
     .search_holder = my_search_holder,
     .keeps_relay_log = true,
     .leaves_source_slowly = true,
-    .place = my_place,
+    .place = place,
     .has_forgotten = my_has_forgotten,
     .has_written = my_has_written,
-    .has_own_transactions = my_has_own_transactions,
+    .has_own_transactions = my_has_written,
     .loads_cascades = my_loads_cascades,
     .scripts = {
         [VERB_ENROL] = my_enrol,
         [VERB_CLOSE] = my_close,
-        [VERB_SALVAGE] = my_salvage,
         [VERB_FETCH_TAIL] = my_tail,
         [VERB_UNDO] = my_tail,
-        [VERB_REJOIN] = my_rejoin,
         [VERB_JUDGE_OWN] = my_judge_own,
         [VERB_FORGET_OWN] = my_forget_own,
         [VERB_COMMIT_EMPTY] = my_commit_empty,
     },
+    .salvage = my_salvage,
+    .rewind_log = my_rewind_log,
     .adjust = my_adjust,
     .execute_relay_log = my_execute_relay_log,
     .send_freeze = my_send_freeze,

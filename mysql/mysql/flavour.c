@@ -16,7 +16,7 @@ const char my_session_settings[] =
     " innodb_lock_wait_timeout = 2, wait_timeout = 600, net_read_timeout = 30, net_write_timeout = 60"
     " /*!80000 , max_execution_time = 0 */";
 
-static bool is_untested(const char *version)
+bool my_is_untested(const char *version)
 {
     return words_version(version) >= FIRST_UNTESTED;
 }
@@ -35,7 +35,7 @@ static bool supports(const char *version, struct text *error)
 const struct flavour flavour_mysql = {
     .session_settings = my_session_settings,
     .supports = supports,
-    .is_untested = is_untested,
+    .is_untested = my_is_untested,
     .write_probe = probe_mysql_write,
     .write_probe_again = probe_mysql_write_again,
     .write_binlog_probe = probe_mysql_write_binlog,

@@ -9,6 +9,7 @@
 extern const struct flavour flavour_mysql;
 extern const struct dialect dialect_mysql;
 extern const char my_session_settings[];
+bool my_is_untested(const char *version); /* Also for NDB. */
 
 #define MY_SET_NAMES "SET NAMES utf8mb4 COLLATE utf8mb4_general_ci;\n"
 

@@ -15,7 +15,7 @@
 #include "mysql/commits.h"
 #include "mysql/facts.h"
 #include "mysql/mysql/module.h"
-#include "mysql/verbs/clients.h"
+#include "mysql/verbs/verbs.h"
 
 enum {
     NO_SUCH_SCHEMA = 1049,
@@ -116,9 +116,7 @@ void probe_mysql_write_binlog(struct text *sql)
 void probe_mysql_write_for_verb(struct text *sql, enum verb_kind kind, bool with_events)
 {
     text_add(sql, PROBE_VERSION);
-    /* Before the positions, which are final only then. */
-    if (kind == VERB_FREEZE) text_add(sql, "SELECT IS_USED_LOCK('regent.frozen') AS frozen_by;\n");
-    text_add(sql, clients_question(kind));
+    text_add(sql, script_question(kind));
     if (kind == VERB_CLOSE) text_add(sql, "SELECT IS_USED_LOCK('regent.close') AS barred_by;\n");
     text_add(sql, ask_variables);
     text_add(sql, search_semi_sync);

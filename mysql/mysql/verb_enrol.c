@@ -95,7 +95,7 @@ static void keep_settings(struct script *s)
 }
 
 /* An identity from an earlier enrolment is kept. The first row needs no guard: its token yields to every plan. */
-static enum verb_next make_fence(struct script *s)
+void my_add_fence(struct script *s)
 {
     struct verb *verb = &s->run->verb;
 
@@ -108,8 +108,6 @@ static enum verb_next make_fence(struct script *s)
         text_add(&s->sql, ", 0, 0);\n" MY_RESTORE);
     }
     script_take_session(s);
-    if (verb->keeps_former) keep_settings(s);
-    return script_send(s);
 }
 
 /* After an error the session still logs; the next guard refuses that, and the takeover is repeated. */
@@ -126,7 +124,11 @@ enum verb_next my_enrol(struct script *s)
     if (is_refused(s)) return script_failed(s);
     if (script_once(s, STAGE_ASKED)) return ask(s);
     if (script_once(s, STAGE_INSTALLED)) return judge_and_install(s);
-    if (script_once(s, STAGE_FENCE)) return make_fence(s);
+    if (script_once(s, STAGE_FENCE)) {
+        my_add_fence(s);
+        if (run->verb.keeps_former) keep_settings(s);
+        return script_send(s);
+    }
     if (!script_is_stored(s)) return script_fail(s, "the fence row does not show after it was written");
     run->locked = true;
     if (run->verb.is_master && script_once(s, STAGE_REIGN)) return make_reign(s);

@@ -98,7 +98,7 @@ static enum verb_next set_purged(struct script *s)
     return script_send(s);
 }
 
-static enum verb_next rewind_log(struct script *s)
+enum verb_next my_rewind_log(struct script *s)
 {
     const char *binlog = s->facts->binlog;
 
@@ -107,9 +107,4 @@ static enum verb_next rewind_log(struct script *s)
     if (!text_equal(binlog, s->run->verb.until)) return script_fail_off_target(s);
     if (script_once(s, STAGE_FILE)) return my_ask_for_file(s);
     return script_once(s, STAGE_RESET) ? reset_log(s) : script_fail_off_target(s);
-}
-
-enum verb_next my_rejoin(struct script *s)
-{
-    return script_rejoin(s, rewind_log);
 }

@@ -73,7 +73,7 @@ enum verb_next my_execute_relay_log(struct script *s)
                        words_for(s->facts, WORD_REPLICA));
 }
 
-static enum verb_next decide(struct script *s)
+enum verb_next my_salvage(struct script *s)
 {
     const struct view_facts *facts = s->facts;
     const struct view_channel *channel = &facts->channels[0];
@@ -88,13 +88,4 @@ static enum verb_next decide(struct script *s)
     }
     if (facts->source_enabled && script_once(s, STAGE_NO_SOURCE)) return script_stop_being_source(s);
     return my_execute_relay_log(s);
-}
-
-enum verb_next my_salvage(struct script *s)
-{
-    enum verb_next next = decide(s);
-
-    /* Not stuck when only the deadline has passed: the applier still runs. */
-    s->run->outcome.stuck = next == VERB_END && s->run->outcome.state == VERB_STATE_FAILED && s->run->left_ms > 0;
-    return next;
 }

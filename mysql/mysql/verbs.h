@@ -17,11 +17,12 @@
 /* A hash of 32 bits stands for an event's name in view_events.off. */
 #define MY_EVENT_KEY "HEX(CRC32(CONCAT(EVENT_SCHEMA, '.', EVENT_NAME)))"
 
-script_fn my_enrol, my_close, my_salvage, my_tail, my_rejoin, my_adjust, my_send_freeze, my_events_on,
+script_fn my_enrol, my_close, my_salvage, my_tail, my_rewind_log, my_adjust, my_send_freeze, my_events_on,
     my_events_park;
 script_fn my_install; /* The schema regent with its local tables and its procedures. */
 script_fn my_event_answered, my_acknowledge_answered; /* Without facts. */
 
+void my_add_fence(struct script *s); /* Writes the fence row if there is none, and takes the control session. */
 /* A status variable in the last probe; "": the server has none of that name. */
 const char *my_status(const struct script *s, const char *name);
 
@@ -31,6 +32,7 @@ void my_guard(struct script *s, bool is_taken, const char *lock);
 void my_signal_unless(struct script *s, const char *condition, int code);
 void my_kill(struct script *s, const char *where);
 void my_store(struct script *s);
+bool my_has_written(const struct script *s);
 
 /* cascades.c */
 bool my_loads_cascades(struct script *s);
@@ -50,11 +52,6 @@ void my_stop_link(struct script *s, const struct view_channel *link);
 /* The two halves of a CHANGE to the verb's source. Options between them end with a comma. */
 void my_begin_change(struct script *s, const char *user, const char *password, bool is_new);
 void my_end_change(struct script *s, const char *channel, bool keeps_positioning);
-
-/* positions.c */
-enum script_place my_place(const struct view_facts *facts, const char *target);
-bool my_has_written(const struct script *s);
-bool my_has_own_transactions(const struct script *s);
 
 /* verb_rejoin.c, before a reset of the binary log. The number of its next file is in the answer to that request. */
 script_fn my_ask_for_file;

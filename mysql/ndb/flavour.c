@@ -3,12 +3,7 @@
 #include "mysql/mysql/verbs.h"
 #include "mysql/ndb/module.h"
 
-enum { OLDEST = 80026, FIRST_UNTESTED = 100000 };
-
-static bool is_untested(const char *version)
-{
-    return words_version(version) >= FIRST_UNTESTED;
-}
+enum { OLDEST = 80026 };
 
 static bool supports(const char *version, struct text *error)
 {
@@ -66,7 +61,7 @@ static const struct dialect dialect = {
 const struct flavour flavour_ndb = {
     .session_settings = my_session_settings,
     .supports = supports,
-    .is_untested = is_untested,
+    .is_untested = my_is_untested,
     .write_probe = ndb_write_probe,
     .write_binlog_probe = ndb_write_probe,
     .commits_question = "",

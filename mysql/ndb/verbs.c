@@ -23,22 +23,6 @@ static const char pulse[] =
 
 /* --- ENLIST --- */
 
-static enum verb_next make_fence(struct script *s)
-{
-    struct verb *verb = &s->run->verb;
-
-    if (s->facts->identity[0] != '\0') {
-        (void)TEXT_COPY(verb->identity, s->facts->identity);
-    } else {
-        text_addf(&s->sql, "%s" MY_LIFT "INSERT IGNORE INTO regent.fence (id, identity, token, epoch) VALUES (1, ",
-                  script_session_settings);
-        text_add_sql(&s->sql, verb->identity);
-        text_add(&s->sql, ", 0, 0);\n" MY_RESTORE);
-    }
-    script_take_session(s);
-    return script_send(s);
-}
-
 /* The table is created logged, so that it precedes its rows on every replica, also on one that Regent does not know. */
 static enum verb_next write_pulse(struct script *s)
 {
@@ -57,7 +41,10 @@ enum verb_next ndb_enlist(struct script *s)
 
     if (script_cell(s->result, 0, "has_pulse") == NULL) return script_fail(s, "its tables cannot be listed");
     if (s->facts->identity[0] == '\0' && script_once(s, STAGE_INSTALLED)) return my_install(s);
-    if (script_once(s, STAGE_FENCE)) return make_fence(s);
+    if (script_once(s, STAGE_FENCE)) {
+        my_add_fence(s);
+        return script_send(s);
+    }
     if (!script_is_stored(s)) return script_fail(s, "the fence row does not show after it was written");
     run->locked = true;
     return script_once(s, STAGE_PULSE) ? write_pulse(s) : script_done(s);

@@ -5,8 +5,6 @@
  *
  * Failure modes: a client takes longer: the verb is done all the same; the control session was lost, and the id with
  * it: SETTLE waits for its whole time. */
-#include "mysql/verbs/clients.h"
-
 #include "mysql/verbs/verbs.h"
 
 enum { STAGE_WAITED = 1u << 0, STAGE_SENT = 1u << 1, STAGE_LAST = 1u << 2 };
@@ -19,9 +17,11 @@ enum {
 #define WRITERS "(SELECT trx_mysql_thread_id FROM information_schema.INNODB_TRX WHERE trx_rows_modified > 0)"
 #define OTHERS " FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND USER <> 'system user'"
 
-const char *clients_question(enum verb_kind kind)
+const char *script_question(enum verb_kind kind)
 {
     switch ((int)kind) {
+    case VERB_FREEZE: /* Before the positions, which are final only under that lock. */
+        return "SELECT IS_USED_LOCK('regent.frozen') AS frozen_by;\n";
     case VERB_SETTLE:
         return "SELECT ID AS client_id" OTHERS " AND ID > IFNULL(@regent_newest, 0) AND COMMAND NOT LIKE 'Binlog%'"
                " LIMIT 1;\n";

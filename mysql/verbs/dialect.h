@@ -87,6 +87,8 @@ struct dialect {
     /* --- scripts --- */
     bool (*loads_cascades)(struct script *s); /* Before a script: true when it has written a request. May be NULL. */
     script_fn *scripts[VERB_KINDS_N]; /* Those that mysql/verbs/ does not have. */
+    script_fn *salvage;               /* SALVAGE, but for outcome.stuck. */
+    script_fn *rewind_log;            /* REJOIN, on a closed server without a channel (tail.h). */
     script_fn *adjust;                /* ENROL, TUNE: gives the channel GTID and heartbeats; called until it is done. */
     script_fn *execute_relay_log;     /* Where it outlasts a restart: called until all is executed. May be NULL. */
     script_fn *send_freeze;           /* In the second session, which takes regent.frozen when no account can write. */

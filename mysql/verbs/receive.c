@@ -1,4 +1,4 @@
-/* Verbs about receiving: REVOKE, APPLY, DRAIN, CATCH_UP, FOLLOW, DETACH. PURE.
+/* Verbs about receiving: REVOKE, SALVAGE, APPLY, DRAIN, CATCH_UP, FOLLOW, DETACH. PURE.
  *
  * MariaDB discards the relay log when either thread of a channel is started while both are stopped, and on every CHANGE
  * MASTER (RP-4, RP-9); MySQL on every CHANGE while both are stopped.
@@ -137,6 +137,15 @@ enum verb_next script_revoke(struct script *s)
                        "it was restarted and proves nothing until its relay log, which may go beyond %s, is executed:"
                        " do not start its replication, that would discard the relay log",
                        s->facts->executed);
+}
+
+enum verb_next script_salvage(struct script *s)
+{
+    enum verb_next next = s->dialect->salvage(s);
+
+    /* Not stuck when only the deadline has passed: the applier still runs. */
+    s->run->outcome.stuck = next == VERB_END && s->run->outcome.state == VERB_STATE_FAILED && s->run->left_ms > 0;
+    return next;
 }
 
 /* --- no source any more --- */

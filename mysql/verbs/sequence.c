@@ -32,6 +32,8 @@ enum { STAGE_REPAIRED = 1u << 30, STAGE_RETAKEN = 1u << 31 };
 /* The others are in the dialects. */
 static script_fn *const scripts[VERB_KINDS_N] = {
     [VERB_REVOKE] = script_revoke,
+    [VERB_SALVAGE] = script_salvage,
+    [VERB_REJOIN] = script_rejoin,
     [VERB_APPLY] = script_apply,
     [VERB_CATCH_UP] = script_catch_up,
     [VERB_PROMOTE] = script_promote,

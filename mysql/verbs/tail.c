@@ -107,7 +107,7 @@ enum verb_next script_fail_off_target(struct script *s)
                        POSITION_PAIR(s->facts->binlog, s->run->verb.target));
 }
 
-enum verb_next script_rejoin(struct script *s, script_fn *rewind)
+enum verb_next script_rejoin(struct script *s)
 {
     const struct view_facts *facts = s->facts;
 
@@ -118,5 +118,5 @@ enum verb_next script_rejoin(struct script *s, script_fn *rewind)
     if (facts->channels_n > 0) return script_follow(s);
     if (!facts->read_only) return script_fail(s, "it is writable: it must be closed first");
     if (facts->wait_sessions > 0) return script_fail(s, "commits wait there for an acknowledgement");
-    return must_park(s) ? s->dialect->events_park(s) : rewind(s);
+    return must_park(s) ? s->dialect->events_park(s) : s->dialect->rewind_log(s);
 }

@@ -14,8 +14,7 @@ struct tail_dialect {
 
 /* FETCH_TAIL reads what the binary log has after the target, and UNDO takes those rows back (mysql/binlog/undo.h). */
 enum verb_next script_tail(struct script *s, const struct tail_dialect *tail);
-/* REJOIN. 'rewind' decides for a closed server without a channel, and ends with one of the next two. */
-enum verb_next script_rejoin(struct script *s, script_fn *rewind);
+/* REJOIN: dialect.rewind_log ends with one of these two. */
 script_fn script_follow_from_target, script_fail_off_target;
 script_fn script_cut_off_replicas;
 /* True when 'position' has the transactions of the target, and no others. */

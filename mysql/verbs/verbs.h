@@ -34,6 +34,9 @@ enum verb_next script_next(const struct dialect *dialect, struct verb_run *run, 
 /* Ends the verb, or begins it again, for the error 'code' of a guard or of the server. */
 enum verb_next script_refused(struct script *s, unsigned code);
 
+/* What the probe of this kind of verb asks first (clients.c): one statement with its ';', or "". */
+const char *script_question(enum verb_kind kind);
+
 /* Before a block that logs: the do_db filters judge a statement by its default database. */
 void script_use_schema(struct script *s);
 /* Once for 'stage', where filters leave gaps: true when it has begun a request that logs the executed position. */
@@ -44,7 +47,7 @@ script_fn script_revoke, script_apply, script_catch_up, script_promote, script_f
 script_fn script_fail_replay; /* UNDO: ends the verb, since the account may not replay events. */
 script_fn script_send_start_applier; /* Of the first channel. */
 script_fn script_grace, script_settle;
-script_fn script_acknowledge;
+script_fn script_acknowledge, script_salvage, script_rejoin;
 script_fn script_cut, script_link, script_unlink; /* R1 */
 script_fn script_detach, script_lock_out, script_unlock; /* A2 */
 script_fn script_inspect, script_rotate, script_drain, script_freeze, script_thaw, script_evict, script_release;
