@@ -45,7 +45,7 @@ struct flavour {
     void (*write_release)(const struct release *release, enum release_part part, struct text *sql);
 
     const struct dialect *dialect; /* For the verbs: mysql/verbs/dialect.h. */
-    /* As verb_outline(). */
+    /* As verb_outline(), for a flavour with verbs of its own. Else NULL. */
     void (*outline_of_verb)(const struct verb *verb, const struct view_facts *facts, struct text *sql);
 };
 

@@ -2,7 +2,6 @@
 #include "mysql/verb.h"
 
 #include "mysql/flavour.h"
-#include "mysql/outline.h"
 #include "mysql/probe.h"
 #include "mysql/verbs/verbs.h"
 
@@ -43,20 +42,6 @@ enum verb_next verb_next(struct verb_run *run, const struct db_result *result)
 
     run->asks_source = next == VERB_SEND_TO_SOURCE;
     return next;
-}
-
-void verb_outline(enum fsm_flavour flavour, const struct verb *verb, const struct view_facts *facts, struct text *sql)
-{
-    const struct flavour *module = flavour_find(flavour);
-
-    if (module == NULL) return;
-    if (verb->kind == VERB_ROTATE) text_add(sql, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\n");
-    else if (verb->kind == VERB_REIGN_ROW) text_add(sql, "INSERT INTO regent.reign ...;\n");
-    else if (verb->kind == VERB_OPEN) text_add(sql, "SET GLOBAL read_only = 0;\n");
-    else module->outline_of_verb(verb, facts, sql);
-    if (verb->kind != VERB_PROMOTE || verb->is_async || !facts->set || facts->durable) return;
-    text_add(sql, "SET GLOBAL sync_binlog = 1;\nSET GLOBAL innodb_flush_log_at_trx_commit = 1;\n"
-                  "FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS, BINARY LOGS;\n");
 }
 
 void verb_positions(const struct verb_run *run, fsm_position_fn *each, void *arg)

@@ -53,5 +53,4 @@ const struct flavour flavour_mariadb = {
     .channel_password_len_max = 96,
     .write_release = release_mariadb_write,
     .dialect = &dialect_mariadb,
-    .outline_of_verb = verb_mariadb_outline,
 };

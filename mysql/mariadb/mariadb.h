@@ -7,7 +7,7 @@
 extern const struct flavour flavour_mariadb;
 extern const struct dialect dialect_mariadb;
 
-/* Members of flavour_mariadb (probe.c, outline.c). */
+/* Members of flavour_mariadb (probe.c). */
 void probe_mariadb_write(struct text *sql);
 /* Writes the questions of the probe whose answers a verb of this kind needs. A failover waits for each of its requests,
  * so the questions that no verb needs are left to the probes. */
@@ -16,7 +16,6 @@ void probe_mariadb_write_binlog(struct text *sql);
 extern const char probe_mariadb_commits[];
 extern const char probe_mariadb_readers[];
 enum view_outcome probe_mariadb_read(const struct db_result *result, struct view_facts *facts, struct text *error);
-void verb_mariadb_outline(const struct verb *verb, const struct view_facts *facts, struct text *sql);
 
 /* More members of flavour_mariadb (survey.c). */
 void survey_mariadb_write(const struct view_facts *facts, struct text *sql);

@@ -52,5 +52,4 @@ const struct flavour flavour_mysql = {
     .channel_password_len_max = 32,
     .write_release = release_mysql_write,
     .dialect = &dialect_mysql,
-    .outline_of_verb = verb_mysql_outline,
 };

@@ -25,14 +25,13 @@ enum { MY_PROCEDURES_VERSION = 2 };
  * user lock of this name, and is not ended with the control sessions. */
 #define MY_PROBE_LOCK(id) "CONCAT('regent.probe.', " id ")"
 
-/* Members of flavour_mysql and dialect_mysql (probe.c, outline.c). */
+/* Members of flavour_mysql and dialect_mysql (probe.c). */
 void probe_mysql_write(struct text *sql);
 void probe_mysql_write_again(const struct view_facts *last, struct text *sql);
 void probe_mysql_write_binlog(struct text *sql);
 void probe_mysql_write_for_verb(struct text *sql, enum verb_kind kind, bool with_events);
 bool probe_mysql_is_answered(const struct db_result *result);
 enum view_outcome probe_mysql_read(const struct db_result *result, struct view_facts *facts, struct text *error);
-void verb_mysql_outline(const struct verb *verb, const struct view_facts *facts, struct text *sql);
 
 /* Members of flavour_mysql for the commands that an operator runs on a cluster. */
 void survey_mysql_write(const struct view_facts *facts, struct text *sql);

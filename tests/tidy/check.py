@@ -87,8 +87,8 @@ OWNED_HEADERS = [
     (re.compile(r"^(mysql|mariadb)(\.h|/)"), ["mysql/"], "only mysql/ sees the client library"),
 ]
 PURE = re.compile(r"fsm/|plan/|model/(?!gtid/)")
-PURE_PARSERS = re.compile(r"(mysql/(probe|survey|verb|flavour|script|facts\w*|commits|result|(?!conn/|binlog/)\w+/\w+)"
-                          r"|model/gtid/\w+)\.[ch]$")
+PURE_PARSERS = re.compile(r"(mysql/(probe|survey|verb|flavour|script|facts\w*|commits|result|outline"
+                          r"|(?!conn/|binlog/)\w+/\w+)|model/gtid/\w+)\.[ch]$")
 IMPURE_HEADERS = re.compile(r"^(uv|time|mysql|raft|stdio|stdlib|unistd|pthread|jansson|poll|fcntl|signal|yaml)\.h$"
                             r"|^(sys|netinet|arpa|mysql|mariadb|raft|protobuf-c|openssl)/")
 # stdlib.h is allowed where text from a server is parsed (strtoull).
