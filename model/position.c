@@ -47,10 +47,9 @@ bool position_is_foreign(enum fsm_flavour flavour, const char *a, const char *si
 {
     struct gtid_pos pa, pb;
     if (has_sets(flavour) || gtid_pos_parse(&pa, a) != 0 || gtid_pos_parse(&pb, since) != 0) return false;
-    for (unsigned i = 0, j = 0; i < pa.n; i++) { /* Both are in the order of domains. */
-        while (j < pb.n && pb.d[j].domain < pa.d[i].domain) j++;
-        bool is_there = j < pb.n && pb.d[j].domain == pa.d[i].domain;
-        if (is_there && is_foreign_behind(&pa.d[i], &pb.d[j], authors)) return true;
+    for (unsigned i = 0; i < pa.n; i++) {
+        const struct gtid_domain *before = gtid_pos_last(&pb, pa.d[i].domain);
+        if (before != NULL && is_foreign_behind(&pa.d[i], before, authors)) return true;
     }
     return false;
 }
@@ -198,14 +197,6 @@ bool position_intersect(enum fsm_flavour flavour, char into[FSM_GTID_SIZE], cons
     return is_done;
 }
 
-static uint64_t lacks_in_domain(const struct gtid_pos *a, const struct gtid_domain *last)
-{
-    for (uint16_t i = 0; i < a->n; i++) {
-        if (a->d[i].domain == last->domain) return last->seq > a->d[i].seq ? last->seq - a->d[i].seq : 0;
-    }
-    return last->seq;
-}
-
 uint64_t position_lacks(enum fsm_flavour flavour, const char *a, const char *b)
 {
     struct gtid_pos pa, pb;
@@ -216,6 +207,10 @@ uint64_t position_lacks(enum fsm_flavour flavour, const char *a, const char *b)
         return is_read ? gtid_set_count(&sb) : UINT64_MAX;
     }
     if (gtid_pos_parse(&pa, a) != 0 || gtid_pos_parse(&pb, b) != 0) return UINT64_MAX;
-    for (uint16_t i = 0; i < pb.n; i++) n += lacks_in_domain(&pa, &pb.d[i]);
+    for (uint16_t i = 0; i < pb.n; i++) {
+        const struct gtid_domain *last = gtid_pos_last(&pa, pb.d[i].domain);
+        uint64_t seq = last != NULL ? last->seq : 0;
+        if (pb.d[i].seq > seq) n += pb.d[i].seq - seq;
+    }
     return n;
 }

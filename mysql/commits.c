@@ -1,7 +1,6 @@
 /* Reads from the process list which sessions hang at their commit: commits.h. PURE. */
 #include "mysql/commits.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "lib/base/text.h"
@@ -9,14 +8,14 @@
 /* A row of the process list. */
 struct session {
     const char *id, *user, *host, *command, *state, *info; /* Never NULL. */
-    uint64_t time_s;
+    uint32_t time_s;
 };
 
 static struct session read_session(struct db_reader *in, uint32_t r)
 {
     struct session s = {.id = db_text(in, r, "Id"), .user = db_text(in, r, "User"), .host = db_text(in, r, "Host")};
     s.command = db_text(in, r, "Command");
-    s.time_s = db_read_u64(in, r, "Time", 0);
+    s.time_s = db_read_u32(in, r, "Time");
     s.state = db_text(in, r, "State");
     s.info = db_text(in, r, "Info");
     return s;
@@ -62,19 +61,8 @@ static void name_holder(const struct db_result *result, uint64_t waited_s, struc
         best = s;
     }
     if (most == 0) return;
-    text_addf(text, "%s of %s@%s, %s for %" PRIu64 " s", best.id, best.user, best.host,
+    text_addf(text, "%s of %s@%s, %s for %u s", best.id, best.user, best.host,
               best.info[0] != '\0' ? "busy" : "idle", best.time_s);
-}
-
-static uint32_t at_most_u32(uint64_t n)
-{
-    return n > UINT32_MAX ? UINT32_MAX : (uint32_t)n;
-}
-
-static uint32_t read_open_rows(const struct db_result *result)
-{
-    struct db_reader in = db_reader_of(result, "open_rows");
-    return in.set != NULL && in.set->rows_n == 1 ? at_most_u32(db_read_u64(&in, 0, "open_rows", 0)) : 0;
 }
 
 bool commits_read(const struct db_result *result, struct view_commits *commits)
@@ -84,12 +72,13 @@ bool commits_read(const struct db_result *result, struct view_commits *commits)
 
     *commits = (struct view_commits){.hung_ms = -1};
     if (in.set == NULL) return false;
-    commits->open_rows = read_open_rows(result);
+    struct db_reader open = db_reader_of(result, "open_rows");
+    commits->open_rows = db_read_u32(&open, 0, "open_rows");
     for (uint32_t r = 0; r < in.set->rows_n; r++) {
         struct session s = read_session(&in, r);
         bool is_pending = text_equal(s.state, "Commit") || text_equal(s.state, "waiting for handler commit");
         commits->pending_n += is_pending;
-        if (is_pending && s.time_s > commits->oldest_s) commits->oldest_s = at_most_u32(s.time_s);
+        if (is_pending && s.time_s > commits->oldest_s) commits->oldest_s = s.time_s;
         commits->space_n += text_equal(s.state, VIEW_WAITS_FOR_SPACE) || text_equal(s.state, COMMITS_MYSQL_NO_SPACE);
         if (!waits_for_lock(&s)) continue;
         commits->locked_n++;

@@ -13,26 +13,15 @@ bool facts_is_on(const char *value)
     return strcasecmp(value, "ON") == 0 || strcasecmp(value, "YES") == 0;
 }
 
-uint32_t facts_ms(const char *s)
+int64_t facts_ms(const char *seconds)
 {
-    uint64_t ms = 0;
-    uint64_t scale = 1000;
-    bool fraction = false;
+    int64_t ms = 0;
+    unsigned digits = 0;
 
-    for (; *s != '\0' && scale > 0 && ms < 1000000000u; s++) {
-        if (*s == '.' && !fraction) {
-            fraction = true;
-            continue;
-        }
-        if (*s < '0' || *s > '9') return 0;
-        if (fraction) {
-            scale /= 10;
-            ms += scale * (uint64_t)(*s - '0');
-        } else {
-            ms = ms * 10 + 1000 * (uint64_t)(*s - '0');
-        }
-    }
-    return (uint32_t)ms;
+    for (; *seconds >= '0' && *seconds <= '9' && ms < INT64_MAX / 100000; seconds++) ms = ms * 10 + *seconds - '0';
+    if (*seconds == '.') seconds++;
+    for (; digits < 3; digits++) ms = ms * 10 + (*seconds >= '0' && *seconds <= '9' ? *seconds++ - '0' : 0);
+    return ms;
 }
 
 uint64_t facts_mark(uint64_t mark, const char *s)

@@ -9,8 +9,8 @@
 
 /* True for "1", "ON" and "YES": the spelling differs by variable and version. */
 bool facts_is_on(const char *value);
-/* Converts "0.250" seconds to 250; returns 0 when the text is not a number. */
-uint32_t facts_ms(const char *seconds);
+/* Converts "0.250" seconds to 250; returns 0 when the text begins with no number. */
+int64_t facts_ms(const char *seconds);
 /* State of a receiver. */
 enum view_io facts_io(const char *text);
 /* Adds 's' to a hash, which changes when any of its texts does (view_channel.receive_mark). */

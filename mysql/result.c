@@ -26,15 +26,10 @@ const char *db_read(struct db_reader *reader, unsigned r, const char *name)
     return NULL;
 }
 
-static uint64_t to_u64(const char *cell, uint64_t missing)
-{
-    uint64_t value = 0;
-    return cell != NULL && text_to_u64(cell, &value) ? value : missing;
-}
-
 uint64_t db_read_u64(struct db_reader *reader, unsigned r, const char *name, uint64_t missing)
 {
-    return to_u64(db_read(reader, r, name), missing);
+    uint64_t value = 0;
+    return text_to_u64(db_text(reader, r, name), &value) ? value : missing;
 }
 
 const char *db_text(struct db_reader *reader, unsigned r, const char *name)
@@ -64,11 +59,6 @@ const char *db_cell(const struct db_result *result, unsigned s, unsigned r, cons
     if (s >= result->sets_n) return NULL;
     struct db_reader reader = {&result->sets[s], 0};
     return db_read(&reader, r, name);
-}
-
-uint64_t db_cell_u64(const struct db_result *result, unsigned s, unsigned r, const char *name, uint64_t missing)
-{
-    return to_u64(db_cell(result, s, r, name), missing);
 }
 
 void db_result_add(struct db_result *result, const struct db_set *set)

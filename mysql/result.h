@@ -65,14 +65,12 @@ struct db_reader {
 };
 /* As db_cell(). */
 const char *db_read(struct db_reader *reader, unsigned r, const char *name);
+/* As number; 'missing' when absent, NULL or not an unsigned decimal. */
 uint64_t db_read_u64(struct db_reader *reader, unsigned r, const char *name, uint64_t missing);
 /* The same, with "" or 0 for a missing cell; a number beyond 32 bits becomes UINT32_MAX. */
 const char *db_text(struct db_reader *reader, unsigned r, const char *name);
 uint32_t db_read_u32(struct db_reader *reader, unsigned r, const char *name);
 /* A reader of the first set that has a column of that name. */
 struct db_reader db_reader_of(const struct db_result *result, const char *name);
-
-/* As number; 'missing' when absent, NULL or not an unsigned decimal. */
-uint64_t db_cell_u64(const struct db_result *result, unsigned s, unsigned r, const char *name, uint64_t missing);
 
 #endif

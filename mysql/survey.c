@@ -4,6 +4,7 @@
  * and stays unknown. */
 #include "mysql/survey.h"
 
+#include "mysql/facts.h"
 #include "mysql/flavour.h"
 #include "mysql/survey_sql.h"
 
@@ -65,25 +66,13 @@ static void read_replicas(const struct db_result *result, struct survey *survey)
     }
 }
 
-/* "1795226883.123456" as milliseconds. */
-static int64_t read_ms(const char *seconds)
-{
-    int64_t ms = 0;
-    unsigned digits = 0;
-
-    for (; *seconds >= '0' && *seconds <= '9' && ms < INT64_MAX / 100000; seconds++) ms = ms * 10 + *seconds - '0';
-    if (*seconds == '.') seconds++;
-    for (; digits < 3; digits++) ms = ms * 10 + (*seconds >= '0' && *seconds <= '9' ? *seconds++ - '0' : 0);
-    return ms;
-}
-
 static bool read_sets(const struct db_result *result, const struct view_facts *facts, struct survey *survey)
 {
     struct db_reader now = db_reader_of(result, "survey_now"), in = db_reader_of(result, "setting_name");
     struct db_reader anonymous = db_reader_of(result, "anonymous_n"), retries = db_reader_of(result, "retries_n");
 
     if (now.set == NULL || now.set->rows_n != 1 || in.set == NULL || result->cut) return false;
-    survey->clock_ms = read_ms(db_text(&now, 0, "survey_now"));
+    survey->clock_ms = facts_ms(db_text(&now, 0, "survey_now"));
     for (uint32_t r = 0; r < in.set->rows_n; r++) read_setting(&in, r, facts, survey);
     survey->anonymous_n = db_read_u32(&anonymous, 0, "anonymous_n");
     survey->retries_n = db_read_u32(&retries, 0, "retries_n");

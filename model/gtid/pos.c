@@ -13,15 +13,15 @@
 #include "lib/longtext.h"
 #include "model/gtid/scan.h"
 
+static int compare_domains(const void *a, const void *b)
+{
+    const struct gtid_domain *x = a, *y = b;
+    return x->domain < y->domain ? -1 : x->domain > y->domain;
+}
+
 const struct gtid_domain *gtid_pos_last(const struct gtid_pos *pos, uint32_t domain)
 {
-    unsigned from = 0, to = pos->n;
-    while (from < to) {
-        unsigned middle = (from + to) / 2;
-        if (pos->d[middle].domain < domain) from = middle + 1;
-        else to = middle;
-    }
-    return from < pos->n && pos->d[from].domain == domain ? &pos->d[from] : NULL;
+    return bsearch(&(struct gtid_domain){.domain = domain}, pos->d, pos->n, sizeof(pos->d[0]), compare_domains);
 }
 
 /* "domain-server-seq" */
@@ -49,12 +49,6 @@ static int scan(struct gtid_pos *pos, const char *text)
         if (*s != ',') return -EINVAL;
         s = gtid_scan_space(s + 1);
     }
-}
-
-static int compare_domains(const void *a, const void *b)
-{
-    const struct gtid_domain *x = a, *y = b;
-    return x->domain < y->domain ? -1 : x->domain > y->domain;
 }
 
 /* False when a domain is there twice. */

@@ -1,4 +1,4 @@
-/* Reads the bytes of an event of the binary log, never beyond its end. PURE. Private to mysql/. */
+/* Reads the bytes of an event of the binary log or of a packet, never beyond its end. PURE. Private to mysql/. */
 #ifndef REGENT_MYSQL_BINLOG_CURSOR_H
 #define REGENT_MYSQL_BINLOG_CURSOR_H
 
@@ -6,14 +6,14 @@
 
 struct cursor {
     const uint8_t *at, *end;
-    bool is_short;       /* Something was beyond the end. From then on bytes are NULL, and numbers 0. */
+    bool is_bad;         /* Something was beyond the end, or malformed. From then on bytes are NULL, and numbers 0. */
     const uint8_t *last; /* The bytes that were passed last. */
 };
 
 static inline const uint8_t *cursor_skip(struct cursor *c, size_t n)
 {
-    if (c->is_short || (size_t)(c->end - c->at) < n) {
-        c->is_short = true;
+    if (c->is_bad || (size_t)(c->end - c->at) < n) {
+        c->is_bad = true;
         return NULL;
     }
     c->last = c->at;

@@ -60,13 +60,13 @@ static bool read_layout(const struct tail_event *map, struct layout *layout)
     (void)cursor_skip(&c, cursor_take(&c, 1) + 1);
     (void)cursor_skip(&c, cursor_take(&c, 1) + 1);
     layout->columns_n = cursor_packed(&c);
-    if (c.is_short || layout->columns_n == 0 || layout->columns_n > ROW_COLUMNS_MAX) return false;
+    if (c.is_bad || layout->columns_n == 0 || layout->columns_n > ROW_COLUMNS_MAX) return false;
     layout->types = cursor_skip(&c, layout->columns_n);
     (void)cursor_packed(&c); /* Size of the metadata. */
-    for (size_t i = 0; i < layout->columns_n && !c.is_short; i++) {
+    for (size_t i = 0; i < layout->columns_n && !c.is_bad; i++) {
         layout->meta[i] = (uint16_t)cursor_take(&c, meta_size(layout->types[i]));
     }
-    return !c.is_short;
+    return !c.is_bad;
 }
 
 /* Nine digits take four bytes; what is left of them takes fewer. */
@@ -126,7 +126,7 @@ static bool read_image(struct cursor *c, const struct layout *layout, row_value_
         uint8_t inner = (uint8_t)v.meta;
         if (v.type == TYPE_STRING && (inner == TYPE_ENUM || inner == TYPE_SET)) v.type = inner;
         if ((nulls[i / 8] >> (i % 8) & 1) == 0) {
-            if (!skip_value(c, v.type, v.meta) || c->is_short) return false;
+            if (!skip_value(c, v.type, v.meta) || c->is_bad) return false;
             v.bytes = c->last;
             v.size = (size_t)(c->at - c->last);
         }
@@ -137,7 +137,7 @@ static bool read_image(struct cursor *c, const struct layout *layout, row_value_
 
 static const char *why_unread(const struct cursor *c)
 {
-    return c->is_short ? row_image_damaged : "they have a column of an unknown type";
+    return c->is_bad ? row_image_damaged : "they have a column of an unknown type";
 }
 
 static bool has_all_columns(struct cursor *c, size_t columns_n)
@@ -171,7 +171,7 @@ static const char *find_images(const struct tail_event *map, uint8_t type, struc
     if (!read_layout(map, layout) || cursor_packed(c) != layout->columns_n) return row_image_damaged;
     bool is_whole = has_all_columns(c, layout->columns_n);
     if (tail_kind(type) == TAIL_UPDATE && !has_all_columns(c, layout->columns_n)) is_whole = false;
-    if (c->is_short) return row_image_damaged;
+    if (c->is_bad) return row_image_damaged;
     return is_whole ? NULL : "their rows lack columns (binlog_row_image is not FULL)";
 }
 

@@ -50,7 +50,7 @@ static bool add_integer(struct walk *w, struct cursor *c, unsigned type)
     unsigned long long n = cursor_take(c, size), sign = 1ull << (8 * size - 1);
     bool is_negative = (type - INT16) % 2 == 0 && n >= sign;
     text_addf(w->to, "%s%llu", is_negative ? "-" : "", is_negative ? sign - (n - sign) : n);
-    return !c->is_short;
+    return !c->is_bad;
 }
 
 /* Of the types that JSON itself lacks, only decimals are stored as in a column. The others are shown as bytes. */
@@ -73,7 +73,7 @@ static bool open_level(struct walk *w, struct cursor *c, unsigned type)
     if (l->is_object) (void)cursor_skip(c, l->count * (l->width + KEY_LENGTH_SIZE));
     l->values = *c;
     text_add(w->to, l->is_object ? "JSON_OBJECT(" : "JSON_ARRAY(");
-    return !c->is_short;
+    return !c->is_bad;
 }
 
 static bool begin_value(struct walk *w, struct cursor *c, unsigned type)
@@ -85,7 +85,7 @@ static bool begin_value(struct walk *w, struct cursor *c, unsigned type)
     if (type == OF_COLUMN) return add_of_column(w, c);
     static const char *const literals[] = {"NULL", "TRUE", "FALSE"};
     uint64_t literal = cursor_take(c, 1);
-    if (type != LITERAL || c->is_short || literal >= ARRAY_LEN(literals)) return false;
+    if (type != LITERAL || c->is_bad || literal >= ARRAY_LEN(literals)) return false;
     text_add(w->to, literals[literal]);
     return true;
 }
@@ -103,7 +103,7 @@ static bool add_member(struct walk *w, struct level *l)
     struct cursor in_place = l->values;
     (void)cursor_skip(&value, cursor_take(&l->values, l->width));
     bool fits = type >= LITERAL && type <= (l->width == 2 ? UINT16 : UINT32);
-    return !l->values.is_short && begin_value(w, fits ? &in_place : &value, type);
+    return !l->values.is_bad && begin_value(w, fits ? &in_place : &value, type);
 }
 
 /* Offsets of a damaged document may lead in circles: each step writes, so the room of 'to' ends that. */

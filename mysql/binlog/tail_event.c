@@ -11,7 +11,7 @@ enum { SET_FLAGS = 0, SET_SQL_MODE = 1, SET_INCREMENT = 3, SET_CHARSETS = 4, SET
 
 static void find_zone(struct cursor c, struct tail_query *query)
 {
-    while (!c.is_short && c.at < c.end) {
+    while (!c.is_bad && c.at < c.end) {
         switch (cursor_take(&c, 1)) {
         case SET_FLAGS: case SET_INCREMENT: (void)cursor_skip(&c, 4); break;
         case SET_SQL_MODE: (void)cursor_skip(&c, 8); break;
@@ -40,7 +40,7 @@ bool tail_read_query(const struct tail_event *event, struct tail_query *query)
     query->schema = cursor_skip(&c, query->schema_n + 1);
     query->sql = c.at;
     query->sql_n = (size_t)(c.end - c.at);
-    return !c.is_short;
+    return !c.is_bad;
 }
 
 /* The first byte begins, at its low end, with a 1 for each byte that follows. */
@@ -56,7 +56,7 @@ static uint64_t take_varying(struct cursor *c)
 /* The first number of a field. */
 static uint64_t take_field(struct cursor *c, unsigned id)
 {
-    if (take_varying(c) != id) c->is_short = true;
+    if (take_varying(c) != id) c->is_bad = true;
     return take_varying(c);
 }
 
@@ -89,5 +89,5 @@ bool tail_read_gtid(const struct tail_event *event, struct tail_gtid *gtid)
     *gtid = (struct tail_gtid){0};
     if (event->bytes[TAIL_EVENT_TYPE] == TAIL_TAGGED_GTID) read_tagged(&c, gtid);
     else read_plain(&c, gtid);
-    return !c.is_short;
+    return !c.is_bad;
 }

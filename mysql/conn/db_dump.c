@@ -21,9 +21,9 @@ bool db_ask_for_log(MYSQL *mysql, const char *log, uint32_t pos, uint32_t server
 {
     char packet[HEAD_SIZE + FSM_NAME_SIZE] = {0};
     size_t length = strnlen(log, FSM_NAME_SIZE);
-    for (unsigned i = 0; i < 4; i++) packet[i] = (char)(uint8_t)(pos >> (8 * i));
+    bytes_put_u32((uint8_t *)packet, pos);
     packet[4] = DUMP_NON_BLOCK | DUMP_STATEMENTS;
-    for (unsigned i = 0; i < 4; i++) packet[6 + i] = (char)(uint8_t)(server_id >> (8 * i));
+    bytes_put_u32((uint8_t *)packet + 6, server_id);
     memcpy(packet + HEAD_SIZE, log, length);
     return mysql->methods->db_command(mysql, COM_BINLOG_DUMP, packet, HEAD_SIZE + length, 1, NULL) == 0;
 }

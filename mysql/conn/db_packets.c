@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mysql/binlog/cursor.h"
+
 enum {
     CONTINUED_SIZE = 0xffffff, /* The first part of 16 MiB or more. */
     FIRST_NULL = 0xfb, FIRST_EOF = 0xfe, FIRST_ERROR = 0xff,
@@ -15,35 +17,13 @@ enum {
     TEXTS_BEFORE_NAME = 4,
 };
 
-/* The unread part of a packet. */
-struct body {
-    const uint8_t *at, *end;
-    bool is_bad;
-};
-
-static const uint8_t *take(struct body *b, uint64_t size)
-{
-    if (size > (uint64_t)(b->end - b->at)) b->is_bad = true;
-    if (b->is_bad) return NULL;
-    b->at += size;
-    return b->at - size;
-}
-
-static uint64_t take_number(struct body *b, unsigned size)
-{
-    const uint8_t *bytes = take(b, size);
-    uint64_t value = 0;
-    for (unsigned i = 0; bytes != NULL && i < size; i++) value |= (uint64_t)bytes[i] << 8 * i;
-    return value;
-}
-
-static uint64_t take_length(struct body *b)
+static uint64_t take_length(struct cursor *b)
 {
     if (b->at < b->end && *b->at < FIRST_NULL) return *b->at++;
-    switch (take_number(b, 1)) {
-    case 0xfc: return take_number(b, 2);
-    case 0xfd: return take_number(b, 3);
-    case 0xfe: return take_number(b, 8);
+    switch (cursor_take(b, 1)) {
+    case 0xfc: return cursor_take(b, 2);
+    case 0xfd: return cursor_take(b, 3);
+    case 0xfe: return cursor_take(b, 8);
     default: b->is_bad = true; return 0;
     }
 }
@@ -54,25 +34,25 @@ static void fail(struct db_packets *p, struct db_reply *reply, unsigned code, co
     p->awaited = DB_AWAITS_NOTHING;
 }
 
-static void read_error(struct db_packets *p, struct db_reply *reply, struct body *b)
+static void read_error(struct db_packets *p, struct db_reply *reply, struct cursor *b)
 {
     char text[DB_ERROR_SIZE] = "";
-    (void)take(b, 1);
-    unsigned code = (unsigned)take_number(b, 2);
-    if (b->at < b->end && *b->at == '#') (void)take(b, SQLSTATE_SIZE);
+    (void)cursor_skip(b, 1);
+    unsigned code = (unsigned)cursor_take(b, 2);
+    if (b->at < b->end && *b->at == '#') (void)cursor_skip(b, SQLSTATE_SIZE);
     if (b->is_bad || code == PROGRESS) return;
     size_t length = (size_t)(b->end - b->at);
     memcpy(text, b->at, length < sizeof(text) ? length : sizeof(text) - 1);
     fail(p, reply, code, text);
 }
 
-static void read_status(struct db_packets *p, struct body *b)
+static void read_status(struct db_packets *p, struct cursor *b)
 {
-    p->awaited = (take_number(b, 2) & MORE_RESULTS) != 0 ? DB_AWAITS_SET : DB_AWAITS_NOTHING;
+    p->awaited = (cursor_take(b, 2) & MORE_RESULTS) != 0 ? DB_AWAITS_SET : DB_AWAITS_NOTHING;
 }
 
 /* A request for a local file is no length, so it is refused here. */
-static void read_set(struct db_packets *p, struct db_reply *reply, struct body *b)
+static void read_set(struct db_packets *p, struct db_reply *reply, struct cursor *b)
 {
     p->columns_n = take_length(b);
     p->column = 0;
@@ -88,28 +68,28 @@ static void read_set(struct db_packets *p, struct db_reply *reply, struct body *
     if (!b->is_bad) db_result_add(&reply->result, &set);
 }
 
-static bool is_eof(const struct body *b)
+static bool is_eof(const struct cursor *b)
 {
     return *b->at == FIRST_EOF && b->end - b->at <= EOF_SIZE_MAX;
 }
 
-static void read_column(struct db_packets *p, struct db_reply *reply, struct body *b)
+static void read_column(struct db_packets *p, struct db_reply *reply, struct cursor *b)
 {
     if (p->column == p->columns_n) {
         b->is_bad = !is_eof(b);
         p->awaited = DB_AWAITS_ROW;
         return;
     }
-    for (unsigned i = 0; i < TEXTS_BEFORE_NAME; i++) (void)take(b, take_length(b));
+    for (unsigned i = 0; i < TEXTS_BEFORE_NAME; i++) (void)cursor_skip(b, take_length(b));
     uint64_t length = take_length(b);
-    const char *name = (const char *)take(b, length);
+    const char *name = (const char *)cursor_skip(b, length);
     if (name != NULL) db_reply_name(reply, (size_t)p->column++, name, (size_t)length);
 }
 
-static void read_row(struct db_packets *p, struct db_reply *reply, struct body *b)
+static void read_row(struct db_packets *p, struct db_reply *reply, struct cursor *b)
 {
     if (is_eof(b)) {
-        (void)take(b, 3); /* With the number of warnings. */
+        (void)cursor_skip(b, 3); /* With the number of warnings. */
         read_status(p, b);
         if (!b->is_bad) db_reply_end_set(reply);
         return;
@@ -118,7 +98,7 @@ static void read_row(struct db_packets *p, struct db_reply *reply, struct body *
     for (size_t c = 0; c < reply->set.columns_n && !b->is_bad; c++) {
         bool is_null = b->at < b->end && *b->at == FIRST_NULL;
         uint64_t length = is_null ? 1 : take_length(b);
-        const char *text = (const char *)take(b, length);
+        const char *text = (const char *)cursor_skip(b, length);
         db_reply_cell(reply, c, is_null ? NULL : text, (size_t)length);
     }
 }
@@ -126,7 +106,7 @@ static void read_row(struct db_packets *p, struct db_reply *reply, struct body *
 /* An error may come out of turn: the server's last word on an idle session, which crossed the request. */
 static void read_packet(struct db_packets *p, struct db_reply *reply, const uint8_t *packet, size_t size)
 {
-    struct body b = {packet + DB_PACKET_HEAD, packet + size, false};
+    struct cursor b = {.at = packet + DB_PACKET_HEAD, .end = packet + size};
     bool is_in_turn = packet[3] == ++p->number;
     if (b.at < b.end && *b.at == FIRST_ERROR) read_error(p, reply, &b);
     else if (b.at == b.end || !is_in_turn) b.is_bad = true;

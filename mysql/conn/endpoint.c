@@ -231,18 +231,14 @@ static int read_key(const struct reader *r, char *line, char key[KEY_SIZE])
 
 static int read_pair(const struct reader *r, char *line)
 {
-    char *equals = strchr(line, '=');
-    char *value = NULL;
-    if (equals != NULL) {
-        *equals = '\0';
-    } else {
-        cut_comment(line);
-    }
+    char *value = line;
+    (void)strsep(&value, "=");
+    if (value == NULL) cut_comment(line);
     char key[KEY_SIZE];
     int rv = read_key(r, line, key);
     if (rv != 0) return rv;
-    if (equals != NULL) {
-        value = read_value(r, key, equals + 1);
+    if (value != NULL) {
+        value = read_value(r, key, value);
         if (value == NULL) return -EINVAL;
     }
     return store(r, key, value);
@@ -274,13 +270,10 @@ static int read_line(struct reader *r, char *raw)
 
 static int read_lines(struct reader *r, char *data)
 {
-    for (char *line = data; line != NULL;) {
-        char *next = strchr(line, '\n');
-        if (next != NULL) *next++ = '\0';
+    for (char *line; (line = strsep(&data, "\n")) != NULL;) {
         r->line++;
         int rv = read_line(r, line);
         if (rv != 0) return rv;
-        line = next;
     }
     if (r->group_line == 0) {
         return err_set(r->e, -ENOENT, "%s: there is no group [%s]%s%s", r->path, r->group,

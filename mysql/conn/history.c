@@ -20,8 +20,6 @@
 enum {
     CONNECT_S = 5,
     READ_S = 120, /* The server is silent while it searches a file of 1 GiB for the position. */
-    EVENT_TYPE = 4, EVENT_SERVER_ID = 5,
-    MYSQL_GTID = 33, MYSQL_TAGGED_GTID = 42, MARIADB_GTID = 162, MARIADB_GTID_LIST = 163,
     LIST_COUNT_MASK = 0x0fffffff, LIST_ENTRY_SIZE = 16,
 };
 
@@ -99,7 +97,8 @@ static bool find_event(struct asking *a, uint8_t type, uint8_t other_type)
         if (size == packet_error) return false;
         a->event = size > TAIL_EVENT_HEAD ? a->mysql->net.read_pos + 1 : NULL;
         a->event_size = size - 1;
-        if (a->event == NULL || a->event[EVENT_TYPE] == type || a->event[EVENT_TYPE] == other_type) return true;
+        if (a->event == NULL) return true;
+        if (a->event[TAIL_EVENT_TYPE] == type || a->event[TAIL_EVENT_TYPE] == other_type) return true;
     }
 }
 
@@ -113,15 +112,15 @@ static bool ask_from_position(struct asking *a)
                   a->q->position) > 0);
     bool is_good = mysql_query(a->mysql, sql) == 0 && db_ask_for_log(a->mysql, "", TAIL_MAGIC_SIZE, 0);
     free(sql);
-    return is_good && find_event(a, MARIADB_GTID, MARIADB_GTID);
+    return is_good && find_event(a, TAIL_GTID, TAIL_GTID);
 }
 
 /* The master has one error for both causes. Its oldest log begins with the list of what was before it. */
 static int explain_refusal(struct asking *a)
 {
     bool is_read = log_in(a) && mysql_query(a->mysql, MARIADB_SETTINGS) == 0 &&
-                   db_ask_for_log(a->mysql, "", TAIL_MAGIC_SIZE, 0) && find_event(a, MARIADB_GTID_LIST, MARIADB_GTID);
-    if (!is_read || a->event == NULL || a->event[EVENT_TYPE] != MARIADB_GTID_LIST) return fail(a);
+                   db_ask_for_log(a->mysql, "", TAIL_MAGIC_SIZE, 0) && find_event(a, TAIL_GTID_LIST, TAIL_GTID);
+    if (!is_read || a->event == NULL || a->event[TAIL_EVENT_TYPE] != TAIL_GTID_LIST) return fail(a);
     size_t at = TAIL_EVENT_HEAD + sizeof(uint32_t);
     uint32_t left_n = a->event_size >= at ? bytes_u32(a->event + TAIL_EVENT_HEAD) & LIST_COUNT_MASK : 0;
     for (; left_n > 0 && at + LIST_ENTRY_SIZE <= a->event_size; left_n--, at += LIST_ENTRY_SIZE) {
@@ -168,7 +167,7 @@ static bool find_first_missing(struct asking *a, const struct gtid_sid *sid)
     a->other_set.iv[0] = (struct gtid_interval){number, number};
     a->kept = a->master_set;
     return gtid_set_subtract(&a->kept, &a->other_set) == 0 && log_in(a) && db_ask_for_rest(a->mysql, &a->kept) &&
-           find_event(a, MYSQL_GTID, MYSQL_TAGGED_GTID) && a->event != NULL;
+           find_event(a, TAIL_UUID_GTID, TAIL_TAGGED_GTID) && a->event != NULL;
 }
 
 /* A server keeps its server_id, but gets a new UUID with each copy. Only the events say whose a UUID was. */
@@ -177,7 +176,7 @@ static int find_own_in_log(struct asking *a)
     for (const struct gtid_sid *sid = a->missing.sids; sid < a->missing.sids + a->missing.sids_n; sid++) {
         if (sid > a->missing.sids && memcmp(sid->uuid, sid[-1].uuid, sizeof(sid->uuid)) == 0) continue;
         if (!find_first_missing(a, sid)) return fail(a);
-        if (bytes_u32(a->event + EVENT_SERVER_ID) == a->q->server_id) return decide(a, HISTORY_OWN);
+        if (bytes_u32(a->event + TAIL_EVENT_SERVER) == a->q->server_id) return decide(a, HISTORY_OWN);
     }
     return 0;
 }

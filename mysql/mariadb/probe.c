@@ -207,7 +207,7 @@ static bool read_channel(struct db_reader *in, uint32_t r, struct view_channel *
     is_whole &= facts_set_position(channel->received, received);
     const char *heartbeats = db_text(in, r, "Slave_received_heartbeats");
     if (!text_to_u64(heartbeats, &channel->heartbeats)) channel->heartbeats = 0;
-    channel->heartbeat_period_ms = facts_ms(db_text(in, r, "Slave_heartbeat_period"));
+    channel->heartbeat_period_ms = (uint32_t)facts_ms(db_text(in, r, "Slave_heartbeat_period"));
     channel->receive_mark = facts_mark(facts_mark(channel->receive_mark, heartbeats), received);
     return is_whole;
 }

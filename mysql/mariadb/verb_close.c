@@ -15,7 +15,7 @@
  * user lock before it acts (script_take_lock()), so the bar can do nothing later (S3). */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
-#include "model/gtid/gtid.h"
+#include "model/position.h"
 #include "mysql/mariadb/verbs.h"
 
 enum { STAGE_BEGUN = 1u << 0, STAGE_SENT = 1u << 1, STAGE_STOOD = 1u << 2, STAGE_EVENTS = 1u << 3,
@@ -61,7 +61,7 @@ static void begin_block(struct script *s)
     maria_need(&s->sql, "SELECT 'PROCESS' AS p UNION SELECT 'CONNECTION ADMIN'");
 }
 
-/* Appends the question whose answer maria_close() needs next (find_set()). */
+/* Appends the question whose answer maria_close() needs next. */
 static void add_set(struct script *s, const char *where)
 {
     text_addf(&s->sql,
@@ -179,29 +179,20 @@ static enum verb_next end_close(struct script *s)
 }
 
 /* Sessions that began after read_only was seen on cannot write. The older ones, which their ids show, must end. */
-static enum verb_next end_the_rest(struct script *s, int set)
+static enum verb_next end_the_rest(struct script *s, struct db_reader in)
 {
     struct verb_run *run = s->run;
 
-    if (set < 0 && (run->stage & STAGE_EVENTS) != 0) return script_done(s);
-    if (set < 0) return end_sessions(s);
+    if (in.set == NULL && (run->stage & STAGE_EVENTS) != 0) return script_done(s);
+    if (in.set == NULL) return end_sessions(s);
     /* end_sessions() restores max_connections, also when no client is left. */
     if (run->mark[MARK_ROOMS] != 0 && script_once(s, STAGE_ROOM)) return end_sessions(s);
     if (run->mark[MARK_LAST_ID] == 0) {
-        if (db_cell_u64(s->result, (unsigned)set, 0, "closed", 0) != 1) return end_sessions(s);
-        run->mark[MARK_LAST_ID] = db_cell_u64(s->result, (unsigned)set, 0, "last_id", 0);
+        if (db_read_u64(&in, 0, "closed", 0) != 1) return end_sessions(s);
+        run->mark[MARK_LAST_ID] = db_read_u64(&in, 0, "last_id", 0);
     }
-    if (db_cell_u64(s->result, (unsigned)set, 0, "sessions_left", 1) == 0) return end_close(s);
+    if (db_read_u64(&in, 0, "sessions_left", 1) == 0) return end_close(s);
     return script_poll(s, "client sessions to end");
-}
-
-/* Finds the answer to add_set(); -1 when the result has none. */
-static int find_set(const struct db_result *result)
-{
-    for (unsigned set = 0; set < result->sets_n; set++) {
-        if (db_cell(result, set, 0, "sessions_left") != NULL) return (int)set;
-    }
-    return -1;
 }
 
 static enum verb_next await_read_only(struct script *s)
@@ -216,32 +207,28 @@ static enum verb_next await_read_only(struct script *s)
  * position is then that of a replica, and only its binlog position shows what it wrote itself. */
 static bool keep_own(struct script *s)
 {
-    struct gtid_pos all, own;
-
-    return gtid_pos_parse(&all, s->facts->executed) == 0 && gtid_pos_parse(&own, s->facts->binlog) == 0 &&
-           gtid_pos_union(&all, &own) == 0 &&
-           gtid_pos_set(&all, s->run->reading.executed, sizeof(s->run->reading.executed));
+    return position_add(FLAVOUR_MARIADB, s->run->reading.executed, s->facts->binlog);
 }
 
 enum verb_next maria_close(struct script *s)
 {
     struct verb_run *run = s->run;
-    int set = find_set(s->result);
+    struct db_reader in = db_reader_of(s->result, "sessions_left");
 
     if (!keep_own(s)) {
         return script_fail(s, "its positions cannot be read: %s and %s", s->facts->executed, s->facts->binlog);
     }
     if (MUTANT(close_by_word)) return script_done(s);
-    if (s->facts->read_only) return end_the_rest(s, set);
+    if (s->facts->read_only) return end_the_rest(s, in);
     if (run->left_ms == 0) return await_read_only(s);
     if (script_once(s, STAGE_BEGUN)) return begin(s);
     if ((run->stage & STAGE_SENT) == 0) return send_bar(s);
     uint64_t since_ms = run->mark[MARK_SENT] - run->left_ms;
-    if (set < 0) return kill_behind_bar(s, since_ms < PATIENCE_MS);
-    bool stands = db_cell_u64(s->result, (unsigned)set, 0, "bars", 0) == 1;
+    if (in.set == NULL) return kill_behind_bar(s, since_ms < PATIENCE_MS);
+    bool stands = db_read_u64(&in, 0, "bars", 0) == 1;
     if (stands) run->stage |= STAGE_STOOD;
     if (run->mark[MARK_ROOMS] == 0) {
-        run->mark[MARK_CONNECTIONS] = db_cell_u64(s->result, (unsigned)set, 0, "connections", 0);
+        run->mark[MARK_CONNECTIONS] = db_read_u64(&in, 0, "connections", 0);
     }
     bool is_full = run->aside_code == TOO_MANY_CONNECTIONS && run->mark[MARK_CONNECTIONS] != 0;
     if (is_full && run->mark[MARK_ROOMS] < ROOMS_MAX) return make_room(s);

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "lib/base/mutant.h"
+#include "model/position.h"
 #include "model/relay_log.h"
 #include "mysql/mariadb/mariadb.h"
 #include "mysql/mariadb/verbs.h"
@@ -127,11 +128,9 @@ static bool is_end(const struct mariadb_relay_log *log, const char *type, const 
 
 static bool end_transaction(struct mariadb_relay_log *log)
 {
-    struct gtid_pos whole, one;
-
-    if (gtid_pos_parse(&whole, log->whole) != 0 || gtid_pos_parse(&one, log->open) != 0) return false;
+    if (!position_add(FLAVOUR_MARIADB, log->whole, log->open)) return false;
     log->open[0] = '\0';
-    return gtid_pos_union(&whole, &one) == 0 && gtid_pos_set(&whole, log->whole, sizeof(log->whole));
+    return true;
 }
 
 /* Reads a page of the relay log. Returns false when the answer does not have the expected shape. */

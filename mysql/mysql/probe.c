@@ -251,7 +251,7 @@ static void read_heartbeats(const struct db_result *result, struct view_channel 
         if (!db_is_name(db_text(&in, r, "heartbeat_channel"), channel->name)) continue;
         channel->heartbeats = db_read_u64(&in, r, "heartbeats", 0);
         channel->receive_mark = facts_mark(channel->receive_mark, db_text(&in, r, "heartbeats"));
-        channel->heartbeat_period_ms = facts_ms(db_text(&in, r, "heartbeat_period"));
+        channel->heartbeat_period_ms = (uint32_t)facts_ms(db_text(&in, r, "heartbeat_period"));
     }
 }
 

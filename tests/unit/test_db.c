@@ -37,9 +37,9 @@ static void keep_cells(void *arg, const struct db_result *r)
     assert_null(db_cell(r, 1, 0, "b"));
     assert_null(db_cell(r, 0, 9, "b"));
     snprintf(cells_b, sizeof(cells_b), "%s", db_cell(r, 0, 1, "B"));
-    cells_n = db_cell_u64(r, 0, 1, "n", 99);
-    assert_int_equal(db_cell_u64(r, 0, 0, "n", 99), 99);
-    assert_int_equal(db_cell_u64(r, 0, 0, "a", 98), 98);
+    cells_n = db_read_u64(&(struct db_reader){.set = r->sets}, 1, "n", 99);
+    assert_int_equal(db_read_u64(&(struct db_reader){.set = r->sets}, 0, "n", 99), 99);
+    assert_int_equal(db_read_u64(&(struct db_reader){.set = r->sets}, 0, "a", 98), 98);
 }
 
 static void cells(void **state)
@@ -416,7 +416,7 @@ static void chain_closed(void *arg)
 static void chain_next(void *arg, const struct db_result *r)
 {
     struct chain *c = arg;
-    if (r->status != DB_OK || db_cell_u64(r, 0, 0, "n", 0) != c->left) c->bad++;
+    if (r->status != DB_OK || db_read_u64(&(struct db_reader){.set = r->sets}, 0, "n", 0) != c->left) c->bad++;
     if (--c->left == 0) {
         forget(c->conn);
         db_close(c->conn, chain_closed, c);
