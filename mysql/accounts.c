@@ -68,7 +68,6 @@ void accounts_write(enum fsm_flavour flavour, const struct account *accounts, un
 {
     const struct flavour *module = flavour_find(flavour);
 
-    MUST(module != NULL);
     for (unsigned i = 0; i < n; i++) {
         if (accounts[i].exists) continue;
         if (accounts[i].stand_in[0] != '\0') create_with_stand_in(&accounts[i], sql);

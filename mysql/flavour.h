@@ -2,8 +2,7 @@
  *
  * Products differ not only in syntax but also in the effects of statements and in the rules for semi-sync, GTIDs and
  * relay logs. So a module writes all SQL that its servers get, and judges their answers. The other folders use
- * flavour_supports(), mysql/probe.h, mysql/survey.h and mysql/verb.h, which find the module of a flavour here. A
- * flavour without a module is refused with a clear text: a flavour is supported completely or not at all. */
+ * mysql/probe.h, mysql/survey.h and mysql/verb.h, which find the module of a flavour here. */
 #ifndef REGENT_MYSQL_FLAVOUR_H
 #define REGENT_MYSQL_FLAVOUR_H
 
@@ -19,7 +18,8 @@ struct flavour {
     /* Settings that every session relies on, run after each connect: a server may have any defaults, and an
      * init_connect. They need no privilege, and limit waits for locks. */
     const char *session_settings;
-    /* As flavour_supports(). */
+    /* True when a server that reports 'version' is supported. Otherwise 'error' gets a sentence for operators that
+     * names what was found and what is supported. */
     bool (*supports)(const char *version, struct text *error);
     /* True for a version that is supported only where an operator asks for it. */
     bool (*is_untested)(const char *version);
@@ -49,11 +49,7 @@ struct flavour {
     void (*outline_of_verb)(const struct verb *verb, const struct view_facts *facts, struct text *sql);
 };
 
-/* The module of a flavour; NULL when this version of Regent has none (yet). Static. */
+/* The module of a flavour, which is not fsm_flavour_none. Static. */
 const struct flavour *flavour_find(enum fsm_flavour flavour);
-
-/* True when a server that reports 'version' is supported as 'flavour'. Otherwise 'error' gets a sentence for operators
- * that names what was found and what is supported. */
-bool flavour_supports(enum fsm_flavour flavour, const char *version, struct text *error);
 
 #endif

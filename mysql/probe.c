@@ -8,17 +8,14 @@ enum { UNKNOWN_VARIABLE = 1193 }; /* Also how MySQL answers the session settings
 
 void probe_write(enum fsm_flavour flavour, struct text *sql)
 {
-    const struct flavour *module = flavour_find(flavour);
-
-    if (module != NULL) module->write_probe(sql);
-    else text_add(sql, PROBE_VERSION); /* The refusal names the version. */
+    flavour_find(flavour)->write_probe(sql);
 }
 
 bool probe_write_again(enum fsm_flavour flavour, const struct view_facts *last, struct text *sql)
 {
     const struct flavour *module = flavour_find(flavour);
 
-    if (module == NULL || module->write_probe_again == NULL) return false;
+    if (module->write_probe_again == NULL) return false;
     module->write_probe_again(last, sql);
     MUST(!sql->cut);
     return true;
@@ -38,18 +35,13 @@ void probe_write_name(const char *cluster, struct text *sql)
 
 void probe_write_binlog(enum fsm_flavour flavour, struct text *sql)
 {
-    const struct flavour *module = flavour_find(flavour);
-
-    if (module != NULL) module->write_binlog_probe(sql);
-    else probe_write(flavour, sql);
+    flavour_find(flavour)->write_binlog_probe(sql);
 }
 
 void probe_write_commits(enum fsm_flavour flavour, struct text *sql)
 {
-    const struct flavour *module = flavour_find(flavour);
-
     probe_write(flavour, sql);
-    if (module != NULL) text_add(sql, module->commits_question);
+    text_add(sql, flavour_find(flavour)->commits_question);
 }
 
 void probe_write_readers(enum fsm_flavour flavour, struct text *sql)
@@ -57,28 +49,22 @@ void probe_write_readers(enum fsm_flavour flavour, struct text *sql)
     const struct flavour *module = flavour_find(flavour);
 
     probe_write(flavour, sql);
-    if (module != NULL && module->readers_question != NULL) text_add(sql, module->readers_question);
-}
-
-static const char *version_of(const struct db_result *result)
-{
-    struct db_reader in = db_reader_of(result, "version");
-
-    return db_read(&in, 0, "version");
+    if (module->readers_question != NULL) text_add(sql, module->readers_question);
 }
 
 bool probe_is_answered(enum fsm_flavour flavour, const struct db_result *result)
 {
     const struct flavour *module = flavour_find(flavour);
 
-    if (result->status != DB_ERROR || module == NULL || module->is_answered == NULL) return result->status == DB_OK;
+    if (result->status != DB_ERROR || module->is_answered == NULL) return result->status == DB_OK;
     return module->is_answered(result);
 }
 
 enum view_outcome probe_read(enum fsm_flavour flavour, const struct db_result *result, struct view_facts *facts,
                              struct text *error)
 {
-    const char *version = version_of(result);
+    struct db_reader in = db_reader_of(result, "version");
+    const char *version = db_read(&in, 0, "version");
 
     *facts = (struct view_facts){0};
     if (flavour == FLAVOUR_MARIADB && version == NULL && result->code == UNKNOWN_VARIABLE) {
@@ -87,7 +73,7 @@ enum view_outcome probe_read(enum fsm_flavour flavour, const struct db_result *r
     }
     if (version != NULL) {
         (void)TEXT_COPY(facts->version, version);
-        facts->supported = flavour_supports(flavour, version, error);
+        facts->supported = flavour_find(flavour)->supports(version, error);
         if (!facts->supported) return VIEW_UNSUPPORTED;
         facts->untested = flavour_find(flavour)->is_untested(version);
     }

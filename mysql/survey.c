@@ -12,10 +12,7 @@ enum { DENIED = 1227 };
 
 void survey_write(enum fsm_flavour flavour, const struct view_facts *facts, struct text *sql)
 {
-    const struct flavour *module = flavour_find(flavour);
-
-    MUST(module != NULL);
-    module->write_survey(facts, sql);
+    flavour_find(flavour)->write_survey(facts, sql);
 }
 
 void survey_end_settings(const struct view_facts *facts, unsigned left_out, struct text *sql)
@@ -98,10 +95,7 @@ bool survey_read(const struct db_result *result, const struct view_facts *facts,
 
 void survey_write_tables(enum fsm_flavour flavour, struct text *sql)
 {
-    const struct flavour *module = flavour_find(flavour);
-
-    MUST(module != NULL);
-    text_add(sql, module->tables_question);
+    text_add(sql, flavour_find(flavour)->tables_question);
 }
 
 static void read_tables(const struct db_result *result, const char *n, const char *first, struct survey_tables *tables)
@@ -145,10 +139,7 @@ void survey_read_managed(const struct db_result *result, struct survey *survey)
 
 void survey_write_login(enum fsm_flavour flavour, enum survey_account account, struct text *sql)
 {
-    const struct flavour *module = flavour_find(flavour);
-
-    MUST(module != NULL);
-    module->write_login(account, sql);
+    flavour_find(flavour)->write_login(account, sql);
 }
 
 void survey_read_login(const struct db_result *result, struct survey_login *login)

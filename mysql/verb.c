@@ -2,7 +2,6 @@
 #include "mysql/verb.h"
 
 #include "mysql/flavour.h"
-#include "mysql/probe.h"
 #include "mysql/verbs/verbs.h"
 
 void verb_begin(struct verb_run *run, const struct verb *verb, enum fsm_flavour flavour, const char *repl_user,
@@ -19,26 +18,9 @@ void verb_begin(struct verb_run *run, const struct verb *verb, enum fsm_flavour 
     };
 }
 
-/* For a flavour without a module: asks the server for its version, which the refusal names. */
-static enum verb_next refuse(struct verb_run *run, const struct db_result *result)
-{
-    struct text sql = TEXT_ON(run->sql), error = TEXT_ON(run->outcome.error);
-    struct view_facts facts;
-
-    if (result == NULL && run->left_ms > 0) {
-        probe_write(run->flavour, &sql);
-        return VERB_SEND;
-    }
-    if (result != NULL) (void)probe_read(run->flavour, result, &facts, &error);
-    else text_add(&error, "not in time: nothing was sent");
-    run->outcome.state = VERB_STATE_FAILED;
-    return VERB_END;
-}
-
 enum verb_next verb_next(struct verb_run *run, const struct db_result *result)
 {
-    const struct flavour *module = flavour_find(run->flavour);
-    enum verb_next next = module != NULL ? script_next(module->dialect, run, result) : refuse(run, result);
+    enum verb_next next = script_next(flavour_find(run->flavour)->dialect, run, result);
 
     run->asks_source = next == VERB_SEND_TO_SOURCE;
     return next;
