@@ -71,7 +71,6 @@ struct survey {
     uint32_t retries_n;   /* MySQL: attempts of its only receiver to connect; 0: no limit, or not known. */
     bool is_managed;      /* It was enrolled, and no `cluster remove` has released it. */
     struct view_privileged privileged;
-    bool replicas_known; /* The account may list them. */
     uint8_t replicas_n;
     struct survey_replica replicas[SURVEY_REPLICAS_MAX];
     uint8_t hosts_n; /* Hosts that receive its binary log now. */

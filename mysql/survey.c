@@ -51,7 +51,6 @@ static void read_replicas(const struct db_result *result, struct survey *survey)
 {
     struct db_reader in = db_reader_of(result, "Server_id"), hosts = db_reader_of(result, "fed_host");
 
-    survey->replicas_known = in.set != NULL;
     for (uint32_t r = 0; in.set != NULL && r < in.set->rows_n && r < SURVEY_REPLICAS_MAX; r++) {
         struct survey_replica *replica = &survey->replicas[survey->replicas_n++];
         replica->server_id = db_read_u32(&in, r, "Server_id");

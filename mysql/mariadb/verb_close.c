@@ -76,7 +76,7 @@ static void kill_clients(struct script *s, const char *where)
     char ordered[FSM_TEXT_SIZE * 2];
     struct text text = TEXT_ON(ordered);
 
-    text_addf(&text, "%s ORDER BY IFNULL(STATE, '') = 'Waiting for semi-sync ACK from slave'", where);
+    text_addf(&text, "%s%s", where, s->dialect->sessions.order);
     MUST(!text.cut);
     script_guard(s);
     script_kill(s, ordered);

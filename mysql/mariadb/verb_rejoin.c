@@ -32,11 +32,10 @@ static void add_unchanged(struct script *s)
 
 static void set_to_target(struct script *s, const char *variable)
 {
-    char value[2 * FSM_GTID_SIZE + 2];
-    struct text text = TEXT_ON(value);
-
-    text_add_sql(&text, s->run->verb.target);
-    script_set_global(s, variable, value);
+    script_guard(s);
+    text_addf(&s->sql, "SET GLOBAL %s = ", variable);
+    text_add_sql(&s->sql, s->run->verb.target);
+    text_add(&s->sql, ";\n");
 }
 
 static enum verb_next set_position(struct script *s)

@@ -29,7 +29,7 @@ static void set_good(struct survey *s)
         [SETTING_BUFFER_POOL] = "16777216", [SETTING_HOSTNAME] = "db1",     [SETTING_GALERA] = "OFF",
         [SETTING_BINLOG_ENGINE] = "",      [SETTING_WORKERS] = "8",
     };
-    *s = (struct survey){.set = true, .tables_known = true, .replicas_known = true, .reader = "'a'@'%'"};
+    *s = (struct survey){.set = true, .tables_known = true, .reader = "'a'@'%'"};
     for (unsigned i = 0; i < SETTINGS_SURVEYED_N; i++) {
         if (values[i] == NULL) continue;
         s->settings[i] = (struct survey_value){.known = true, .origin = SURVEY_ORIGIN_FILE};
