@@ -28,11 +28,9 @@ static bool may_begin(const struct work *w)
 
 static bool propose(struct work *w, unsigned k, const char *verdict)
 {
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_COUNT);
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_COUNT, FSM_SERVER_NONE, w->cluster->master, verdict);
     struct text evidence = TEXT_ON(b->evidence);
-    b->to = w->cluster->master;
     b->k = (uint8_t)k;
-    (void)TEXT_COPY(b->verdict, verdict);
     text_addf(&evidence, "%s: its count is %u, %u commits wait\nackers that work: ", work_name(w, b->to),
               facts_of(w, b->to)->mysql.acks_n, facts_of(w, b->to)->wait_sessions);
     work_names(&evidence, w->cluster, ackers_working(w));

@@ -103,11 +103,8 @@ static const char *find_cause(const struct work *w, const struct fsm_reign *reig
 static void propose(struct work *w, uint8_t acker, const char *cause)
 {
     const struct view_facts *m = facts_of(w, w->cluster->master), *f = facts_of(w, acker);
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW);
-    b->from = acker;
-    b->to = w->cluster->master;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW, acker, w->cluster->master, cause);
     b->acker = cause == surplus || cause == stranger ? FSM_SERVER_NONE : acker;
-    (void)TEXT_COPY(b->verdict, cause);
     struct text evidence = TEXT_ON(b->evidence);
     text_addf(&evidence, "%s: receives from %s up to %s, its semi-sync is %s\n%s: open, at %s, %u commits wait",
               work_name(w, acker), work_name(w, b->to), f->channels[0].received, f->replica_on ? "on" : "off",

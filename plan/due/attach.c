@@ -165,10 +165,8 @@ bool attach_is_urgent(const struct work *w)
 static void propose(struct work *w, uint8_t server, const char *verdict)
 {
     uint8_t backup = w->cluster->backup;
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ATTACH);
-    b->to = w->cluster->master;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ATTACH, FSM_SERVER_NONE, w->cluster->master, verdict);
     b->acker = server;
-    (void)TEXT_COPY(b->verdict, verdict);
     struct text evidence = TEXT_ON(b->evidence);
     if (backup != FSM_SERVER_NONE) {
         text_addf(&evidence, "%s: the backup, %s\n", work_name(w, backup),

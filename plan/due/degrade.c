@@ -104,9 +104,8 @@ bool degrade_begin(struct work *w)
     if (is_old || work_backs_off(w, PLAN_DEGRADE)) return false;
     MARK(degrade_begins);
     struct diagnosis *d = &w->update->diagnosis;
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_DEGRADE);
-    b->to = w->cluster->master;
-    (void)TEXT_COPY(b->verdict, diagnosis_name(d->row));
+    const char *verdict = diagnosis_name(d->row);
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_DEGRADE, FSM_SERVER_NONE, w->cluster->master, verdict);
     diagnose_describe(w->cluster, w->in->view, d);
     (void)TEXT_COPY(b->evidence, d->evidence);
     WORK_WHY(w, "commits on %s wait, and no acker is there: it continues without one", work_name(w, b->to));

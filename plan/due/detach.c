@@ -82,10 +82,7 @@ bool detach_begin(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_surplus(w, reign, i) || repair_pauses(w, PLAN_DETACH, i, RETRY_MS, true)) continue;
         if (!detach_is_possible(w, i)) continue;
-        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_DETACH);
-        b->from = i;
-        b->to = w->cluster->master;
-        (void)TEXT_COPY(b->verdict, find_verdict(w, i));
+        (void)work_begin(w, PLAN_DETACH, i, w->cluster->master, find_verdict(w, i));
         WORK_WHY(w, "%s is to leave the ackers", work_name(w, i));
         return true;
     }

@@ -427,11 +427,8 @@ static void propose(struct work *w, uint8_t server)
     uint8_t master = w->cluster->master;
     bool is_acker = is_to_acknowledge(w, server);
     const char *cause = NULL;
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW);
-    b->from = server;
-    b->to = master;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW, server, master, find_cause(w, server, &cause));
     b->acker = is_acker ? server : FSM_SERVER_NONE;
-    (void)TEXT_COPY(b->verdict, find_cause(w, server, &cause));
     struct text evidence = TEXT_ON(b->evidence);
     bool is_receiving = is_held_up(w, facts_of(w, server)) || has_old_address(w, facts_of(w, server));
     text_addf(&evidence, "%s: closed, %s%s; executed %s\n%s: open, %s\n", work_name(w, server),

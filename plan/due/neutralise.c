@@ -238,10 +238,8 @@ static enum resume find_resume(const struct work *w, uint8_t server, bool is_los
 
 static void propose(struct work *w, uint8_t server, bool is_lost)
 {
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_NEUTRALISE);
-    b->from = server;
-    b->to = w->cluster->master;
-    (void)TEXT_COPY(b->verdict, verdicts[is_lost][find_resume(w, server, is_lost)]);
+    const char *verdict = verdicts[is_lost][find_resume(w, server, is_lost)];
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_NEUTRALISE, server, w->cluster->master, verdict);
     struct text evidence = TEXT_ON(b->evidence);
     text_addf(&evidence, "%s: ", work_name(w, server));
     errant_add_of(w, server, &evidence);

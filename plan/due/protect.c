@@ -79,10 +79,8 @@ bool protect_begin(struct work *w)
     if (acker == FSM_SERVER_NONE) return false;
     MARK(protect_begins);
     if (!fsm_set_has(reign->ackers, acker)) MARK(protect_by_another);
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_PROTECT);
-    b->to = w->cluster->master;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_PROTECT, FSM_SERVER_NONE, w->cluster->master, "acker-ready");
     b->acker = acker;
-    (void)TEXT_COPY(b->verdict, "acker-ready");
     struct text evidence = TEXT_ON(b->evidence);
     text_addf(&evidence, "%s: follows, and has received %s\n%s: open, at %s\n", work_name(w, acker),
               facts_of(w, acker)->channels[0].received, work_name(w, b->to), facts_of(w, b->to)->binlog);

@@ -172,12 +172,11 @@ static bool is_leader_late(const struct work *w)
 static void propose(struct work *w)
 {
     struct diagnosis *d = &w->update->diagnosis;
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_REOPEN);
+    const char *verdict = is_planned(w) ? planned : diagnosis_name(d->row);
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_REOPEN, w->cluster->master, w->cluster->master, verdict);
     MARK(restarted_reopens);
-    b->from = b->to = w->cluster->master;
     b->acker = find_acker(w);
     b->partners = find_partners(w, b->acker);
-    (void)TEXT_COPY(b->verdict, is_planned(w) ? planned : diagnosis_name(d->row));
     diagnose_describe(w->cluster, w->in->view, d);
     struct text evidence = diagnose_begin_evidence(w->in->state, w->cluster, w->in->view, b->evidence);
     text_add(&evidence, d->evidence);

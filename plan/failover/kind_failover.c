@@ -30,11 +30,9 @@ void failover_propose(struct work *w, uint8_t to, uint8_t acker)
     MUST(to < w->cluster->servers_n);
     MUST(acker != to); /* An acknowledgement is a copy on another server. */
     struct diagnosis *d = &w->update->diagnosis;
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FAILOVER);
-    b->from = w->cluster->master;
-    b->to = to;
+    const char *verdict = d->acts ? diagnosis_name(d->row) : GATE_OPEN_SUCCESSOR;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FAILOVER, w->cluster->master, to, verdict);
     b->acker = acker;
-    (void)TEXT_COPY(b->verdict, d->acts ? diagnosis_name(d->row) : GATE_OPEN_SUCCESSOR);
     diagnose_describe(w->cluster, w->in->view, d);
     struct text evidence = diagnose_begin_evidence(w->in->state, w->cluster, w->in->view, b->evidence);
     stopped_add_ackers(w, &evidence);

@@ -47,11 +47,8 @@ bool fence_begin(struct work *w)
     if (w->update->diagnosis.row != DIAGNOSIS_OK && !is_awaited) return false;
     if (work_backs_off(w, PLAN_FOLLOW)) return !is_awaited;
     MARK(fence_lost);
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW);
-    b->from = server;
-    b->to = w->cluster->master;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW, server, w->cluster->master, "fence-lost");
     b->acker = fsm_set_has(fsm_reign_awaited(w->cluster, reign), server) ? server : FSM_SERVER_NONE;
-    (void)TEXT_COPY(b->verdict, "fence-lost");
     (void)TEXT_COPY(b->evidence, "the table regent.fence is missing: it was dropped, or the server was rebuilt\n");
     WORK_WHY(w, "%s: the table regent.fence is missing, so it is created again", work_name(w, server));
     return true;

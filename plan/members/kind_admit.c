@@ -92,10 +92,7 @@ static bool begin(struct work *w)
         if (!is_waiting(w, i) || returning_is_held(w->in, i)) continue;
         if (find_problem(w, i) != NULL || is_pausing(w, i)) continue;
         MARK(admit_begins);
-        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ADMIT);
-        b->from = i;
-        b->to = w->cluster->master;
-        (void)TEXT_COPY(b->verdict, "new-server");
+        (void)work_begin(w, PLAN_ADMIT, i, w->cluster->master, "new-server");
         WORK_WHY(w, "%s replicates from %s and is configured as required: it becomes a member", work_name(w, i),
                  work_name(w, w->cluster->master));
         return true;

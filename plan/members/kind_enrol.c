@@ -141,10 +141,9 @@ void enrol_begin(struct work *w)
         return;
     }
     if (is_left_to_protect(w, master)) acker = FSM_SERVER_NONE;
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ENROL);
-    b->to = master;
+    const char *verdict = diagnosis_name(w->update->diagnosis.row);
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ENROL, FSM_SERVER_NONE, master, verdict);
     list_ackers(w, b, acker);
-    (void)TEXT_COPY(b->verdict, diagnosis_name(w->update->diagnosis.row));
     diagnose_describe(w->cluster, w->in->view, &w->update->diagnosis);
     (void)TEXT_COPY(b->evidence, w->update->diagnosis.evidence);
     WORK_WHY(w, "%s is as declared: the cluster is adopted", work_name(w, master));

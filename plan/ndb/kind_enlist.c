@@ -22,9 +22,7 @@ const char *enlist_obstacle(const struct fsm_cluster *cluster, uint8_t server, c
 
 static void propose(struct work *w, uint8_t server, const char *verdict)
 {
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ENLIST);
-    b->from = server;
-    (void)TEXT_COPY(b->verdict, verdict);
+    (void)work_begin(w, PLAN_ENLIST, server, FSM_SERVER_NONE, verdict);
     WORK_WHY(w, "%s: %s", work_name(w, server), verdict);
 }
 

@@ -56,11 +56,8 @@ static bool propose(struct work *w, const struct ndb_choice *choice)
     if (!is_read) w->update->wake_ms = WORK_WAKE_MS;
     if (!is_read) w->update->diagnosis.suspicious = true;
     if (!is_read || pauses(w, choice)) return false;
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ROUTE);
-    b->from = choice->from;
-    b->to = choice->to;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ROUTE, choice->from, choice->to, choice->verdict);
     b->link = choice->link;
-    (void)TEXT_COPY(b->verdict, choice->verdict);
     WORK_WHY(w, "a link of %s is changed (%s)", w->cluster->name, choice->verdict);
     return true;
 }

@@ -32,11 +32,8 @@ static bool begin(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_due(w, i)) continue;
         MARK(account_begins);
-        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ACCOUNT);
-        b->from = i;
-        b->to = w->cluster->master;
+        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ACCOUNT, i, w->cluster->master, "shared-account");
         if (follow_is_to_acknowledge(w, i)) b->acker = i;
-        (void)TEXT_COPY(b->verdict, "shared-account");
         WORK_WHY(w, "%s is to replicate as %s", work_name(w, i), w->in->view->own_users[i]);
         return true;
     }

@@ -47,9 +47,8 @@ bool close_begin(struct work *w)
         if (sick_cannot_close(w->cluster, w->in->view, i)) continue;
         if (work_backs_off(w, PLAN_CLOSE)) return true;
         MARK(close_begins);
-        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_CLOSE);
-        b->from = i;
-        (void)TEXT_COPY(b->verdict, is_open ? "open-stranger" : "events-run");
+        const char *verdict = is_open ? "open-stranger" : "events-run";
+        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_CLOSE, i, FSM_SERVER_NONE, verdict);
         struct text evidence = TEXT_ON(b->evidence);
         text_addf(&evidence, "%s: %s, but %s is the master of epoch %llu\n", work_name(w, i),
                   is_open ? "answers and is writable" : "runs scheduled events", work_name(w, w->cluster->master),

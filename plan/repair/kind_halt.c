@@ -24,9 +24,7 @@ static bool begin(struct work *w)
     if (w->update->diagnosis.row != DIAGNOSIS_OK || !follow_has_master(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_due(w, i)) continue;
-        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_HALT);
-        b->from = i;
-        (void)TEXT_COPY(b->verdict, "not-comparable");
+        (void)work_begin(w, PLAN_HALT, i, FSM_SERVER_NONE, "not-comparable");
         WORK_WHY(w, "%s may have lost rows, and cannot be compared: it stops replicating", work_name(w, i));
         return true;
     }

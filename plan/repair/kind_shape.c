@@ -77,10 +77,7 @@ static bool begin(struct work *w)
         work_look_again(w);
         if (!work_is_read_since(w, i) || repair_pauses(w, PLAN_SHAPE, i, RETRY_MS, true)) continue;
         if (wanted == w->cluster->master) MARK(shape_to_master);
-        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_SHAPE);
-        b->from = i;
-        b->to = wanted;
-        (void)TEXT_COPY(b->verdict, "other-source");
+        (void)work_begin(w, PLAN_SHAPE, i, wanted, "other-source");
         WORK_WHY(w, "%s is to follow %s instead of %s", work_name(w, i), work_name(w, wanted), work_name(w, source));
         return true;
     }

@@ -110,10 +110,8 @@ static bool begin(struct work *w)
         const char *cause = find_cause(w, i);
         if (cause == NULL || !work_is_read_since(w, i)) continue;
         if (repair_pauses(w, PLAN_TUNE, i, RETRY_MS, true) || repair_pauses(w, PLAN_TUNE, i, AGAIN_MS, false)) continue;
-        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_TUNE);
+        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_TUNE, i, FSM_SERVER_NONE, cause);
         struct text evidence = TEXT_ON(b->evidence);
-        b->from = i;
-        (void)TEXT_COPY(b->verdict, cause);
         add_evidence(w, i, cause, &evidence);
         WORK_WHY(w, "a setting of %s is corrected (%s)", work_name(w, i), cause);
         return true;

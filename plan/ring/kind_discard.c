@@ -20,9 +20,7 @@ enum { GIVE_UP_MS = 30000, DRAIN_MS = 2000, RETRY_MS = 2000 };
 void discard_begin(struct work *w)
 {
     if (repair_pauses(w, PLAN_DISCARD, w->cluster->master, RETRY_MS, true) && w->cluster->ring.is_undoing) return;
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_DISCARD);
-    b->from = w->cluster->master;
-    (void)TEXT_COPY(b->verdict, "policy-discard");
+    (void)work_begin(w, PLAN_DISCARD, w->cluster->master, FSM_SERVER_NONE, "policy-discard");
 }
 
 static const struct fsm_salvage *saved_of(const struct work *w)

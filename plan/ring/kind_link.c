@@ -52,10 +52,8 @@ static bool propose(struct work *w, uint8_t server, const struct fsm_link *aim, 
 {
     if (!work_is_read_since(w, server)) w->update->wake_ms = WORK_WAKE_MS;
     if (!work_is_read_since(w, server) || pauses(w, server, aim)) return false;
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_LINK);
-    b->from = server;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_LINK, server, FSM_SERVER_NONE, verdict);
     b->link = *aim;
-    (void)TEXT_COPY(b->verdict, verdict);
     WORK_WHY(w, "a link of %s is changed (%s)", work_name(w, server), verdict);
     return true;
 }

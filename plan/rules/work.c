@@ -225,14 +225,18 @@ struct fsm_command *work_propose(struct work *w, enum fsm_command_kind kind)
     return c;
 }
 
-struct fsm_cmd_plan_begin *work_begin(struct work *w, enum fsm_plan_kind kind)
+struct fsm_cmd_plan_begin *work_begin(struct work *w, enum fsm_plan_kind kind, uint8_t from, uint8_t to,
+                                      const char *verdict)
 {
     MUST(w->plan == NULL); /* A cluster runs one plan at a time. */
     struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
     (void)TEXT_COPY(b->cluster, w->cluster->name);
     b->kind = kind;
     b->epoch = w->cluster->epoch;
-    b->from = b->to = b->acker = FSM_SERVER_NONE;
+    b->from = from;
+    b->to = to;
+    b->acker = FSM_SERVER_NONE;
+    (void)TEXT_COPY(b->verdict, verdict);
     return b;
 }
 

@@ -74,8 +74,9 @@ int64_t work_step_ms(const struct work *w);
 
 /* An empty command of 'kind', to be proposed. */
 struct fsm_command *work_propose(struct work *w, enum fsm_command_kind kind);
-/* Proposes to begin a plan under the cluster's epoch. The caller adds its servers, verdict and evidence. */
-struct fsm_cmd_plan_begin *work_begin(struct work *w, enum fsm_plan_kind kind);
+/* Proposes to begin a plan under the cluster's epoch. The caller adds its ackers and evidence. */
+struct fsm_cmd_plan_begin *work_begin(struct work *w, enum fsm_plan_kind kind, uint8_t from, uint8_t to,
+                                      const char *verdict);
 /* Proposes to end the current step and to continue with 'next', with the plan's choices as they are. */
 struct fsm_cmd_plan_step *work_advance(struct work *w, enum fsm_step next);
 /* Proposes to end the running plan as failed. Returns the empty reason, to be filled with what to do. */

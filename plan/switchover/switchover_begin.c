@@ -198,12 +198,10 @@ bool switchover_begin_back(struct work *w)
     }
     if (fsm_set_count(last->partners) + 1 != fsm_acks(w->cluster->acks_n)) return false;
     if (!is_closed_at(w, last->to, last->target) || !is_closed_at(w, last->from, last->target)) return false;
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_SWITCHOVER);
-    b->from = b->acker = last->to;
-    b->to = last->from;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_SWITCHOVER, last->to, last->from, FSM_SWITCH_BACK);
+    b->acker = last->to;
     b->partners = last->partners;
     b->by_operator = true; /* It ends what an operator began, so no brake holds it. */
-    (void)TEXT_COPY(b->verdict, FSM_SWITCH_BACK);
     WORK_WHY(w, "%s could not be opened: %s takes over again", work_name(w, b->from), work_name(w, b->to));
     return true;
 }
