@@ -9,6 +9,7 @@
 #include "lib/base/mark.h"
 #include "model/words.h"
 #include "plan/due/protect.h"
+#include "plan/due/repair.h"
 #include "plan/rules/kind.h"
 
 enum { GIVE_UP_MS = 5000 }; /* Of the plan. */
@@ -16,7 +17,6 @@ enum { GIVE_UP_MS = 5000 }; /* Of the plan. */
 static void step(struct work *w)
 {
     uint8_t master = w->plan->to;
-    const struct verb_outcome *o = work_outcome(w, master, VERB_ATTACHED);
     if (work_is_done(w, master, VERB_ATTACHED)) {
         (void)work_advance(w, STEP_DONE);
         return;
@@ -26,7 +26,7 @@ static void step(struct work *w)
         MARK(degrade_given_up);
         WORK_FAIL(w, not_degraded, work_name(w, master),
                   words_for(words_speaker(w->cluster, w->in->view, master), WORD_SOURCE_ENABLED),
-                  o != NULL && o->error[0] != '\0' ? o->error : "no answer");
+                  repair_error(w, master, VERB_ATTACHED));
         return;
     }
     struct verb *v = work_ask(w, master, VERB_ATTACHED);

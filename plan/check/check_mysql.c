@@ -73,8 +73,7 @@ static const char *find_wait(const struct checked *c, unsigned step)
 void findings_describe_gtid_mode(const struct checked *c, uint8_t server, struct check_finding *f)
 {
     unsigned step = count_steps(c, server);
-    f->sql[0] = f->option[0] = '\0';
-    f->why = setting_of(SETTING_GTID_MODE)->finding;
+    findings_withhold(f, setting_of(SETTING_GTID_MODE)->finding);
     if (f->level == CHECK_OK || step == STEPS_N) return;
     const struct survey_value *mode = value_of(c, server, SETTING_GTID_MODE);
     if (mode->known) (void)TEXT_COPY(f->is, mode->value);
@@ -131,8 +130,7 @@ void findings_describe_format(const struct checked *c, uint8_t server, struct ch
     const struct view_facts *facts = findings_facts(c, server);
     const char *replica = words_for(facts, WORD_REPLICA);
     if (feeds_statement_replica(c, server)) {
-        f->sql[0] = f->option[0] = '\0';
-        f->why = "change its replicas first: with STATEMENT they stop at a change that is logged as rows";
+        findings_withhold(f, "change its replicas first: with STATEMENT they stop at a change that is logged as rows");
         return;
     }
     if (facts->channels_n + facts->outside_n == 0) return;

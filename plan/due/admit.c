@@ -320,8 +320,8 @@ unsigned admit_parts(enum admit_point point)
 
 static const struct view_channel *channel_between(const struct work *w, uint8_t source, uint8_t server)
 {
-    return evidence_channel(&evidence_self(w->in->view, server)->facts, w->cluster->servers[source].address,
-                            evidence_self(w->in->view, source)->facts.server_id);
+    return evidence_channel(facts_of(w, server), w->cluster->servers[source].address,
+                            facts_of(w, source)->server_id);
 }
 
 const struct view_channel *admit_channel(const struct work *w, uint8_t server, uint8_t master)
@@ -338,8 +338,8 @@ const char *admit_problem(const struct work *w, enum admit_point point, uint8_t 
 {
     MUST(point < ADMIT_POINTS_N);
     struct judged j = {.w = w, .server = server};
-    j.f = &evidence_self(w->in->view, server)->facts;
-    j.m = &evidence_self(w->in->view, master)->facts;
+    j.f = facts_of(w, server);
+    j.m = facts_of(w, master);
     j.ch = admit_channel(w, server, master);
     if (rules[point].judge == NULL) return proof_setting_problem(j.f, rules[point].proof);
     return rules[point].judge(&j);
@@ -349,7 +349,7 @@ bool admit_may_adjust(const struct work *w, uint8_t server)
 {
     bool is_waited_for = w->cluster->durability == DURABILITY_LOSSLESS &&
                          w->cluster->servers[server].declared == ROLE_BACKUP;
-    return !is_waited_for && evidence_self(w->in->view, server)->facts.outside_n == 0;
+    return !is_waited_for && facts_of(w, server)->outside_n == 0;
 }
 
 const char *admit_first(const struct work *w, unsigned parts, uint8_t server, uint8_t master)

@@ -25,8 +25,7 @@ static bool has_hope(const struct work *w, const struct fsm_reign *reign)
 {
     bool is_young = facts_of(w, reign->master)->stalled_ms < HOPE_MS;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        const struct fsm_server *s = &w->cluster->servers[i];
-        bool is_usable = s->state == SERVER_MEMBER && !s->maintenance;
+        bool is_usable = work_may_touch(w, i);
         if (!fsm_set_has(reign->ackers, i) || !is_usable || !evidence_reached(w->cluster, w->in->view, i)) continue;
         if (is_young || degrade_awaits_parts(w, i)) return true;
     }

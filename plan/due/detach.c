@@ -66,7 +66,7 @@ static bool is_surplus(const struct work *w, const struct fsm_reign *reign, uint
 static const char *find_verdict(const struct work *w, uint8_t server)
 {
     if (!fsm_set_has(choose_reached(w), server)) return STOPPED_LOST_VERDICT;
-    const struct view_channel *ch = &evidence_self(w->in->view, server)->facts.channels[0];
+    const struct view_channel *ch = &facts_of(w, server)->channels[0];
     if (ch->io != VIEW_IO_NO) return ch->applier ? DETACH_SURPLUS_VERDICT : STOPPED_APPLIER_VERDICT;
     if (stopped_by_hand(w, server)) return "acker-stopped";
     if (stopped_awaits_repointing(w, server)) MARK(detach_of_unpointed);

@@ -313,7 +313,7 @@ static bool is_attached(const struct work *w, uint8_t server)
 }
 
 /* True when it is in A, and too few others of A are attached. */
-static bool is_to_acknowledge(const struct work *w, uint8_t server)
+bool follow_is_to_acknowledge(const struct work *w, uint8_t server)
 {
     const struct fsm_reign *reign = follow_reign_of_acker(w, server);
     unsigned others = 0;
@@ -425,7 +425,7 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
 static void propose(struct work *w, uint8_t server)
 {
     uint8_t master = w->cluster->master;
-    bool is_acker = is_to_acknowledge(w, server);
+    bool is_acker = follow_is_to_acknowledge(w, server);
     const char *cause = NULL;
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW, server, master, find_cause(w, server, &cause));
     b->acker = is_acker ? server : FSM_SERVER_NONE;
@@ -448,19 +448,15 @@ bool follow_has_master(const struct work *w)
     return follow_is_master_open(w) && is_sole_reign(w);
 }
 
-bool follow_is_to_acknowledge(const struct work *w, uint8_t server)
-{
-    return is_to_acknowledge(w, server);
-}
-
 bool follow_begin(struct work *w)
 {
     uint8_t best = FSM_SERVER_NONE;
     if (!follow_has_master(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_due(w, i)) continue;
-        if (is_to_acknowledge(w, i)) MARK(follow_acker);
-        if (best == FSM_SERVER_NONE || (is_to_acknowledge(w, i) && !is_to_acknowledge(w, best))) best = i;
+        bool is_acker = follow_is_to_acknowledge(w, i);
+        if (is_acker) MARK(follow_acker);
+        if (best == FSM_SERVER_NONE || (is_acker && !follow_is_to_acknowledge(w, best))) best = i;
     }
     if (best == FSM_SERVER_NONE || MUTANT(never_follows)) return false;
     MARK(follow_begins);

@@ -24,7 +24,7 @@ const char *received_error(const struct work *w, uint8_t server)
 
 bool received_before_restart(const struct work *w, uint8_t server)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     if (!traits_of(w->cluster)->restart_keeps_relay_log) return false;
     return f->channels_n == 1 && relay_log_may_be_torn(&f->channels[0]);
 }
@@ -33,9 +33,9 @@ void received_allow_refetch(const struct work *w, struct verb *verb)
 {
     if (verb == NULL || !received_before_restart(w, verb->server)) return;
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
-    uint64_t started_s = evidence_self(w->in->view, verb->server)->facts.started_s;
+    uint64_t started_s = facts_of(w, verb->server)->started_s;
     /* A CHANGE by hand looks like a restart, and the proof would still count on that relay log. */
     if (reign->lossless && reign->started_s[verb->server] == started_s) return;
     verb->may_refetch = true;
-    work_target(verb, evidence_self(w->in->view, w->cluster->master)->facts.binlog);
+    work_target(verb, facts_of(w, w->cluster->master)->binlog);
 }

@@ -15,7 +15,7 @@ enum {
 const struct view_channel *repair_receiver(const struct work *w, uint8_t server)
 {
     if (!evidence_reached(w->cluster, w->in->view, server)) return NULL;
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
     if (f->channels_n != 1 || !f->read_only || !text_equal(f->identity, w->cluster->servers[server].identity)) {
         return NULL;
@@ -32,7 +32,7 @@ bool repair_has_no_lag(const struct view_facts *facts)
 
 bool repair_is_current(const struct work *w, uint8_t server)
 {
-    return repair_has_received(w, server, INT64_MAX) && repair_has_no_lag(&evidence_self(w->in->view, server)->facts);
+    return repair_has_received(w, server, INT64_MAX) && repair_has_no_lag(facts_of(w, server));
 }
 
 bool repair_has_received(const struct work *w, uint8_t server, int64_t within_ms)
@@ -52,7 +52,7 @@ bool repair_has_received(const struct work *w, uint8_t server, int64_t within_ms
 /* The binary log of a restored server lacks the domains that have been idle since. */
 bool repair_can_serve(const struct work *w, uint8_t source, const char *position)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, source)->facts;
+    const struct view_facts *f = facts_of(w, source);
     return position_contains(w->cluster->flavour, f->binlog, position) ||
            position_contains(w->cluster->flavour, f->executed, position);
 }
@@ -60,7 +60,7 @@ bool repair_can_serve(const struct work *w, uint8_t source, const char *position
 bool repair_is_attached(const struct work *w, uint8_t server)
 {
     return repair_receiver(w, server) != NULL && w->cluster->servers[server].state == SERVER_MEMBER &&
-           evidence_self(w->in->view, server)->facts.replica_on;
+           facts_of(w, server)->replica_on;
 }
 
 bool repair_is_lost(const struct work *w, uint8_t server)

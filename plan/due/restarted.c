@@ -97,7 +97,7 @@ static bool is_taken_over(const struct work *w)
 }
 
 /* Why the master must not be opened in its epoch: a static text, or NULL. */
-static const char *find_obstacle(const struct work *w)
+const char *restarted_obstacle(const struct work *w)
 {
     const struct fsm_cluster *c = w->cluster;
     const struct view_facts *f = facts_of(w, c->master);
@@ -210,7 +210,7 @@ bool restarted_begin(struct work *w)
         return true;
     }
     const struct fsm_plan *failed = find_failed(w);
-    if (find_obstacle(w) != NULL || (failed != NULL && work_since_ms(w, failed) < LATELY_MS)) return false;
+    if (restarted_obstacle(w) != NULL || (failed != NULL && work_since_ms(w, failed) < LATELY_MS)) return false;
     if (keeps_restarting(w) && !is_planned(w)) return false;
     propose(w);
     return true;
@@ -218,13 +218,9 @@ bool restarted_begin(struct work *w)
 
 void restarted_begin_anyway(struct work *w)
 {
-    if (w->update->propose || !is_restarted(w) || is_early(w) || has_unprobed(w) || find_obstacle(w) != NULL) return;
+    if (w->update->propose || !is_restarted(w) || is_early(w) || has_unprobed(w)) return;
+    if (restarted_obstacle(w) != NULL) return;
     if (!repair_pauses(w, PLAN_REOPEN, w->cluster->master, RETRY_MS, true)) propose(w);
-}
-
-const char *restarted_obstacle(const struct work *w)
-{
-    return find_obstacle(w);
 }
 
 bool restarted_lacks_acker(const struct work *w)
@@ -236,7 +232,7 @@ bool restarted_lacks_acker(const struct work *w)
 
 void restarted_return(struct work *w, bool opens)
 {
-    const char *obstacle = find_obstacle(w);
+    const char *obstacle = restarted_obstacle(w);
     work_look_again(w);
     if (obstacle != NULL) WORK_WHY(w, "%s cannot return: %s", work_name(w, w->cluster->master), obstacle);
     if (obstacle != NULL || has_unprobed(w) || !work_is_read_since(w, w->cluster->master)) return;
@@ -250,7 +246,7 @@ void restarted_report(const struct fsm_state *state, uint8_t cluster, const stru
     const struct plan_input in = {.state = state, .cluster = cluster, .view = view};
     const struct work w = {.in = &in, .cluster = &state->clusters[cluster]};
     if (state->version < 2 || view == NULL) return;
-    const char *obstacle = find_obstacle(&w);
+    const char *obstacle = restarted_obstacle(&w);
     if (obstacle != NULL) text_addf(t, "; it is not opened again in its epoch: %s", obstacle);
     else text_add(t, "; Regent opens it again, or replaces it if that fails or it keeps restarting");
     if (obstacle != NULL) stopped_add_needed(&w, t);
@@ -258,7 +254,7 @@ void restarted_report(const struct fsm_state *state, uint8_t cluster, const stru
 
 bool restarted_has_forgotten(const struct work *w, uint8_t server)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = f->channels_n > 0 ? &f->channels[0] : NULL;
     return ch != NULL && ch->io == VIEW_IO_NO && ch->received[0] == '\0' && f->executed[0] != '\0';
 }

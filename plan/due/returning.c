@@ -114,7 +114,7 @@ static void judge_tail(const struct work *w, struct returning *r)
 /* A later failover has accepted a loss. MariaDB refuses such a replica itself. */
 static bool is_target_lost(const struct work *w, const struct returning *r)
 {
-    const struct view_facts *m = &evidence_self(w->in->view, w->cluster->master)->facts;
+    const struct view_facts *m = facts_of(w, w->cluster->master);
     if (traits_of(w->cluster)->refuses_replica_ahead || !m->set || m->read_only) return false;
     return !position_contains(w->cluster->flavour, m->binlog, r->end->target);
 }
@@ -146,7 +146,7 @@ static bool is_ahead_in_ring(const struct work *w, const struct returning *r)
     ring_set others = ring_around(w->in->state, w->in->cluster) & ~RING_BIT(w->in->cluster);
     char theirs[FSM_GTID_SIZE], masters[FSM_GTID_SIZE];
     if (others == 0 || !ring_part(w->in->state, others, r->facts->binlog, theirs)) return false;
-    ring_executed(w->cluster, &evidence_self(w->in->view, w->cluster->master)->facts, masters);
+    ring_executed(w->cluster, facts_of(w, w->cluster->master), masters);
     return !position_contains(w->cluster->flavour, masters, theirs);
 }
 
@@ -181,7 +181,7 @@ static void judge_data(const struct work *w, struct returning *r)
 /* An earlier attempt made it follow a master that was replaced since. MariaDB refuses such a replica itself. */
 static bool has_received_a_tail(const struct work *w, const struct view_facts *f)
 {
-    const struct view_facts *m = &evidence_self(w->in->view, w->cluster->master)->facts;
+    const struct view_facts *m = facts_of(w, w->cluster->master);
     if (traits_of(w->cluster)->refuses_replica_ahead || !m->set || m->read_only) return false;
     if (evidence_channel_from(w->cluster, f, w->cluster->master) != NULL) return false;
     return position_has_others(f->channels[0].received, m->binlog, m);
@@ -244,7 +244,7 @@ void returning_judge(const struct work *w, uint8_t server, struct returning *r)
 {
     const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, w->cluster, server);
     const char *filter = filter_problem(w, server);
-    *r = (struct returning){.server = server, .facts = &evidence_self(w->in->view, server)->facts};
+    *r = (struct returning){.server = server, .facts = facts_of(w, server)};
     find_plans(w, r);
     r->is_replica = fsm_server_has_overrun(&w->cluster->servers[server]);
     if (r->is_replica) r->end = overrun_recall(w, server);
@@ -333,7 +333,7 @@ static const char *find_need(const struct work *w, uint8_t server)
     if (c->epoch == 0) return "its cluster is not enrolled yet";
     if (server == c->master) return "it is the master: regent switchover first";
     if (c->servers[server].maintenance) return "it is in maintenance: end that first";
-    const struct view_facts *f = &evidence_self(w->in->view, c->master)->facts;
+    const struct view_facts *f = facts_of(w, c->master);
     if (fsm_set_has(choose_reached(w), c->master) && !f->read_only) return NULL;
     return "the leader reads no open master, so a failover may need its data: bring the master back, or fail over";
 }
@@ -404,7 +404,7 @@ static bool is_rebuilt(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     if (!returning_is_being_rebuilt(s) || s->maintenance || returning_is_held(w->in, server)) return false;
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
     char why[FSM_TEXT_SIZE];
     struct text t = TEXT_ON(why);
@@ -417,7 +417,7 @@ static bool is_rebuilt(const struct work *w, uint8_t server)
 static void read_again_if_ahead(struct work *w, uint8_t server)
 {
     if (!returning_is_being_rebuilt(&w->cluster->servers[server])) return;
-    if (evidence_self(w->in->view, server)->facts.identity[0] != '\0') return; /* It has its old data. */
+    if (facts_of(w, server)->identity[0] != '\0') return; /* It has its old data. */
     if (!ahead_seems(w, server) || ahead_of_master(w, server)) return;
     MARK(rebuilt_seems_ahead);
     w->update->diagnosis.suspicious = true;

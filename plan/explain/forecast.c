@@ -20,7 +20,7 @@ struct wait {
 
 static const struct view_backlog *backlog_of(const struct work *w, uint8_t server)
 {
-    return &evidence_self(w->in->view, server)->facts.backlog;
+    return &facts_of(w, server)->backlog;
 }
 
 static struct wait wait_of(const struct work *w, uint8_t server, enum bound bound)

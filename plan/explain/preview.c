@@ -22,7 +22,7 @@ static uint8_t find_best(const struct work *w, enum fsm_plan_kind kind, fsm_set 
 
 static void describe(const struct work *w, uint8_t named, struct preview_candidate *c)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, c->server)->facts;
+    const struct view_facts *f = facts_of(w, c->server);
     struct text t = TEXT_ON(c->reason);
     if (c->server == named) text_add(&t, "named by --to; ");
     text_add(&t, c->server == w->cluster->backup ? "the backup" : "a replica");
@@ -69,7 +69,7 @@ static const enum verb_kind *find_verbs(const struct work *w, const struct fsm_c
     if (stopped_is_spared(w, server)) return untouched;
     if (server != b->from) return s->state == SERVER_MEMBER && !s->maintenance ? repointed : untouched;
     if (b->kind == PLAN_FAILOVER) return closed;
-    return evidence_self(w->in->view, server)->facts.log_replica_updates ? demoted : frozen;
+    return facts_of(w, server)->log_replica_updates ? demoted : frozen;
 }
 
 void preview_verbs(const struct plan_input *input, const struct fsm_cmd_plan_begin *begin, uint8_t server,

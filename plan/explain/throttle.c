@@ -9,7 +9,7 @@
 static bool can_catch_up(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     if (server == w->cluster->master || s->state != SERVER_MEMBER) return false;
     if (fsm_window_runs(&s->window) || s->leaving != 0) return false; /* It serves no readers. */
     if (!evidence_reached(w->cluster, w->in->view, server) || f->channels_n == 0) return false;
@@ -30,7 +30,7 @@ static bool is_over_budget(const struct work *w, struct text *why)
 static bool has_lag(const struct work *w, int64_t lag_max_ms, struct text *why)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        int64_t lag_ms = evidence_self(w->in->view, i)->facts.channels[0].lag_ms;
+        int64_t lag_ms = facts_of(w, i)->channels[0].lag_ms;
         if (!can_catch_up(w, i) || lag_ms <= lag_max_ms) continue;
         text_addf(why, "%s is %lld s behind", work_name(w, i), (long long)lag_ms / 1000);
         return true;

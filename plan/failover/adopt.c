@@ -26,9 +26,8 @@ static const char *applied_by(const struct work *w, uint8_t server)
 const char *adopt_problem(const struct work *w, uint8_t to)
 {
     const struct view_facts *f = facts_of(w, to);
-    const struct fsm_server *s = &w->cluster->servers[to];
     if (to == w->cluster->master) return "it is the master already";
-    if (s->state != SERVER_MEMBER || s->maintenance) return "it is quarantined, in maintenance or not enrolled";
+    if (!work_may_touch(w, to)) return "it is quarantined, in maintenance or not enrolled";
     if (!fsm_set_has(choose_reached(w), to)) return "the leader cannot read it: bring it back";
     if (f->read_only) return "it is read-only, so it was not promoted: regent switchover or regent failover does that";
     for (uint8_t c = 0; c < f->channels_n && c < VIEW_CHANNELS_MAX; c++) {

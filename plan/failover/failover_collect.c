@@ -83,7 +83,7 @@ static const char *fetch(struct work *w, const struct reader *r)
         return work_error(w, to, VERB_UNLINK);
     }
     if (work_is_done(w, to, VERB_LINK) || work_outcome(w, to, VERB_DRAIN) != NULL) {
-        const struct view_channel *link = view_find_link(&evidence_self(w->in->view, to)->facts, VIEW_TAIL_LINK);
+        const struct view_channel *link = view_find_link(facts_of(w, to), VIEW_TAIL_LINK);
         work_target(ask(w, VERB_DRAIN), wanted);
         return link != NULL && link->error[0] != '\0' ? link->error : "they are on their way";
     }

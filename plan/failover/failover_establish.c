@@ -105,7 +105,7 @@ static bool is_plain(const struct work *w, const struct fsm_cmd_plan_step *step)
 
 void failover_take_short_cut(const struct work *w, struct fsm_cmd_plan_step *step)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, step->to)->facts;
+    const struct view_facts *f = facts_of(w, step->to);
     char executed[FSM_GTID_SIZE] = ""; /* Written as the target is, not as the server does. */
     bool is_read = position_add(w->cluster->flavour, executed, step->found[step->to].executed);
     if (!is_plain(w, step) || step->acker == FSM_SERVER_NONE) return;
@@ -201,7 +201,7 @@ bool failover_replace_acker(struct work *w)
     exchange(step, acker, next);
     if (next == FSM_SERVER_NONE) MARK(acker_replaced_by_none);
     else MARK(acker_replaced);
-    if (next != FSM_SERVER_NONE) step->started_s[next] = evidence_self(w->in->view, next)->facts.started_s;
+    if (next != FSM_SERVER_NONE) step->started_s[next] = facts_of(w, next)->started_s;
     struct text t = TEXT_ON(step->evidence);
     text_addf(&t, "%s did not attach: %s\n", work_name(w, acker), work_error(w, acker, VERB_FOLLOW));
     WORK_WHY(w, "%s does not attach to %s; %s is tried", work_name(w, acker), work_name(w, w->plan->to),
@@ -269,7 +269,7 @@ static void end_establish(struct work *w)
         if (reign->epoch != w->plan->epoch || !fsm_set_has(reign->ackers, i)) continue;
         /* An acker that was replaced may still attach, in the incarnation in which it was asked to. */
         step->started_s[i] = work_is_done(w, i, VERB_FOLLOW) ? work_reading(w, i, VERB_FOLLOW)->started_s
-                                                             : evidence_self(w->in->view, i)->facts.started_s;
+                                                             : facts_of(w, i)->started_s;
     }
 }
 

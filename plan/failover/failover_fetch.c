@@ -18,7 +18,7 @@ enum { IDLE_MS = 15000 }; /* Of a candidate that applies nothing, before another
 static bool can_replace_candidate(const struct work *w, uint8_t server)
 {
     if (server == w->plan->to || server == w->plan->from || choose_problem_of_holder(w, server) != NULL) return false;
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     const char *wanted = w->plan->step == STEP_APPLY ? w->plan->found[w->plan->to].received : w->plan->target;
     return f->unmoved_ms >= IDLE_MS && position_contains(w->cluster->flavour, f->executed, wanted);
 }
@@ -28,7 +28,7 @@ static bool is_master_back(const struct work *w)
 {
     uint8_t from = w->plan->from;
     return from != w->plan->to && evidence_reached(w->cluster, w->in->view, from) &&
-           text_equal(evidence_self(w->in->view, from)->facts.identity, w->cluster->servers[from].identity);
+           text_equal(facts_of(w, from)->identity, w->cluster->servers[from].identity);
 }
 
 /* The candidate executes nothing: its applier hangs, or runs one long transaction. If another server has executed all
@@ -55,7 +55,7 @@ static bool fail_idle(struct work *w, enum verb_kind kind)
 static void describe_applying(struct work *w)
 {
     uint8_t to = w->plan->to;
-    const struct view_facts *f = &evidence_self(w->in->view, to)->facts;
+    const struct view_facts *f = facts_of(w, to);
     if (failover_is_moving(w)) {
         WORK_WHY(w, "apply: %s executes what it received: %s of %s", work_name(w, to),
                  POSITION_PAIR(f->executed, w->plan->found[to].received));
@@ -144,7 +144,7 @@ static bool has_logged_target(struct work *w)
 {
     uint8_t holder = w->plan->holder;
     if (!fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour)) return true;
-    if (position_contains(w->cluster->flavour, evidence_self(w->in->view, holder)->facts.binlog, w->plan->target)) {
+    if (position_contains(w->cluster->flavour, facts_of(w, holder)->binlog, w->plan->target)) {
         return true;
     }
     work_target(work_ask(w, holder, VERB_APPLY), w->plan->target);

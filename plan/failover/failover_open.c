@@ -24,13 +24,12 @@ static bool fail_opening(struct work *w)
     enum diagnosis_row row = choose_row(w, to, w->plan->epoch);
     bool is_gone = work_step_ms(w) >= FAILOVER_LOST_MS && (row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT);
     if (!is_gone && work_step_ms(w) < OPEN_MS) return false;
-    struct text reason = work_fail(w);
     if (is_gone) {
         MARK(opening_gone);
-        WORK_SAY(w, &reason, candidate_gone, work_name(w, to));
+        WORK_FAIL(w, candidate_gone, work_name(w, to));
     } else {
         MARK(opening_given_up);
-        WORK_SAY(w, &reason, does_not_open, work_name(w, to), work_error(w, to, VERB_OPEN));
+        WORK_FAIL(w, does_not_open, work_name(w, to), work_error(w, to, VERB_OPEN));
     }
     return true;
 }

@@ -22,10 +22,9 @@ enum {
 
 static bool is_to_follow(const struct work *w, uint8_t server)
 {
-    const struct fsm_server *s = &w->cluster->servers[server];
     bool is_attached = fsm_set_has(fsm_plan_ackers(w->plan), server) && failover_acks(w) > 0;
     if (server == w->plan->to || is_attached || server == w->plan->from) return false;
-    return s->state == SERVER_MEMBER && !s->maintenance;
+    return work_may_touch(w, server);
 }
 
 /* True when it has transactions that the new master never had: it would stop, or diverge. */
@@ -90,7 +89,7 @@ static int64_t off_ms(const struct work *w, uint8_t server)
 {
     const struct verb_outcome *o = work_outcome(w, server, VERB_FOLLOW);
     if (o == NULL || (o->state == VERB_STATE_RUNNING && o->attempts < 2)) return -1;
-    bool is_off = failover_is_applying(w, server) && !evidence_self(w->in->view, server)->facts.replica_enabled;
+    bool is_off = failover_is_applying(w, server) && !facts_of(w, server)->replica_enabled;
     return o->state == VERB_STATE_DONE || is_off ? o->age_ms : -1;
 }
 

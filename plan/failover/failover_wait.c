@@ -48,13 +48,12 @@ bool failover_fail_if_stuck(struct work *w, enum verb_kind kind)
     bool is_late = o != NULL && !o->busy && work_step_ms(w) >= WORK_GIVE_UP_MS;
     bool is_refused = o != NULL && o->state == VERB_STATE_FAILED && (o->diverged || is_late);
     if (!is_refused && !failover_is_lost(w, to, FAILOVER_LOST_MS)) return false;
-    struct text reason = work_fail(w);
     if (is_refused) {
         MARK(candidate_refuses);
-        WORK_SAY(w, &reason, verb_fails, verb_name(kind), work_name(w, to), o->error);
+        WORK_FAIL(w, verb_fails, verb_name(kind), work_name(w, to), o->error);
         return true;
     }
     MARK(candidate_lost);
-    WORK_SAY(w, &reason, candidate_lost, work_name(w, to), fsm_step_name(w->plan->step));
+    WORK_FAIL(w, candidate_lost, work_name(w, to), fsm_step_name(w->plan->step));
     return true;
 }

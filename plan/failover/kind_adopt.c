@@ -39,7 +39,7 @@ static bool close_old(struct work *w)
 /* An acker that follows the new master may be the one that its commits wait for, so it is left alone. */
 static bool stop_acker(struct work *w, uint8_t server)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     if (f->channels_n == 1 && promoted_is_followed(w->cluster, w->in->view, w->plan->to, server)) return true;
     if (server != w->plan->to) return received_ask(w, server) != NULL;
     struct verb *v = work_ask(w, server, VERB_DETACH);
@@ -73,7 +73,7 @@ static void add_findings(const struct work *w, const struct adoption *a, struct 
         f->set = fsm_set_has(a->stopped, i) || (i == w->plan->from && a->is_closed);
         if (!f->set) continue;
         (void)TEXT_COPY(f->received, i == a->to ? a->target : choose_received(w, i));
-        (void)TEXT_COPY(f->executed, evidence_self(w->in->view, i)->facts.executed);
+        (void)TEXT_COPY(f->executed, facts_of(w, i)->executed);
         text_addf(&t, "%s: received %s, executed %s\n", work_name(w, i), f->received, f->executed);
     }
 }
@@ -123,9 +123,8 @@ static bool repoint_chained(struct work *w)
 {
     bool is_all = true;
     for (uint8_t i = 0; fsm_set_has(w->plan->revoked, w->plan->from) && i < w->cluster->servers_n; i++) {
-        const struct fsm_server *s = &w->cluster->servers[i];
         bool is_chained = promoted_is_followed(w->cluster, w->in->view, w->plan->from, i);
-        if (i == w->plan->to || s->state != SERVER_MEMBER || s->maintenance) continue;
+        if (i == w->plan->to || !work_may_touch(w, i)) continue;
         if (stopped_is_spared(w, i)) continue;
         if (!is_chained && work_outcome(w, i, VERB_FOLLOW) == NULL) continue;
         work_source(w, work_ask(w, i, VERB_FOLLOW), w->plan->to);

@@ -26,9 +26,8 @@ static void wait_for(struct work *w, uint8_t server, const char *what)
     bool is_lost = row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT;
     WORK_WHY(w, "%s: waiting for %s (%s)", fsm_step_name(w->plan->step), work_name(w, server), what);
     if (!is_lost && work_step_ms(w) < STEP_MS + evidence_fresh_ms(w->cluster)) return;
-    struct text reason = work_fail(w);
-    if (is_lost) WORK_SAY(w, &reason, lost_again, work_name(w, w->plan->to));
-    else WORK_SAY(w, &reason, not_reopened, work_name(w, w->plan->to), work_name(w, server), what);
+    if (is_lost) WORK_FAIL(w, lost_again, work_name(w, w->plan->to));
+    else WORK_FAIL(w, not_reopened, work_name(w, w->plan->to), work_name(w, server), what);
 }
 
 /* True when the verb is done; else waits for it, or ends the plan. */
@@ -47,7 +46,7 @@ static bool is_read(const struct work *w, uint8_t server)
 
 static bool end_if_open(struct work *w)
 {
-    if (!is_read(w, w->plan->to) || evidence_self(w->in->view, w->plan->to)->facts.read_only) return false;
+    if (!is_read(w, w->plan->to) || facts_of(w, w->plan->to)->read_only) return false;
     WORK_FAIL(w, opened_by_hand, work_name(w, w->plan->to));
     return true;
 }
@@ -77,8 +76,8 @@ static void fail_behind(struct work *w, fsm_set ahead)
  * nor for a damaged one (A10). On MariaDB only executing it would show a master whose disk has lost commits. */
 static bool does_without_relay_log(const struct work *w, uint8_t server)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
-    if (!is_read(w, server) || !evidence_self(w->in->view, w->plan->to)->facts.durable) return false;
+    const struct view_facts *f = facts_of(w, server);
+    if (!is_read(w, server) || !facts_of(w, w->plan->to)->durable) return false;
     if (f->channels_n != 1 || f->channels[0].io != VIEW_IO_NO || f->channels[0].sql_errno != 0) return false;
     if (received_before_restart(w, server)) return true;
     return work_outcome(w, server, VERB_SALVAGE) != NULL && work_step_ms(w) >= SALVAGE_MS;
@@ -112,11 +111,11 @@ static void compare(struct work *w)
     }
     struct fsm_cmd_plan_step *next = work_advance(w, STEP_PROMOTE);
     struct text evidence = TEXT_ON(next->evidence);
-    text_addf(&evidence, "%s: closed, at %s\n", work_name(w, master), evidence_self(w->in->view, master)->facts.binlog);
+    text_addf(&evidence, "%s: closed, at %s\n", work_name(w, master), facts_of(w, master)->binlog);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(fsm_plan_ackers(w->plan), i)) continue;
         if (stopped[i] == NULL) {
-            next->started_s[i] = evidence_self(w->in->view, i)->facts.started_s;
+            next->started_s[i] = facts_of(w, i)->started_s;
             text_addf(&evidence, "%s: restarted; it fetches its relay log again\n", work_name(w, i));
             continue;
         }
@@ -138,7 +137,7 @@ static bool attach_acker(struct work *w)
 {
     fsm_set others = restarted_followers(w) & ~fsm_plan_ackers(w->plan);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        bool is_one = proof_may_acknowledge(w, &evidence_self(w->in->view, i)->facts, w->plan->to);
+        bool is_one = proof_may_acknowledge(w, facts_of(w, i), w->plan->to);
         if (fsm_set_has(others, i) && is_one) (void)work_ask(w, i, VERB_DETACH);
     }
     uint8_t late = w->plan->acker;
@@ -180,8 +179,7 @@ static void establish(struct work *w)
 static void open_master(struct work *w)
 {
     uint8_t master = w->plan->to;
-    struct verb *v = work_ask(w, master, VERB_OPEN);
-    if (v != NULL) v->k = failover_acks(w);
+    failover_ask_open(w);
     if (!await(w, master, VERB_OPEN)) return;
     work_advance(w, STEP_DONE)->started_s[master] = work_reading(w, master, VERB_OPEN)->started_s;
 }

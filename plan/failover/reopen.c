@@ -32,7 +32,7 @@ static bool can_anybody(const struct work *w)
 static bool has_more(const struct work *w)
 {
     const struct fsm_reign *own = fsm_reign_current(w->cluster);
-    const char *its = evidence_self(w->in->view, w->cluster->master)->facts.binlog;
+    const char *its = facts_of(w, w->cluster->master)->binlog;
     if (own == NULL || own->lossless) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == w->cluster->master || choose_problem(w, i) != NULL) continue;
@@ -62,7 +62,7 @@ static bool replicates(const struct view_facts *f)
 
 static bool is_fit(const struct work *w, uint8_t master)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, master)->facts;
+    const struct view_facts *f = facts_of(w, master);
     const struct fsm_server *s = &w->cluster->servers[master];
     const struct fsm_reign *own = fsm_reign_current(w->cluster);
     if (!evidence_reached(w->cluster, w->in->view, master)) return false;

@@ -72,7 +72,7 @@ static uint8_t old_master(const struct work *w)
 
 static bool is_ours(const struct work *w, uint8_t server)
 {
-    return text_equal(evidence_self(w->in->view, server)->facts.identity, w->cluster->servers[server].identity);
+    return text_equal(facts_of(w, server)->identity, w->cluster->servers[server].identity);
 }
 
 static bool can_be_closed(const struct work *w)
@@ -104,7 +104,7 @@ static bool is_to_close(const struct work *w, uint8_t server)
 /* False for a delayed replica that is no acker: it keeps its delay. */
 static bool may_execute(const struct work *w, uint8_t server)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     return fsm_set_has(choose_ackers(w->cluster), server) || f->channels_n != 1 || f->channels[0].delay_s == 0;
 }
 
@@ -144,7 +144,7 @@ static void ask_followers(struct work *w, struct revoke *r)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
-        bool is_optional = s->state == SERVER_MEMBER && !s->maintenance && evidence_reached(w->cluster, w->in->view, i);
+        bool is_optional = work_may_touch(w, i) && evidence_reached(w->cluster, w->in->view, i);
         if (i == old_master(w) || s->identity[0] == '\0' || stopped_is_spared(w, i)) continue;
         if (!fsm_set_has(r->ackers, i) && !is_optional) continue;
         r->asked |= FSM_BIT(i);
@@ -362,7 +362,7 @@ static bool has_target(const struct work *w, const struct revoke *r, uint8_t ser
  * write decides. */
 static bool has_written(const struct work *w, uint8_t server)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     bool is_replica = server != old_master(w) && !choose_was_promoted(w, server);
     if (choose_is_errant(w, f->binlog)) return true;
     if (!is_replica || !traits_of(w->cluster)->has_gtid_domains) return false;
@@ -467,7 +467,7 @@ static bool has_fetched_too_much(const struct work *w, const struct revoke *r, u
     const char *its = r->found[server].received, *masters = r->found[old_master(w)].received;
     if (!traits_of(c)->has_gtid_domains || fetch == NULL || !fsm_set_has(choose_reached(w), server)) return false;
     if (choose_was_promoted(w, server) || choose_was_promoted(w, fetch->holder)) return false;
-    if (evidence_channel_from(c, &evidence_self(w->in->view, server)->facts, fetch->holder) == NULL) return false;
+    if (evidence_channel_from(c, facts_of(w, server), fetch->holder) == NULL) return false;
     if (position_is_ahead(c->flavour, its, masters, c->servers[old_master(w)].server_id)) return false;
     return position_contains(c->flavour, masters, fetch->target) && !position_contains(c->flavour, masters, its);
 }
@@ -562,7 +562,7 @@ static void fail_diverged(struct work *w, const struct revoke *r)
         WORK_SAY(w, &reason, holder_unfit, work_name(w, i));
         if (fsm_set_has(r->errant, i)) text_add(&reason, "its errant ones would come too (see regent status)");
         else if (has_written(w, i))
-            text_addf(&reason, "%s was written there by hand", evidence_self(w->in->view, i)->facts.binlog);
+            text_addf(&reason, "%s was written there by hand", facts_of(w, i)->binlog);
         else text_add(&reason, "it is quarantined");
         text_addf(&reason, ". Bring back the old master %s", work_name(w, old_master(w)));
         return;
@@ -637,7 +637,7 @@ static void give_up(struct work *w, const struct revoke *r, uint8_t to)
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(r->unsaved & r->ackers, i)) continue;
-        if (evidence_self(w->in->view, i)->facts.channels[0].sql_errno == 0) { /* Only the verb knows the cause. */
+        if (facts_of(w, i)->channels[0].sql_errno == 0) { /* Only the verb knows the cause. */
             WORK_SAY(w, &reason, last_copy, work_name(w, i), last_outcome(w, i)->error, work_name(w, old_master(w)));
             return;
         }

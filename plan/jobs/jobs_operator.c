@@ -31,7 +31,7 @@ static bool has_backup(const struct host_report *r, const char *name)
 /* Only a member that works is known to have nothing of its own. */
 static bool may_have_own(const struct work *w, uint8_t server)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     return w->cluster->servers[server].state != SERVER_MEMBER || rebuild_source_problem(w, server) != NULL ||
            f->outside_n > 0;
 }

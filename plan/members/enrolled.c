@@ -15,14 +15,14 @@ const char *enrolled_problem(const struct work *w, uint8_t server, uint8_t maste
 
 void enrolled_ask(struct work *w, uint8_t server, bool is_master)
 {
-    const char *known = evidence_self(w->in->view, server)->facts.identity;
+    const char *known = facts_of(w, server)->identity;
     struct verb *v = work_ask(w, server, VERB_ENROL);
     if (v == NULL) return;
     v->is_master = is_master;
     v->keeps_former = true;
     v->takes_as_it_runs = is_master && w->in->state->version >= 2;
     v->is_to_adjust = !is_master && admit_first(w, ADMIT_OF_CHANNEL, server, w->plan->to) != NULL;
-    if (v->is_to_adjust) work_target(v, evidence_self(w->in->view, w->plan->to)->facts.binlog);
+    if (v->is_to_adjust) work_target(v, facts_of(w, w->plan->to)->binlog);
     struct text identity = TEXT_ON(v->identity);
     if (known[0] != '\0') {
         text_add(&identity, known);
@@ -49,5 +49,5 @@ void enrolled_note(const struct work *w, uint8_t server, struct fsm_cmd_plan_ste
     const struct view_reading *r = work_reading(w, server, VERB_ENROL);
     (void)TEXT_COPY(step->identity[server], r->identity);
     if (work_outcome(w, server, VERB_ENROL)->boots_open) step->boots_open |= FSM_BIT(server);
-    step->server_id[server] = r->server_id != 0 ? r->server_id : evidence_self(w->in->view, server)->facts.server_id;
+    step->server_id[server] = r->server_id != 0 ? r->server_id : facts_of(w, server)->server_id;
 }

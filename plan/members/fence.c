@@ -28,8 +28,7 @@ static uint8_t find_follower(const struct work *w)
 {
     uint8_t any = FSM_SERVER_NONE;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        const struct fsm_server *s = &w->cluster->servers[i];
-        bool can_follow = s->state == SERVER_MEMBER && !s->maintenance && evidence_reached(w->cluster, w->in->view, i);
+        bool can_follow = work_may_touch(w, i) && evidence_reached(w->cluster, w->in->view, i);
         if (i == w->cluster->master || !can_follow) continue;
         if (is_missing(w, i)) return i;
         any = i;
@@ -61,9 +60,8 @@ bool fence_restore(struct work *w)
         if (!is_missing(w, servers[i])) continue;
         struct verb *v = work_ask(w, servers[i], VERB_ENROL);
         if (v != NULL) v->is_master = servers[i] == w->plan->to;
-        const struct verb_outcome *o = work_outcome(w, servers[i], VERB_ENROL);
         WORK_WHY(w, "creating the table regent.fence again on %s (%s)", work_name(w, servers[i]),
-                 o != NULL && o->error[0] != '\0' ? o->error : "no answer yet");
+                 work_error(w, servers[i], VERB_ENROL));
         return true;
     }
     return false;

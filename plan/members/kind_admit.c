@@ -45,7 +45,7 @@ static bool catches_up(const struct work *w, uint8_t server, const struct view_f
 /* Why it is not ready; NULL: it is. */
 static const char *find_problem(const struct work *w, uint8_t server)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     const char *problem = enrolled_problem(w, server, w->cluster->master);
     if (problem == NULL) problem = twin_problem(w, server, f);
     if (problem == NULL) problem = filter_problem(w, server);
@@ -109,7 +109,7 @@ static void step(struct work *w)
         return;
     }
     const struct verb_outcome *o = work_outcome(w, from, VERB_ENROL);
-    const char *error = o != NULL && o->error[0] != '\0' ? o->error : "no answer yet";
+    const char *error = work_error(w, from, VERB_ENROL);
     bool is_refused = o != NULL && o->state == VERB_STATE_FAILED;
     bool is_late = work_step_ms(w) >= WORK_GIVE_UP_MS && !enrolled_is_busy(w, FSM_BIT(from));
     if (w->update->diagnosis.acts || is_refused || is_late) {

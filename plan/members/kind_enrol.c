@@ -75,7 +75,7 @@ static uint8_t choose_first_acker(const struct work *w, uint8_t backup, uint8_t 
     if (backup == FSM_SERVER_NONE || filter_problem(w, backup) == NULL) return backup;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == master || enrolled_problem(w, i, master) != NULL || filter_problem(w, i) != NULL) continue;
-        if (!ackers_keeps_relay_log(w, &evidence_self(w->in->view, i)->facts)) continue;
+        if (!ackers_keeps_relay_log(w, facts_of(w, i))) continue;
         MARK(enrol_other_acker);
         return i;
     }
@@ -89,7 +89,7 @@ static const char *first_acker_problem(const struct work *w, uint8_t master, uin
 {
     if (backup == FSM_SERVER_NONE) return "no backup is declared";
     if (acker == FSM_SERVER_NONE) return filter_problem(w, backup);
-    if (acker != backup) return proof_source_problem(&evidence_self(w->in->view, master)->facts);
+    if (acker != backup) return proof_source_problem(facts_of(w, master));
     const char *problem = enrolled_problem(w, backup, master);
     return problem != NULL ? problem : lossless_problem(w, master, backup);
 }
@@ -100,13 +100,13 @@ static const char *first_acker_problem(const struct work *w, uint8_t master, uin
 static bool is_left_to_protect(const struct work *w, uint8_t master)
 {
     bool may_do_without = w->cluster->durability == DURABILITY_PREFER_LOSSLESS && w->in->state->version >= 2;
-    return may_do_without && !evidence_self(w->in->view, master)->facts.source_enabled;
+    return may_do_without && !facts_of(w, master)->source_enabled;
 }
 
 /* The reign begins with the k that the master has; plans ATTACH and COUNT lead from there to the declared one. */
 static void list_ackers(const struct work *w, struct fsm_cmd_plan_begin *b, uint8_t acker)
 {
-    uint32_t k = evidence_self(w->in->view, b->to)->facts.mysql.acks_n;
+    uint32_t k = facts_of(w, b->to)->mysql.acks_n;
     b->acker = acker;
     b->partners = find_partners(w, b->to, acker);
     if (b->partners != 0) b->k = (uint8_t)(k < w->cluster->acks_n ? k : w->cluster->acks_n);
@@ -169,16 +169,11 @@ static fsm_set ask_replicas(struct work *w, struct text *reason)
     return missing;
 }
 
-static void fail_prepare(struct work *w, const char *what, const char *why)
-{
-    WORK_FAIL(w, failed_on, what, why);
-}
-
 static void end_prepare(struct work *w, fsm_set missing, const char *reason)
 {
     if (w->cluster->durability == DURABILITY_LOSSLESS && fsm_set_has(missing, w->plan->acker)) {
         MARK(enrol_backup_missing);
-        fail_prepare(w, "a lossless cluster needs its backup", reason);
+        WORK_FAIL(w, failed_on, "a lossless cluster needs its backup", reason);
         return;
     }
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_VERIFY);
@@ -207,7 +202,7 @@ static void prepare_step(struct work *w)
         const struct verb_outcome *o = work_outcome(w, master, VERB_ENROL);
         const char *error = o != NULL && o->error[0] != '\0' ? o->error : "no answer";
         enrolled_ask(w, master, true);
-        if (work_step_ms(w) >= WORK_GIVE_UP_MS) fail_prepare(w, work_name(w, master), error);
+        if (work_step_ms(w) >= WORK_GIVE_UP_MS) WORK_FAIL(w, failed_on, work_name(w, master), error);
         else WORK_WHY(w, "installing regent's tables on %s (%s)", work_name(w, master), error);
         return;
     }
@@ -244,7 +239,7 @@ static void move_acks(struct work *w)
 static struct fsm_cmd_plan_step *end_verify(struct work *w, const struct proof *proof)
 {
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_DONE);
-    const struct view_facts *m = &evidence_self(w->in->view, w->plan->to)->facts;
+    const struct view_facts *m = facts_of(w, w->plan->to);
     step->started_s[w->plan->to] = m->started_s;
     step->no_tx = m->no_tx;
     if (proof == NULL) return step;

@@ -54,9 +54,8 @@ static bool leaves_no_acker(const struct work *w, uint8_t server)
 static bool has_followers(const struct work *w, uint8_t server)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        const struct fsm_server *s = &w->cluster->servers[i];
         const struct view_observation *o = evidence_best(w->cluster, w->in->view, i);
-        if (o == NULL || i == w->cluster->master || s->state != SERVER_MEMBER || s->maintenance) continue;
+        if (o == NULL || i == w->cluster->master || !work_may_touch(w, i)) continue;
         const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, server);
         if (ch != NULL && ch->io == VIEW_IO_YES) return true;
     }

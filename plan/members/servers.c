@@ -191,7 +191,7 @@ bool servers_release(struct work *w)
 static const char *enrolment_problem(const struct work *w, uint8_t server, uint32_t *server_id)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     if (s->leaving != 0 || s->identity[0] == '\0' || server == w->cluster->master) return NULL;
     if (!evidence_reached(w->cluster, w->in->view, server)) return "the leader cannot read it: bring it back first";
     if (text_equal(f->identity, s->identity)) return NULL;

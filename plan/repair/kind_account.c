@@ -15,11 +15,10 @@ enum { STEP_MS = 3000, RETRY_MS = 10000 };
 
 static bool is_due(const struct work *w, uint8_t server)
 {
-    const struct fsm_server *s = &w->cluster->servers[server];
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     const char *own = w->in->view->own_users[server];
     if (own[0] == '\0' || text_equal(f->channels[0].user, own) || server == w->cluster->master) return false;
-    if (s->state != SERVER_MEMBER || s->maintenance || fsm_set_has(choose_given_up(w), server)) return false;
+    if (!work_may_touch(w, server) || fsm_set_has(choose_given_up(w), server)) return false;
     if (!repair_is_current(w, server) || choose_is_errant(w, f->binlog)) return false;
     /* The plan leaves the flag as it is. */
     if (f->replica_on != follow_is_to_acknowledge(w, server)) return false;

@@ -47,7 +47,7 @@ static bool give_up(struct work *w)
     bool has_failed = o != NULL && o->state != VERB_STATE_RUNNING;
     if (work_step_ms(w) < (has_failed ? REFUSED_MS : FOLLOW_MS)) return false;
     MARK(follow_given_up);
-    WORK_FAIL(w, does_not_follow, name, master, o != NULL && o->error[0] != '\0' ? o->error : "no answer");
+    WORK_FAIL(w, does_not_follow, name, master, repair_error(w, server, VERB_FOLLOW));
     return true;
 }
 

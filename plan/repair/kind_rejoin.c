@@ -56,7 +56,7 @@ static void give_up(struct work *w, const char *why)
 static bool perform(struct work *w, const struct returning *r, enum verb_kind kind, const char *doing)
 {
     const struct verb_outcome *o = work_outcome(w, r->server, kind);
-    const char *error = o != NULL && o->error[0] != '\0' ? o->error : "no answer";
+    const char *error = repair_error(w, r->server, kind);
     if (work_is_done(w, r->server, kind)) return true;
     bool is_refused = o != NULL && o->state == VERB_STATE_FAILED && (o->refused || o->diverged);
     bool is_searching = kind != VERB_REJOIN && o != NULL && o->state == VERB_STATE_RUNNING &&

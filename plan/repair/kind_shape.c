@@ -57,8 +57,7 @@ static uint8_t choose_source(const struct work *w, uint8_t server, uint8_t sourc
 /* Without that declaration only this plan's own work is undone, not a chain that an operator has built. */
 static bool is_managed(const struct work *w, uint8_t server)
 {
-    const struct fsm_server *s = &w->cluster->servers[server];
-    if (server == w->cluster->master || s->state != SERVER_MEMBER || s->maintenance) return false;
+    if (server == w->cluster->master || !work_may_touch(w, server)) return false;
     if (w->cluster->replicas_from_backup || switchover_has_left(w, server)) return true;
     if (evidence_channel_from(w->cluster, facts_of(w, server), w->cluster->master) != NULL) return false;
     const struct fsm_plan *last = fsm_plan_find(w->in->state, facts_of(w, server)->token);

@@ -74,7 +74,7 @@ static bool lets_admins_write(const struct work *w, uint8_t server)
 static const char *find_cause(struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    if (s->state != SERVER_MEMBER || s->maintenance || !evidence_reached(w->cluster, w->in->view, server)) return NULL;
+    if (!work_may_touch(w, server) || !evidence_reached(w->cluster, w->in->view, server)) return NULL;
     if (!text_equal(facts_of(w, server)->identity, s->identity)) return NULL;
     /* A verb would replace the token, which shows whether a plan stopped this replica. */
     if (stopped_by_hand(w, server) || stopped_awaits_repointing(w, server)) return NULL;

@@ -30,9 +30,8 @@ static const struct fsm_salvage *saved_of(const struct work *w)
 
 static void give_up(struct work *w, const char *why)
 {
-    struct text reason = work_fail(w);
-    if (w->cluster->ring.is_undoing) WORK_SAY(w, &reason, discard_unfinished, why);
-    else WORK_SAY(w, &reason, not_discarded, why);
+    if (w->cluster->ring.is_undoing) WORK_FAIL(w, discard_unfinished, why);
+    else WORK_FAIL(w, not_discarded, why);
 }
 
 static void fill(const struct work *w, struct verb *v)

@@ -73,7 +73,7 @@ static void fill_aim(const struct work *w, const struct fsm_channel *channel, co
  * still carries data. */
 static bool has_leftovers(const struct work *w, uint8_t server)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     if (!fsm_set_has(choose_reached(w), server) || w->cluster->servers[server].maintenance) return false;
     if (server == w->cluster->master) return view_find_link(f, VIEW_TAIL_LINK) != NULL;
     return view_first_link(f) != NULL && f->read_only && w->cluster->servers[server].identity[0] != '\0';

@@ -21,12 +21,6 @@
 #include "plan/stop_device.h"
 #include "plan/unit.h"
 
-static bool is_member(const struct work *w, uint8_t server)
-{
-    const struct fsm_server *s = &w->cluster->servers[server];
-    return s->state == SERVER_MEMBER && !s->maintenance;
-}
-
 static const char *settings_problem(const struct work *w, const struct view_facts *f)
 {
     if (!f->supported) return "its version is not supported";
@@ -286,7 +280,7 @@ uint8_t choose_candidate(const struct work *w, uint8_t prefer, fsm_set among)
 static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
 {
     uint8_t from = w->plan != NULL ? w->plan->from : w->cluster->master;
-    if (server == to || server == from || !is_member(w, server)) return false;
+    if (server == to || server == from || !work_may_touch(w, server)) return false;
     /* A master that stays has all that a stopped acker has, so there is no reason to start that one. */
     if (to == from ? stopped_by_hand(w, server) : stopped_is_spared(w, server)) return false;
     if (!evidence_reached(w->cluster, w->in->view, server) || filter_problem(w, server) != NULL) return false;

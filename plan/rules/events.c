@@ -56,7 +56,7 @@ bool events_are_unread(const struct work *w)
 void events_add_result(const struct work *w, struct text *t)
 {
     const struct view_events *old = last_read(w->in->view, w->plan->from);
-    const struct view_events *now = &evidence_self(w->in->view, w->plan->to)->facts.events;
+    const struct view_events *now = &facts_of(w, w->plan->to)->events;
     if (old == NULL || old->on_n == 0 || !now->known || events_are_unread(w)) return;
     text_addf(t, "scheduled events: %u ran on %s, %u run on %s", old->on_n, work_name(w, w->plan->from), now->on_n,
               work_name(w, w->plan->to));

@@ -144,7 +144,7 @@ bool overrun_set_aside(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
-        if (s->state != SERVER_MEMBER || s->maintenance) continue;
+        if (!work_may_touch(w, i)) continue;
         if (set_aside_for_good(w, i)) return true;
         const struct fsm_plan *end = fsm_rejoin_is_listed(w->cluster, i, true) ? NULL : overrun_find(w, i);
         if (end == NULL || !fsm_set_has(choose_reached(w), i) || !work_is_read_since(w, i)) continue;
@@ -163,9 +163,6 @@ const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server)
     uint64_t token = 0;
     if (!fsm_server_has_overrun(s)) return NULL;
     (void)text_to_u64(PHRASE_FIELD(OF_QUARANTINE, s->reason, "token"), &token);
-    FOR_EACH_PLAN(w, p) {
-        if (!has_replaced(p)) continue;
-        if (p->token == token) return p;
-    }
-    return NULL;
+    const struct fsm_plan *p = work_find_plan(w, token);
+    return p != NULL && has_replaced(p) ? p : NULL;
 }

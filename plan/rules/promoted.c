@@ -145,7 +145,7 @@ bool promoted_holds(struct work *w)
 bool promoted_is_undecided(const struct work *w, uint8_t server)
 {
     const struct view_observation *m = evidence_asked_last(w->cluster, w->in->view, w->cluster->master);
-    if (!looks_promoted(w->cluster, server, &evidence_self(w->in->view, server)->facts)) return false;
+    if (!looks_promoted(w->cluster, server, facts_of(w, server))) return false;
     return m == NULL || !evidence_is_after(m, work_step_ms(w));
 }
 

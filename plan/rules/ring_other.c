@@ -54,7 +54,7 @@ bool ring_identify(struct work *w)
 {
     if (traits_of(w->cluster)->has_gtid_domains || !fsm_cluster_is_linked(w->in->state, w->cluster)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        const char *uuid = evidence_self(w->in->view, i)->facts.mysql.uuid;
+        const char *uuid = facts_of(w, i)->mysql.uuid;
         if (!fsm_set_has(choose_reached(w), i) || text_equal(uuid, w->cluster->servers[i].uuid)) continue;
         struct fsm_cmd_ring *c = &work_propose(w, CMD_RING)->u.ring;
         c->act = RING_ACT_IDENTIFY;

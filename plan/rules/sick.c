@@ -121,7 +121,7 @@ static bool waits_for_lock(const char *state)
 
 const char *sick_replica_problem(const struct work *w, uint8_t server)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = &f->channels[0];
     if (MUTANT(promotes_sick) || f->channels_n == 0 || !ch->applier || ch->delay_s > 0) return NULL;
     if (text_equal(ch->doing, VIEW_WAITS_FOR_SPACE)) return "its disk is full: free space there";

@@ -149,8 +149,8 @@ struct verb *work_ask_again(struct work *w, uint8_t server, enum verb_kind kind)
     };
     (void)TEXT_COPY(v->identity, s->identity);
     (void)TEXT_COPY(v->cluster_name, w->cluster->name);
-    outside_name(&evidence_self(w->in->view, server)->facts, v);
-    v->is_for_ring = evidence_self(w->in->view, server)->facts.ring.ignores_duplicates;
+    outside_name(facts_of(w, server), v);
+    v->is_for_ring = facts_of(w, server)->ring.ignores_duplicates;
     return v;
 }
 

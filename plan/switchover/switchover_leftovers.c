@@ -8,10 +8,9 @@
 /* work_demotion(), for a server that is read, and has no channel. */
 static const struct fsm_plan *find_unfinished_demotion(const struct work *w, uint8_t server)
 {
-    const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_facts *f = facts_of(w, server);
     if (f->channels_n + f->outside_n > 0 || !f->read_only || server == w->cluster->master) return NULL;
-    if (s->state != SERVER_MEMBER || s->maintenance || !fsm_set_has(choose_reached(w), server)) return NULL;
+    if (!work_may_touch(w, server) || !fsm_set_has(choose_reached(w), server)) return NULL;
     return work_is_read_since(w, server) ? work_demotion(w, server) : NULL;
 }
 

@@ -43,7 +43,7 @@ void switchover_fill_drain(const struct work *w, struct verb *v)
 
 static bool is_catching_up(const struct work *w, uint8_t server)
 {
-    const struct view_facts *f = &evidence_self(w->in->view, server)->facts;
+    const struct view_facts *f = facts_of(w, server);
     if (server == w->plan->from || f->channels_n != 1 || f->unmoved_ms < 0 || f->unmoved_ms >= READY_MS) return false;
     return f->channels[0].applier;
 }
@@ -81,7 +81,7 @@ bool switchover_yield_to_repair(struct work *w)
     enum diagnosis_row row = switchover_verdict(w);
     /* A new leader may have only old reports of the others, from when this master was a replica. */
     bool is_read_open = evidence_reached(w->cluster, w->in->view, w->plan->from) &&
-                        !evidence_self(w->in->view, w->plan->from)->facts.read_only;
+                        !facts_of(w, w->plan->from)->read_only;
     bool is_closed = switchover_is_seen_closed(w) && !is_read_open && !fsm_plan_switches_back(w->plan);
     if (switchover_has_lost_master(w) || is_closed || row == DIAGNOSIS_BLOCKED) {
         struct text reason = switchover_give_up(w);
