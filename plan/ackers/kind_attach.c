@@ -25,13 +25,6 @@ static bool is_async(const struct work *w)
     return w->cluster->durability == DURABILITY_ASYNC;
 }
 
-static void ask_to_acknowledge(struct work *w)
-{
-    struct verb *v = work_ask(w, w->plan->acker, VERB_FOLLOW);
-    work_source(w, v, w->plan->to);
-    if (v != NULL) v->is_acker = true;
-}
-
 static void give_up(struct work *w, const char *cause)
 {
     WORK_FAIL(w, not_attached, work_name(w, w->plan->acker),
@@ -47,7 +40,7 @@ static bool is_read_in_step(const struct work *w, uint8_t server)
 static void prepare(struct work *w)
 {
     uint8_t server = w->plan->acker;
-    if (MUTANT(attach_uncommitted) && !is_async(w)) ask_to_acknowledge(w);
+    if (MUTANT(attach_uncommitted) && !is_async(w)) (void)work_ask_follow(w, server, w->plan->to, true);
     bool are_read = is_read_in_step(w, w->plan->to) && is_read_in_step(w, server);
     if (follow_has_master(w) && are_read && attach_is_fit(w, server)) {
         work_advance(w, STEP_ESTABLISH)->started_s[server] = facts_of(w, server)->started_s;
@@ -66,7 +59,7 @@ static void establish(struct work *w)
     } else if (work_step_ms(w) >= ESTABLISH_MS || repair_is_lost(w, server)) {
         give_up(w, repair_error(w, server, VERB_FOLLOW));
     } else if (repair_may_act(w)) {
-        ask_to_acknowledge(w);
+        (void)work_ask_follow(w, server, w->plan->to, true);
         WORK_WHY(w, "%s is to acknowledge for %s", work_name(w, server), work_name(w, w->plan->to));
     }
 }

@@ -61,7 +61,7 @@ static void ask_to_stop(struct work *w)
     WORK_WHY(w, "%s acknowledges until the backup has caught up", work_name(w, server));
     if (is_still_needed(w)) return;
     WORK_WHY(w, "making %s unable to acknowledge", work_name(w, server));
-    if (fsm_set_has(choose_reached(w), server)) {
+    if (work_reads(w, server)) {
         struct verb *detach = work_ask(w, server, VERB_DETACH);
         /* An attempt may end between the stop and the start of the receiver, which would look like an operator's. */
         if (detach != NULL) detach->resumes = text_equal(w->plan->verdict, DETACH_SURPLUS_VERDICT);
@@ -107,7 +107,7 @@ static void catch_up(struct work *w)
 static const char *find_failure(const struct work *w)
 {
     const struct verb_outcome *locked = work_outcome(w, w->plan->to, VERB_LOCK_OUT);
-    if (locked != NULL && locked->state == VERB_STATE_FAILED) return locked->error;
+    if (work_has_failed(w, w->plan->to, VERB_LOCK_OUT)) return locked->error;
     if (work_step_ms(w) < STEP_MS) return NULL;
     if (ackers_are_several(w) && (w->plan->step == STEP_CATCH_UP || is_still_needed(w))) {
         return "too few of the other ackers keep up with the master";

@@ -28,8 +28,8 @@ enum {
 static bool give_up(struct work *w)
 {
     uint8_t acker = w->plan->acker, master = w->plan->to;
-    const struct view_observation *a = evidence_self(w->in->view, acker), *m = evidence_self(w->in->view, master);
-    bool is_lost = evidence_fails(w->cluster, a) && a->failing_ms >= LOST_MS && work_step_ms(w) >= LOST_MS;
+    const struct view_observation *m = evidence_self(w->in->view, master);
+    bool is_lost = work_is_lost(w, acker, LOST_MS);
     bool is_stalled = work_step_ms(w) >= STALLED_MS && evidence_ok(w->cluster, m) && m->facts.stalled_ms >= STALLED_MS;
     if (!is_lost && degrade_awaits_parts(w, acker)) return false;
     if (!is_lost && !is_stalled && work_step_ms(w) < GIVE_UP_MS) return false;
@@ -90,9 +90,7 @@ static void step(struct work *w)
                  work_name(w, acker));
         return;
     }
-    struct verb *follow = work_ask(w, acker, VERB_FOLLOW);
-    work_source(w, follow, master);
-    if (follow != NULL) follow->is_acker = true;
+    (void)work_ask_follow(w, acker, master, true);
     WORK_WHY(w, "%s is to acknowledge for %s", work_name(w, acker), work_name(w, master));
     if (!is_attached || waited != 0) return;
     int64_t since_ms = work_outcome(w, acker, VERB_FOLLOW)->age_ms;

@@ -190,13 +190,12 @@ static bool keeps_acknowledging(struct work *w, uint8_t acker, uint8_t master)
     if (work_reign(w)->k > 1) return false; /* One acker's position does not speak for k (A9). */
     if (work_outcome(w, acker, VERB_FOLLOW)->age_ms >= UNHEARD_MS) return false;
 
-    const struct view_observation *m = evidence_self(w->in->view, master), *a = evidence_self(w->in->view, acker);
-    const struct view_channel *ch = evidence_channel_from(w->cluster, &a->facts, master);
+    const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, acker), master);
     WORK_WHY(w, "%s does not read the acknowledgements of %s yet", work_name(w, master), work_name(w, acker));
-    if (!evidence_ok(w->cluster, m) || !evidence_is_after(m, last->age_ms)) return true;
-    if (!evidence_ok(w->cluster, a) || !evidence_is_after(a, last->age_ms)) return true;
+    if (!work_is_read_after(w, master, last->age_ms)) return true;
+    if (!work_is_read_after(w, acker, last->age_ms)) return true;
     if (ch == NULL || ch->io != VIEW_IO_YES || ch->source_log[0] == '\0') return true;
-    bool has_uncommitted = !position_contains(w->cluster->flavour, m->facts.executed, ch->received);
+    bool has_uncommitted = !position_contains(w->cluster->flavour, facts_of(w, master)->executed, ch->received);
     if (has_uncommitted) ask_acknowledge(w, master, ch);
     return true;
 }
@@ -207,16 +206,15 @@ bool stall_step(struct work *w)
     if (acker == FSM_SERVER_NONE || !work_is_done(w, acker, VERB_FOLLOW) || w->update->diagnosis.acts) return false;
     if (work_is_done(w, master, VERB_ACKNOWLEDGE)) return keeps_acknowledging(w, acker, master);
     int64_t since_ms = work_outcome(w, acker, VERB_FOLLOW)->age_ms;
-    const struct view_observation *m = evidence_self(w->in->view, master), *a = evidence_self(w->in->view, acker);
-    bool is_master_seen = evidence_ok(w->cluster, m) && evidence_is_after(m, since_ms);
-    if (is_master_seen && m->facts.wait_sessions == 0) return false;
+    bool is_master_seen = work_is_read_after(w, master, since_ms);
+    if (is_master_seen && facts_of(w, master)->wait_sessions == 0) return false;
     if (work_step_ms(w) >= GIVE_UP_MS) {
         if (!is_master_seen) return false;
         fail_waiting(w, acker);
         return true;
     }
-    const struct view_channel *ch = evidence_channel_from(w->cluster, &a->facts, master);
-    bool is_acker_seen = evidence_ok(w->cluster, a) && evidence_is_after(a, since_ms) && ch != NULL;
+    const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, acker), master);
+    bool is_acker_seen = work_is_read_after(w, acker, since_ms) && ch != NULL;
     if (is_master_seen && is_acker_seen && work_reign(w)->k > 1) {
         ch = find_common_place(w);
         if (ch == NULL) return false;
@@ -267,10 +265,8 @@ void plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const s
     struct plan_input in = {.state = state, .cluster = cluster, .view = view};
     struct work w = {.in = &in, .cluster = c};
     const struct fsm_reign *reign = fsm_reign_current(c);
-    fsm_set awaited = fsm_reign_awaited(c, reign), there = 0;
-    for (uint8_t i = 0; view != NULL && i < c->servers_n; i++) {
-        if (fsm_set_has(awaited, i) && is_receiving(&w, i)) there |= FSM_BIT(i);
-    }
+    fsm_set awaited = fsm_reign_awaited(c, reign);
+    fsm_set there = view != NULL ? work_select(&w, awaited, is_receiving) : 0;
     for (uint8_t i = 0; !c->paused && i < c->servers_n; i++) {
         if (fsm_set_has(there, i) && describe_late(&w, i, t)) return;
         if (view != NULL && fsm_set_has(awaited, i) && describe_stopped_applier(&w, i, t)) return;

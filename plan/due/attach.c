@@ -79,10 +79,7 @@ static uint8_t choose_backup(const struct work *w, fsm_set among)
 
 bool attach_has_successor(const struct work *w, uint8_t server)
 {
-    fsm_set except = FSM_BIT(server);
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!attach_is_fit(w, i)) except |= FSM_BIT(i);
-    }
+    fsm_set except = ~work_select(w, ~FSM_BIT(server), attach_is_fit);
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     for (unsigned n = 1; reign != NULL && n < reign->k; n++) {
         except |= fsm_set_one(choose_acker(w, w->cluster->master, except));

@@ -38,7 +38,7 @@ bool detach_can_be_locked_out(const struct work *w, uint8_t server)
 
 bool detach_is_possible(const struct work *w, uint8_t server)
 {
-    return fsm_set_has(choose_reached(w), server) || detach_can_be_locked_out(w, server);
+    return work_reads(w, server) || detach_can_be_locked_out(w, server);
 }
 
 /* One of several whose receiver is stopped, or that is on its way back, stays until enough others work. */
@@ -65,7 +65,7 @@ static bool is_surplus(const struct work *w, const struct fsm_reign *reign, uint
 
 static const char *find_verdict(const struct work *w, uint8_t server)
 {
-    if (!fsm_set_has(choose_reached(w), server)) return STOPPED_LOST_VERDICT;
+    if (!work_reads(w, server)) return STOPPED_LOST_VERDICT;
     const struct view_channel *ch = &facts_of(w, server)->channels[0];
     if (ch->io != VIEW_IO_NO) return ch->applier ? DETACH_SURPLUS_VERDICT : STOPPED_APPLIER_VERDICT;
     if (stopped_by_hand(w, server)) return "acker-stopped";

@@ -45,12 +45,6 @@ enum {
     SOURCE_AGAIN_MS = 30000, /* where an operator or a tool keeps switching the semi-sync source on. */
 };
 
-static bool is_ours(const struct work *w, uint8_t server)
-{
-    return evidence_reached(w->cluster, w->in->view, server) &&
-           text_equal(facts_of(w, server)->identity, w->cluster->servers[server].identity);
-}
-
 static const struct view_channel *only_channel(const struct view_facts *f)
 {
     return f->channels_n == 1 ? &f->channels[0] : NULL;
@@ -64,7 +58,7 @@ bool follow_is_master_open(const struct work *w)
     uint8_t master = w->cluster->master;
     enum diagnosis_row row = w->update->diagnosis.row;
     if (row != DIAGNOSIS_OK && row != DIAGNOSIS_BLOCKED && row != DIAGNOSIS_PAUSED) return false;
-    if (reign == NULL || !is_ours(w, master)) return false;
+    if (reign == NULL || !work_reads(w, master)) return false;
     const struct view_facts *f = facts_of(w, master);
     int64_t young_ms = (int64_t)w->cluster->probe_ms + YOUNG_MS;
     /* Another incarnation was opened by hand, or the clock was set: a durable master still has everything that it
@@ -247,7 +241,7 @@ bool follow_is_hopeless(const struct work *w, uint8_t server)
 static bool has_quarantined_source(const struct work *w, const struct view_facts *f)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (w->cluster->servers[i].state != SERVER_QUARANTINED || !is_ours(w, i)) continue;
+        if (w->cluster->servers[i].state != SERVER_QUARANTINED || !work_reads(w, i)) continue;
         if (evidence_channel_from(w->cluster, f, i) != NULL) return true;
     }
     return false;
@@ -309,7 +303,7 @@ static bool is_attached(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
-    return is_ours(w, server) && ch != NULL && ch->io == VIEW_IO_YES && f->replica_enabled && f->replica_on;
+    return work_reads(w, server) && ch != NULL && ch->io == VIEW_IO_YES && f->replica_enabled && f->replica_on;
 }
 
 /* True when it is in A, and too few others of A are attached. */
@@ -372,7 +366,7 @@ static bool is_due(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     if (server == w->cluster->master || !work_may_touch(w, server)) return false;
-    if (!is_ours(w, server) || !f->supported) return false;
+    if (!work_reads(w, server) || !f->supported) return false;
     if (!f->read_only) return false; /* An operator may have promoted it. */
     if (!is_amiss(w, server, f) || refusal(w, server) != NULL) return false;
     if (!work_is_read_since(w, server)) return false; /* The last plan may have repaired it. */
@@ -527,8 +521,8 @@ static void describe_without_backup(const struct work *w, const struct view_fact
     if (ch == NULL || ch->io != VIEW_IO_CONNECTING) return;
     if (evidence_channel_from(w->cluster, f, w->cluster->master) == ch) return;
     text_addf(t, "it follows the backup; when that one is lost, it is moved to %s", master);
-    if (!is_ours(w, w->cluster->master)) MARK(report_backup_lost_master_unread);
-    if (!is_ours(w, w->cluster->master)) text_add(t, ", which this manager cannot read now: check the network");
+    if (!work_reads(w, w->cluster->master)) MARK(report_backup_lost_master_unread);
+    if (!work_reads(w, w->cluster->master)) text_add(t, ", which this manager cannot read now: check the network");
 }
 
 /* True for a replica that was stopped by hand, and whose start can discard no last copy. A failover may wait for it. */
@@ -561,7 +555,7 @@ void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const s
         describe_without_backup(&w, &o->facts, t);
         return;
     }
-    if (!is_ours(&w, server) || (!is_ours(&w, c->master) && !is_safe_to_start(&w, server))) {
+    if (!work_reads(&w, server) || (!work_reads(&w, c->master) && !is_safe_to_start(&w, server))) {
         describe_no_master(&w, t);
         return;
     }

@@ -173,7 +173,7 @@ static bool awaits_source(const struct work *w, uint8_t server)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == server || evidence_channel_from(w->cluster, facts_of(w, server), i) == NULL) continue;
         if (neutralise_is_pending(w, i)) return true;
-        if (!has_domains(w) || i == w->cluster->master || !fsm_set_has(choose_reached(w), i)) continue;
+        if (!has_domains(w) || i == w->cluster->master || !work_reads(w, i)) continue;
         /* Only the next probe of the source may show them. A reset before that would make them unreadable. */
         const struct view_observation *o = evidence_self(w->in->view, server);
         int64_t had_ms = o->facts.unmoved_ms > o->age_ms ? o->facts.unmoved_ms : o->age_ms;
@@ -303,7 +303,7 @@ static bool awaits_readings(const struct work *w)
     if (!has_domains(w) || last == NULL || last->kind != PLAN_NEUTRALISE) return false;
     for (uint8_t i = 0; work_since_ms(w, last) < BACKLOG_MS && i < w->cluster->servers_n; i++) {
         const struct view_facts *f = facts_of(w, i);
-        if (i == w->cluster->master || !fsm_set_has(choose_reached(w), i)) continue;
+        if (i == w->cluster->master || !work_reads(w, i)) continue;
         if (!work_is_read_since(w, i) && work_since_ms(w, last) < READINGS_MS) return true;
         if (f->channels[0].applier && has_backlog(w, f) && has_lost_source(w, i)) return true;
     }

@@ -30,11 +30,7 @@ bool neutralise_awaits_others(const struct work *w)
 
 static fsm_set find_others(const struct work *w, uint8_t server)
 {
-    fsm_set others = choose_reached(w) & ~FSM_BIT(server);
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (w->cluster->servers[i].state != SERVER_MEMBER || w->cluster->servers[i].maintenance) others &= ~FSM_BIT(i);
-    }
-    return others;
+    return work_select(w, choose_reached(w) & ~FSM_BIT(server), work_may_touch);
 }
 
 static bool are_enough(const struct work *w, fsm_set others)
@@ -93,11 +89,9 @@ static void keep_log(struct work *w, fsm_set behind)
 bool neutralise_serves_others(struct work *w)
 {
     MUST(traits_of(w->cluster)->has_gtid_domains);
-    fsm_set others = find_others(w, w->plan->from), behind = 0;
+    fsm_set others = find_others(w, w->plan->from);
+    fsm_set behind = work_select(w, others, is_behind);
     bool is_fetching = false;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (fsm_set_has(others, i) && is_behind(w, i)) behind |= FSM_BIT(i);
-    }
     bool is_needed = !are_enough(w, others & ~behind);
     for (uint8_t i = 0; work_step_ms(w) < (is_needed ? FETCH_MAX_MS : FETCH_MS) && i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(behind, i) || !may_fetch(w, i)) continue;

@@ -14,12 +14,10 @@ enum {
 
 const struct view_channel *repair_receiver(const struct work *w, uint8_t server)
 {
-    if (!evidence_reached(w->cluster, w->in->view, server)) return NULL;
+    if (!work_reads(w, server)) return NULL;
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
-    if (f->channels_n != 1 || !f->read_only || !text_equal(f->identity, w->cluster->servers[server].identity)) {
-        return NULL;
-    }
+    if (f->channels_n != 1 || !f->read_only) return NULL;
     return ch != NULL && ch->io == VIEW_IO_YES && ch->gtid ? ch : NULL;
 }
 

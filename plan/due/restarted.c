@@ -41,12 +41,8 @@ bool restarted_lacks(const struct work *w, uint8_t server, const char *position)
 
 fsm_set restarted_followers(const struct work *w)
 {
-    fsm_set all = choose_ackers(w->cluster);
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        const struct fsm_server *s = &w->cluster->servers[i];
-        if (i != w->cluster->master && s->state == SERVER_MEMBER && !s->maintenance) all |= FSM_BIT(i);
-    }
-    return all & choose_reached(w);
+    fsm_set replicas = work_select(w, ~fsm_set_one(w->cluster->master), work_may_touch);
+    return (choose_ackers(w->cluster) | replicas) & choose_reached(w);
 }
 
 fsm_set restarted_ahead(const struct work *w)
@@ -103,7 +99,7 @@ const char *restarted_obstacle(const struct work *w)
     const struct view_facts *f = facts_of(w, c->master);
     uint64_t started_s = c->reigns[0].started_s[c->master];
     if (is_taken_over(w)) return "a failover did not finish, or another reign is listed";
-    if (!fsm_set_has(choose_reached(w), c->master)) return "the leader cannot read it";
+    if (!work_reads(w, c->master)) return "the leader cannot read it";
     bool has_run_on = started_s == f->started_s && c->ring.absence == fsm_absence_none;
     if (!f->read_only || started_s == 0 || has_run_on) return "the leader has seen no restart";
     if (!f->supported || !f->binlog_on) return "its version is not supported, or its binary log is off";
@@ -143,8 +139,7 @@ static bool is_restarted(const struct work *w)
 /* The same wait as that of a failover, so that the order of the two holds. */
 static bool is_early(const struct work *w)
 {
-    int64_t ms = work_decided_ms(w);
-    return ms >= 0 && (ms <= evidence_fresh_ms(w->cluster) || evidence_has_older(w->cluster, w->in->view, ms));
+    return work_is_settling(w, work_decided_ms(w));
 }
 
 /* A manager that has just started would take a replica that it has not probed for a lost one. */

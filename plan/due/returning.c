@@ -334,7 +334,7 @@ static const char *find_need(const struct work *w, uint8_t server)
     if (server == c->master) return "it is the master: regent switchover first";
     if (c->servers[server].maintenance) return "it is in maintenance: end that first";
     const struct view_facts *f = facts_of(w, c->master);
-    if (fsm_set_has(choose_reached(w), c->master) && !f->read_only) return NULL;
+    if (work_reads(w, c->master) && !f->read_only) return NULL;
     return "the leader reads no open master, so a failover may need its data: bring the master back, or fail over";
 }
 

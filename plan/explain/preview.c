@@ -64,7 +64,7 @@ static const enum verb_kind *find_verbs(const struct work *w, const struct fsm_c
         demoted[] = {VERB_FREEZE, VERB_EVICT, VERB_FOLLOW, VERB_none}, frozen[] = {VERB_FREEZE, VERB_EVICT, VERB_none},
         untouched[] = {VERB_none};
     const struct fsm_server *s = &w->cluster->servers[server];
-    if (!fsm_set_has(choose_reached(w), server)) return untouched;
+    if (!work_reads(w, server)) return untouched;
     if (server == b->to) return promoted;
     if (stopped_is_spared(w, server)) return untouched;
     if (server != b->from) return s->state == SERVER_MEMBER && !s->maintenance ? repointed : untouched;

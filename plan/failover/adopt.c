@@ -28,7 +28,7 @@ const char *adopt_problem(const struct work *w, uint8_t to)
     const struct view_facts *f = facts_of(w, to);
     if (to == w->cluster->master) return "it is the master already";
     if (!work_may_touch(w, to)) return "it is quarantined, in maintenance or not enrolled";
-    if (!fsm_set_has(choose_reached(w), to)) return "the leader cannot read it: bring it back";
+    if (!work_reads(w, to)) return "the leader cannot read it: bring it back";
     if (f->read_only) return "it is read-only, so it was not promoted: regent switchover or regent failover does that";
     for (uint8_t c = 0; c < f->channels_n && c < VIEW_CHANNELS_MAX; c++) {
         const struct view_channel *ch = &f->channels[c];
@@ -56,7 +56,7 @@ bool adopt_is_demoted(const struct work *w, uint8_t to)
 {
     uint8_t from = w->cluster->master;
     const struct view_facts *f = facts_of(w, from);
-    if (!fsm_set_has(choose_reached(w), from) || !f->read_only || !f->gtid_strict) return false;
+    if (!work_reads(w, from) || !f->read_only || !f->gtid_strict) return false;
     return promoted_is_followed(w->cluster, w->in->view, to, from) && !is_ahead(w, to, f->binlog);
 }
 
@@ -115,7 +115,7 @@ void adopt_judge(const struct work *w, struct adoption *a)
     work_names(&t, c, a->left);
     if (a->left != 0) text_addf(&t, ": promoted too, and %s lacks what was written there", work_name(w, a->to));
     for (uint8_t i = 0; i < c->servers_n; i++) {
-        if (!fsm_set_has(choose_reached(w), i)) continue;
+        if (!work_reads(w, i)) continue;
         a->started_s[i] = facts_of(w, i)->started_s;
         bool is_replica = i != c->master && i != a->to && c->servers[i].state == SERVER_MEMBER;
         if (is_replica && is_ahead(w, a->to, choose_received(w, i))) a->left |= FSM_BIT(i);

@@ -23,8 +23,6 @@ bool failover_repoint_others(struct work *w);
 void failover_repoint_end(struct work *w);
 
 /* --- waiting (failover_wait.c) --- */
-/* True when the leader has had no answer from 'server' for a while. */
-bool failover_is_lost(const struct work *w, uint8_t server, int64_t after_ms);
 /* True while the candidate executes transactions, however long the last one takes. */
 bool failover_is_moving(const struct work *w);
 /* True while the applier of 'server' runs and has more to execute, and for some seconds after its last transaction. */
@@ -46,6 +44,8 @@ bool failover_is_applying(const struct work *w, uint8_t server);
 bool failover_replace_acker(struct work *w);
 /* When the candidate was restarted after PROMOTE: proposes to end the plan, and returns true. */
 bool failover_fail_restarted(struct work *w);
+/* Asks the new master for ATTACHED, then for REIGN_ROW. Returns the one that is due. */
+enum verb_kind failover_ask_reign_row(struct work *w);
 void failover_ask_open(struct work *w);
 
 #endif

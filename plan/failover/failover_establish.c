@@ -189,7 +189,7 @@ bool failover_replace_acker(struct work *w)
     bool is_hopeless = failover_is_refused(w, acker, VERB_FOLLOW);
     int64_t far_ms = acker < w->cluster->servers_n ? evidence_self(w->in->view, acker)->far_ms : 0;
     int64_t limit_ms = FAILOVER_ACKER_MS + ACKER_TRIPS_N * far_ms;
-    bool is_late = work_step_ms(w) >= limit_ms || failover_is_lost(w, acker, ACKER_LOST_MS) || is_hopeless;
+    bool is_late = work_step_ms(w) >= limit_ms || work_is_lost(w, acker, ACKER_LOST_MS) || is_hopeless;
     if (!is_late || !evidence_reached(w->cluster, w->in->view, w->plan->to)) return false;
 
     uint8_t next = next_acker(w, acker);
@@ -226,19 +226,15 @@ static void ask_acker(struct work *w, uint8_t acker)
 {
     if (failover_acks(w) == 0) return;
     const struct verb_outcome *o = work_outcome(w, acker, VERB_FOLLOW), *r = work_outcome(w, acker, VERB_REVOKE);
-    const struct view_observation *seen = evidence_self(w->in->view, acker);
-    bool is_done = o != NULL && o->state == VERB_STATE_DONE;
-    bool is_over = is_done && evidence_ok(w->cluster, seen) && evidence_is_after(seen, o->age_ms) &&
-                   seen->facts.started_s != work_reading(w, acker, VERB_FOLLOW)->started_s;
+    bool is_over = work_is_done(w, acker, VERB_FOLLOW) && work_is_read_after(w, acker, o->age_ms) &&
+                   facts_of(w, acker)->started_s != work_reading(w, acker, VERB_FOLLOW)->started_s;
     if (is_over) {
         MARK(acker_follows_anew);
         (void)work_ask(w, acker, VERB_REVOKE);
     }
     if (is_over || (r != NULL && r->state == VERB_STATE_RUNNING)) return;
-    struct verb *follow = work_ask(w, acker, VERB_FOLLOW);
-    work_source(w, follow, w->plan->to);
+    struct verb *follow = work_ask_follow(w, acker, w->plan->to, true);
     if (follow == NULL) return;
-    follow->is_acker = true;
     /* Without this acker no client can write, so a report that locks it has to give way. */
     follow->ends_locks = needs_acker(w) && next_acker(w, acker) == FSM_SERVER_NONE;
 }
@@ -279,8 +275,7 @@ bool failover_fail_restarted(struct work *w)
 {
     uint8_t to = w->plan->to;
     const struct view_observation *seen = evidence_self(w->in->view, to);
-    bool is_seen = evidence_ok(w->cluster, seen) && evidence_is_after(seen, work_step_ms(w)) &&
-                   text_equal(seen->facts.identity, w->cluster->servers[to].identity);
+    bool is_seen = work_reads(w, to) && evidence_is_after(seen, work_step_ms(w));
     bool is_set = seen->facts.source_enabled || !seen->facts.read_only;
     if (failover_acks(w) == 0 || !is_seen || is_set || work_step_ms(w) < FAILOVER_LOST_MS) return false;
     MARK(candidate_restarted);
@@ -343,15 +338,28 @@ static void wait_for_acker(struct work *w, enum verb_kind kind)
              work_name(w, to), o->error);
 }
 
+/* The reign row is written once the acker was seen attached; the row's own acknowledgement is the proof. After a
+ * refused row, the attached ackers are read again. */
+enum verb_kind failover_ask_reign_row(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    const struct verb_outcome *row = work_outcome(w, to, VERB_REIGN_ROW);
+    bool is_attached = work_is_done(w, to, VERB_ATTACHED) || (row != NULL && row->state != VERB_STATE_FAILED);
+    enum verb_kind kind = is_attached ? VERB_REIGN_ROW : VERB_ATTACHED;
+    struct verb *v = work_ask(w, to, kind);
+    if (v == NULL) return kind;
+    v->k = failover_acks(w);
+    v->has_lost = !is_attached && v->k > 0 && !proof_sees_other(w, to, fsm_plan_ackers(w->plan));
+    (void)TEXT_COPY(v->master_name, work_name(w, to));
+    return kind;
+}
+
 void failover_establish(struct work *w)
 {
     MUST(w->plan->step == STEP_ESTABLISH);
     uint8_t to = w->plan->to;
     if (is_to_promote(w) && !is_promoted(w)) return;
-    /* The reign row is written once the acker was seen attached; the row's own acknowledgement is the proof. After a
-     * refused row, the attached ackers are read again. */
     const struct verb_outcome *row = work_outcome(w, to, VERB_REIGN_ROW);
-    bool is_attached = work_is_done(w, to, VERB_ATTACHED) || (row != NULL && row->state != VERB_STATE_FAILED);
     if (row != NULL && row->state == VERB_STATE_FAILED) MARK(reign_row_refused);
     if (row != NULL && row->state == VERB_STATE_UNKNOWN) MARK(reign_row_unknown);
     if (work_is_done(w, to, VERB_REIGN_ROW) && is_acker_known(w)) {
@@ -364,14 +372,8 @@ void failover_establish(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(fsm_plan_ackers(w->plan), i)) ask_acker(w, i);
     }
-    enum verb_kind kind = is_attached ? VERB_REIGN_ROW : VERB_ATTACHED;
-    struct verb *v = work_ask(w, to, kind);
-    if (v != NULL) {
-        v->k = failover_acks(w);
-        v->has_lost = kind == VERB_ATTACHED && v->k > 0 && !proof_sees_other(w, to, fsm_plan_ackers(w->plan));
-        (void)TEXT_COPY(v->master_name, work_name(w, to));
-    }
-    if (failover_replace_acker(w) || failover_is_lost(w, to, FAILOVER_LOST_MS)) {
+    enum verb_kind kind = failover_ask_reign_row(w);
+    if (failover_replace_acker(w) || work_is_lost(w, to, FAILOVER_LOST_MS)) {
         if (!w->update->propose) (void)failover_fail_if_stuck(w, kind);
         return;
     }

@@ -26,9 +26,7 @@ static bool can_replace_candidate(const struct work *w, uint8_t server)
 /* The old master is back. Only another plan can use it (plan/failover/reopen.c). */
 static bool is_master_back(const struct work *w)
 {
-    uint8_t from = w->plan->from;
-    return from != w->plan->to && evidence_reached(w->cluster, w->in->view, from) &&
-           text_equal(facts_of(w, from)->identity, w->cluster->servers[from].identity);
+    return w->plan->from != w->plan->to && work_reads(w, w->plan->from);
 }
 
 /* The candidate executes nothing: its applier hangs, or runs one long transaction. If another server has executed all
@@ -134,7 +132,7 @@ static bool awaits_holder(const struct work *w)
 /* The leader or the candidate could not reach the holder for long, or the holder has sent nothing. */
 static bool is_holder_lost(const struct work *w)
 {
-    if (failover_is_lost(w, w->plan->holder, FAILOVER_LOST_MS)) return true;
+    if (work_is_lost(w, w->plan->holder, FAILOVER_LOST_MS)) return true;
     if (failover_is_busy(w, w->plan->to) || awaits_holder(w)) return false;
     return work_step_ms(w) >= WORK_GIVE_UP_MS && !failover_is_moving(w);
 }
@@ -166,7 +164,7 @@ void failover_catch_up(struct work *w)
     }
     if (failover_is_refused(w, to, VERB_CATCH_UP)) MARK(holder_has_purged);
     bool is_useless = is_holder_lost(w) || failover_is_refused(w, to, VERB_CATCH_UP);
-    if (is_useless && !failover_is_lost(w, to, FAILOVER_LOST_MS)) {
+    if (is_useless && !work_is_lost(w, to, FAILOVER_LOST_MS)) {
         leave_holder(w);
         return;
     }
@@ -174,7 +172,7 @@ void failover_catch_up(struct work *w)
     struct verb *v = has_logged_target(w) ? work_ask(w, to, VERB_CATCH_UP) : NULL;
     work_source(w, v, w->plan->holder);
     work_target(v, w->plan->target);
-    if (failover_is_lost(w, to, FAILOVER_LOST_MS)) (void)failover_fail_if_stuck(w, VERB_CATCH_UP);
+    if (work_is_lost(w, to, FAILOVER_LOST_MS)) (void)failover_fail_if_stuck(w, VERB_CATCH_UP);
     else if (failover_is_moving(w) || !awaits_holder(w)) work_wait_for(w, to, VERB_CATCH_UP);
     else WORK_WHY(w, "catch up: %s still executes what %s needs", work_name(w, w->plan->holder), work_name(w, to));
 }

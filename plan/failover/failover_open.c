@@ -56,9 +56,7 @@ static bool is_closing_again(struct work *w)
     uint8_t from = w->plan->from;
     if (from == w->plan->to) return false; /* The old master itself is to be opened. */
     if (w->plan->fence != FENCE_F2_CLOSED || work_is_done(w, from, VERB_CLOSE)) return false;
-    const struct view_observation *o = evidence_self(w->in->view, from);
-    bool is_there = evidence_ok(w->cluster, o) && text_equal(o->facts.identity, w->cluster->servers[from].identity);
-    if (!is_there) return false;
+    if (!work_reads(w, from)) return false;
     MARK(open_closes_again);
     (void)work_ask(w, from, VERB_CLOSE);
     WORK_WHY(w, "open: %s must be closed before %s opens (%s)", work_name(w, from), work_name(w, w->plan->to),

@@ -50,15 +50,6 @@ static fsm_set find_missing(const struct work *w, fsm_set *hopeless)
     return missing;
 }
 
-static fsm_set find_applying(const struct work *w, fsm_set among)
-{
-    fsm_set applying = 0;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (fsm_set_has(among, i) && failover_is_applying(w, i)) applying |= FSM_BIT(i);
-    }
-    return applying;
-}
-
 static void add_hopeless(const struct work *w, fsm_set hopeless, struct text *t)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -150,9 +141,9 @@ bool failover_repoint_others(struct work *w)
     events_hand_over(w, work_ask(w, w->plan->to, VERB_CLEAR));
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (stopped_is_spared(w, i)) awaited &= ~FSM_BIT(i);
-        if (fsm_set_has(awaited, i) && may_follow(w, i)) work_source(w, work_ask(w, i, VERB_FOLLOW), w->plan->to);
+        if (fsm_set_has(awaited, i) && may_follow(w, i)) (void)work_ask_follow(w, i, w->plan->to, false);
     }
-    if (work_step_ms(w) >= APPLYING_MS) awaited &= ~find_applying(w, awaited);
+    if (work_step_ms(w) >= APPLYING_MS) awaited &= ~work_select(w, awaited, failover_is_applying);
     WORK_WHY(w, "%s is open; the other replicas are repointed to it", work_name(w, w->plan->to));
     bool is_clear = work_is_done(w, w->plan->to, VERB_CLEAR) && !events_are_unread(w);
     return !is_shrinking(w, confirmed_off(w)) && awaited == 0 && is_clear;

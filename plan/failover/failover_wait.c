@@ -9,13 +9,6 @@ enum {
     REFUSED_MS = 500,  /* Of a source that does not send what the server asks for. */
 };
 
-/* True when the leader has had no answer from 'server' for a while. */
-bool failover_is_lost(const struct work *w, uint8_t server, int64_t after_ms)
-{
-    const struct view_observation *o = evidence_self(w->in->view, server);
-    return evidence_fails(w->cluster, o) && o->failing_ms >= after_ms && work_step_ms(w) >= after_ms;
-}
-
 /* True while the candidate executes transactions, however long the last one takes. */
 bool failover_is_moving(const struct work *w)
 {
@@ -47,7 +40,7 @@ bool failover_fail_if_stuck(struct work *w, enum verb_kind kind)
     const struct verb_outcome *o = work_outcome(w, to, kind);
     bool is_late = o != NULL && !o->busy && work_step_ms(w) >= WORK_GIVE_UP_MS;
     bool is_refused = o != NULL && o->state == VERB_STATE_FAILED && (o->diverged || is_late);
-    if (!is_refused && !failover_is_lost(w, to, FAILOVER_LOST_MS)) return false;
+    if (!is_refused && !work_is_lost(w, to, FAILOVER_LOST_MS)) return false;
     if (is_refused) {
         MARK(candidate_refuses);
         WORK_FAIL(w, verb_fails, verb_name(kind), work_name(w, to), o->error);

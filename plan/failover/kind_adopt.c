@@ -22,10 +22,9 @@ enum { CLEAR_MS = 3000 };
 /* True when the leader has read 'server' since the step began, and since its last verb ended. */
 static bool is_read(const struct work *w, uint8_t server)
 {
-    const struct view_observation *seen = evidence_self(w->in->view, server);
     const struct verb_outcome *o = &w->in->outcomes[server];
     bool is_asked = o->kind != VERB_none && o->token == w->plan->token;
-    return evidence_ok(w->cluster, seen) && evidence_is_after(seen, is_asked ? o->age_ms : work_step_ms(w));
+    return work_is_read_after(w, server, is_asked ? o->age_ms : work_step_ms(w));
 }
 
 static bool close_old(struct work *w)
@@ -127,7 +126,7 @@ static bool repoint_chained(struct work *w)
         if (i == w->plan->to || !work_may_touch(w, i)) continue;
         if (stopped_is_spared(w, i)) continue;
         if (!is_chained && work_outcome(w, i, VERB_FOLLOW) == NULL) continue;
-        work_source(w, work_ask(w, i, VERB_FOLLOW), w->plan->to);
+        (void)work_ask_follow(w, i, w->plan->to, false);
         is_all = is_all && work_is_done(w, i, VERB_FOLLOW);
     }
     return is_all;

@@ -99,10 +99,8 @@ static bool replace_master(struct work *w)
 
 void failover_begin(struct work *w)
 {
-    int64_t ended_ms = work_decided_ms(w);
     bool is_by_facts = w->update->diagnosis.row == DIAGNOSIS_RESTARTED || !w->update->diagnosis.acts;
-    bool is_early = ended_ms <= evidence_fresh_ms(w->cluster) || evidence_has_older(w->cluster, w->in->view, ended_ms);
-    if (is_by_facts && ended_ms >= 0 && is_early) {
+    if (is_by_facts && work_is_settling(w, work_decided_ms(w))) {
         MARK(failover_looks_again);
         WORK_WHY(w, "the last probe may be older than the last plan's end: waiting for a new one");
         return;

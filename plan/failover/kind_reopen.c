@@ -38,15 +38,9 @@ static bool await(struct work *w, uint8_t server, enum verb_kind kind)
     return false;
 }
 
-static bool is_read(const struct work *w, uint8_t server)
-{
-    const struct view_observation *o = evidence_self(w->in->view, server);
-    return evidence_ok(w->cluster, o) && evidence_is_after(o, work_step_ms(w));
-}
-
 static bool end_if_open(struct work *w)
 {
-    if (!is_read(w, w->plan->to) || facts_of(w, w->plan->to)->read_only) return false;
+    if (!work_is_read_after(w, w->plan->to, work_step_ms(w)) || facts_of(w, w->plan->to)->read_only) return false;
     WORK_FAIL(w, opened_by_hand, work_name(w, w->plan->to));
     return true;
 }
@@ -56,7 +50,7 @@ static bool are_all_read(struct work *w)
 {
     fsm_set servers = restarted_followers(w) | FSM_BIT(w->plan->to);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!fsm_set_has(servers, i) || is_read(w, i)) continue;
+        if (!fsm_set_has(servers, i) || work_is_read_after(w, i, work_step_ms(w))) continue;
         wait_for(w, i, "no answer to a probe");
         return false;
     }
@@ -77,7 +71,7 @@ static void fail_behind(struct work *w, fsm_set ahead)
 static bool does_without_relay_log(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    if (!is_read(w, server) || !facts_of(w, w->plan->to)->durable) return false;
+    if (!work_is_read_after(w, server, work_step_ms(w)) || !facts_of(w, w->plan->to)->durable) return false;
     if (f->channels_n != 1 || f->channels[0].io != VIEW_IO_NO || f->channels[0].sql_errno != 0) return false;
     if (received_before_restart(w, server)) return true;
     return work_outcome(w, server, VERB_SALVAGE) != NULL && work_step_ms(w) >= SALVAGE_MS;
@@ -143,10 +137,7 @@ static bool attach_acker(struct work *w)
     uint8_t late = w->plan->acker;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(fsm_plan_ackers(w->plan), i) || work_is_done(w, i, VERB_FOLLOW)) continue;
-        struct verb *v = work_ask(w, i, VERB_FOLLOW);
-        work_source(w, v, w->plan->to);
-        if (v != NULL) v->is_acker = true;
-        received_allow_refetch(w, v);
+        received_allow_refetch(w, work_ask_follow(w, i, w->plan->to, true));
         late = i;
     }
     return await(w, late, VERB_FOLLOW);
@@ -156,16 +147,7 @@ static void establish(struct work *w)
 {
     uint8_t acker = w->plan->acker, master = w->plan->to;
     if (acker != FSM_SERVER_NONE && !attach_acker(w)) return;
-    const struct verb_outcome *o = work_outcome(w, master, VERB_REIGN_ROW);
-    bool is_attached = work_is_done(w, master, VERB_ATTACHED) || (o != NULL && o->state != VERB_STATE_FAILED);
-    enum verb_kind kind = is_attached ? VERB_REIGN_ROW : VERB_ATTACHED;
-    struct verb *v = work_ask(w, master, kind);
-    if (v != NULL) {
-        v->k = failover_acks(w);
-        v->has_lost = !is_attached && v->k > 0 && !proof_sees_other(w, master, fsm_plan_ackers(w->plan));
-        (void)TEXT_COPY(v->master_name, work_name(w, master));
-    }
-    if (!await(w, master, kind)) return;
+    if (!await(w, master, failover_ask_reign_row(w))) return;
     const struct view_reading *row = work_reading(w, master, VERB_REIGN_ROW);
     bool stays_closed = text_equal(w->plan->verdict, FSM_STAYS_CLOSED);
     struct fsm_cmd_plan_step *next = work_advance(w, stays_closed ? STEP_DONE : STEP_OPEN);

@@ -105,7 +105,7 @@ static void describe_restarted(const struct work *w, struct text *dry)
     fsm_set restarted = 0;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         bool is_member = w->cluster->servers[i].state == SERVER_MEMBER && i != w->cluster->master;
-        if (is_member && fsm_set_has(choose_reached(w), i) && restarted_has_forgotten(w, i)) restarted |= FSM_BIT(i);
+        if (is_member && work_reads(w, i) && restarted_has_forgotten(w, i)) restarted |= FSM_BIT(i);
     }
     if (restarted == 0) return;
     text_add(dry, "salvage: the relay logs of restarted servers are executed first, by ");

@@ -50,10 +50,7 @@ static const struct view_observation *young_sight(const struct work *w, uint8_t 
 
 static bool has_begun(const struct work *w)
 {
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (is_touched(w, i)) return true;
-    }
-    return false;
+    return work_select(w, ~(fsm_set)0, is_touched) != 0;
 }
 
 /* How many managers read the master, open, now. */
@@ -79,11 +76,7 @@ static bool is_receiving(const struct work *w, uint8_t acker)
 static fsm_set receiving_ackers(const struct work *w)
 {
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
-    fsm_set receiving = 0;
-    for (uint8_t i = 0; reign != NULL && i < w->cluster->servers_n; i++) {
-        if (fsm_set_has(reign->ackers, i) && is_receiving(w, i)) receiving |= FSM_BIT(i);
-    }
-    return receiving;
+    return reign != NULL ? work_select(w, reign->ackers, is_receiving) : 0;
 }
 
 /* True when the plan that changed the server last made it follow the master of this very reign. */

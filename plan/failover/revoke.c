@@ -70,17 +70,12 @@ static uint8_t old_master(const struct work *w)
 
 /* --- asking --- */
 
-static bool is_ours(const struct work *w, uint8_t server)
-{
-    return text_equal(facts_of(w, server)->identity, w->cluster->servers[server].identity);
-}
-
 static bool can_be_closed(const struct work *w)
 {
     if (sick_cannot_close(w->cluster, w->in->view, old_master(w))) return false;
     /* No replica reaches it: a proof that rested on its closing would need transactions that none can fetch. */
     if (!w->plan->by_operator && text_equal(w->plan->verdict, diagnosis_name(DIAGNOSIS_BLOCKED))) return false;
-    return evidence_reached(w->cluster, w->in->view, old_master(w)) && is_ours(w, old_master(w));
+    return work_reads(w, old_master(w));
 }
 
 /* True for an open candidate of an earlier plan: it is closed before it begins another reign, or is replaced. CLOSE
@@ -91,9 +86,7 @@ static bool is_to_close(const struct work *w, uint8_t server)
     const struct view_observation *seen = evidence_self(w->in->view, server);
     const struct verb_outcome *revoked = work_outcome(w, server, VERB_REVOKE);
     if (!choose_was_promoted(w, server) || work_is_done(w, server, VERB_CLOSE)) return false;
-    if (!evidence_reached(w->cluster, w->in->view, server) || !is_ours(w, server)) {
-        return work_outcome(w, server, VERB_CLOSE) != NULL;
-    }
+    if (!work_reads(w, server)) return work_outcome(w, server, VERB_CLOSE) != NULL;
     bool is_older = revoked != NULL &&
                     (revoked->state == VERB_STATE_RUNNING || !evidence_is_after(seen, revoked->age_ms));
     if (seen->facts.read_only || is_older) return false;
@@ -133,11 +126,7 @@ static bool is_salvaging(const struct work *w, uint8_t server)
 
 static fsm_set salvaging(const struct work *w, const struct revoke *r)
 {
-    fsm_set all = 0;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (fsm_set_has(r->asked, i) && is_salvaging(w, i)) all |= FSM_BIT(i);
-    }
-    return all;
+    return work_select(w, r->asked, is_salvaging);
 }
 
 static void ask_followers(struct work *w, struct revoke *r)
@@ -198,7 +187,7 @@ static bool find_own(const struct work *w, struct revoke *r, uint8_t server, con
     const struct view_observation *seen = evidence_self(w->in->view, server);
     struct fsm_finding *f = &r->found[server];
     if (!choose_was_promoted(w, server)) return true;
-    if (!evidence_reached(w->cluster, w->in->view, server) || !is_ours(w, server)) return false;
+    if (!work_reads(w, server)) return false;
     MARK(revoke_reads_promoted);
     if (!evidence_is_after(seen, o->age_ms)) return false;
     return position_add(w->cluster->flavour, f->received, seen->facts.binlog) &&
@@ -225,7 +214,7 @@ static void find_forgotten(const struct work *w, struct revoke *r, uint8_t serve
 static bool is_quiet(const struct work *w, uint8_t server, const struct verb_outcome *closed)
 {
     const struct view_observation *o = evidence_self(w->in->view, server);
-    if (!evidence_reached(w->cluster, w->in->view, server) || !is_ours(w, server)) return false;
+    if (!work_reads(w, server)) return false;
     if (!evidence_is_after(o, closed->age_ms) || o->facts.replica_enabled) return false;
     if (o->facts.started_s != work_reading(w, server, VERB_CLOSE)->started_s) return false;
     for (uint8_t c = 0; c < o->facts.channels_n && c < VIEW_CHANNELS_MAX; c++) {
@@ -442,7 +431,7 @@ static bool is_ahead_by_hand(const struct work *w, const struct revoke *r, uint8
     const struct view_observation *seen = evidence_self(w->in->view, server);
     const struct view_facts *f = &seen->facts;
     const struct verb_outcome *o = work_outcome(w, server, VERB_REVOKE);
-    if (o == NULL || !evidence_reached(w->cluster, w->in->view, server) || !is_ours(w, server)) return false;
+    if (o == NULL || !work_reads(w, server)) return false;
     if (!evidence_is_after(seen, o->age_ms) || f->channels_n != 1 || f->channels[0].received[0] == '\0') return false;
     return has_written(w, server) &&
            position_contains(w->cluster->flavour, r->found[old_master(w)].received, f->channels[0].received);
@@ -465,7 +454,7 @@ static bool has_fetched_too_much(const struct work *w, const struct revoke *r, u
     const struct fsm_cluster *c = w->cluster;
     const struct fsm_plan *fetch = fsm_plan_failed_fetch(w->in->state, w->in->cluster, server);
     const char *its = r->found[server].received, *masters = r->found[old_master(w)].received;
-    if (!traits_of(c)->has_gtid_domains || fetch == NULL || !fsm_set_has(choose_reached(w), server)) return false;
+    if (!traits_of(c)->has_gtid_domains || fetch == NULL || !work_reads(w, server)) return false;
     if (choose_was_promoted(w, server) || choose_was_promoted(w, fetch->holder)) return false;
     if (evidence_channel_from(c, facts_of(w, server), fetch->holder) == NULL) return false;
     if (position_is_ahead(c->flavour, its, masters, c->servers[old_master(w)].server_id)) return false;

@@ -40,7 +40,7 @@ enum {
 
 static const struct view_channel *feed_of(const struct work *w, uint8_t server)
 {
-    if (!fsm_set_has(choose_reached(w), server)) return NULL;
+    if (!work_reads(w, server)) return NULL;
     return evidence_feed(w->cluster, facts_of(w, server));
 }
 
@@ -188,10 +188,7 @@ static bool could_take_over(const struct work *w, uint8_t server)
 
 static bool is_last_candidate(const struct work *w, uint8_t server)
 {
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i != server && could_take_over(w, i)) return false;
-    }
-    return could_take_over(w, server);
+    return work_select(w, ~(fsm_set)0, could_take_over) == FSM_BIT(server);
 }
 
 /* One cause often hits all replicas, and it may be the master that is wrong. */
@@ -229,7 +226,7 @@ const char *rebuild_source_problem(const struct work *w, uint8_t server)
     const struct view_channel *ch = feed_of(w, server);
     const struct host_report *r = jobs_agent(w, server);
     if (r == NULL) return "it has no agent: see regent agent list";
-    if (!r->is_running || !fsm_set_has(choose_reached(w), server)) return "it does not answer";
+    if (!r->is_running || !work_reads(w, server)) return "it does not answer";
     if (doubt_problem(w, server) != NULL) return "its data is in doubt";
     if (server == w->cluster->master) return NULL;
     if (ch == NULL || ch->io != VIEW_IO_YES || !ch->applier) return "it does not follow the master";

@@ -108,9 +108,8 @@ static void step(struct work *w)
         enrolled_note(w, from, work_advance(w, STEP_DONE));
         return;
     }
-    const struct verb_outcome *o = work_outcome(w, from, VERB_ENROL);
     const char *error = work_error(w, from, VERB_ENROL);
-    bool is_refused = o != NULL && o->state == VERB_STATE_FAILED;
+    bool is_refused = work_has_failed(w, from, VERB_ENROL);
     bool is_late = work_step_ms(w) >= WORK_GIVE_UP_MS && !enrolled_is_busy(w, FSM_BIT(from));
     if (w->update->diagnosis.acts || is_refused || is_late) {
         WORK_FAIL(w, failed_on, work_name(w, from),

@@ -222,16 +222,14 @@ static void move_acks(struct work *w)
 {
     uint8_t acker = w->plan->acker, master = w->plan->to;
     if (acker == FSM_SERVER_NONE || w->cluster->servers[acker].declared == ROLE_BACKUP) return;
-    struct verb *v = work_ask(w, acker, VERB_FOLLOW);
-    work_source(w, v, master);
-    if (v != NULL) v->is_acker = true;
+    (void)work_ask_follow(w, acker, master, true);
     if (!work_is_done(w, acker, VERB_FOLLOW)) return;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct view_observation *o = evidence_self(w->in->view, i);
         bool is_acker = evidence_ok(w->cluster, o) && (o->facts.replica_enabled || o->facts.replica_on);
         if (fsm_set_has(fsm_plan_ackers(w->plan), i)) continue;
         if (i == master || !is_acker || w->cluster->servers[i].identity[0] == '\0') continue;
-        work_source(w, work_ask(w, i, VERB_FOLLOW), master);
+        (void)work_ask_follow(w, i, master, false);
     }
 }
 

@@ -80,7 +80,7 @@ static const char *absence_problem(const struct work *w, uint8_t server, uint32_
     if ((leaving & FSM_LEAVE_GONE) != 0) {
         return answers(w, server) ? "it answers, so it is not gone: stop it, or remove it without --gone" : NULL;
     }
-    if (is_acker(w, server) && !fsm_set_has(choose_reached(w), server)) {
+    if (is_acker(w, server) && !work_reads(w, server)) {
         return "it cannot be reached, and may still acknowledge: bring it back, or, if it will never run again, remove "
                "it with --gone";
     }

@@ -93,7 +93,6 @@ bool enlist_begin_pulse(struct work *w)
 static void step(struct work *w)
 {
     uint8_t server = w->plan->from;
-    const struct verb_outcome *o = work_outcome(w, server, VERB_ENLIST);
     const struct view_reading *reading = work_reading(w, server, VERB_ENLIST);
     bool is_done = work_is_done(w, server, VERB_ENLIST);
     uint32_t id = w->cluster->servers[server].server_id;
@@ -105,7 +104,7 @@ static void step(struct work *w)
     }
     bool is_down = evidence_fails(w->cluster, ndb_observed(w, w->in->cluster, server)) &&
                    ndb_observed(w, w->in->cluster, server)->failing_ms >= w->cluster->timeout_ms;
-    if (is_done || is_down || (o != NULL && o->state == VERB_STATE_FAILED) || work_step_ms(w) >= WORK_MYSQL_ENROL_MS) {
+    if (is_done || is_down || work_has_failed(w, server, VERB_ENLIST) || work_step_ms(w) >= WORK_MYSQL_ENROL_MS) {
         WORK_FAIL(w, failed_on, work_name(w, server),
                   is_done ? "its server_id has changed" : repair_error(w, server, VERB_ENLIST));
         return;

@@ -46,13 +46,12 @@ static void give_up(struct work *w, const char *cause)
 
 static void prepare(struct work *w)
 {
-    const struct verb_outcome *o = work_outcome(w, w->plan->to, VERB_UNLOCK);
     const char *own = w->in->view->own_users[w->plan->from];
     if (work_is_done(w, w->plan->to, VERB_UNLOCK)) {
         (void)work_advance(w, STEP_REPOINT);
     } else if (own[0] == '\0') {
         give_up(w, "the credentials file of the leading manager has none");
-    } else if ((o != NULL && o->state == VERB_STATE_FAILED) || work_step_ms(w) >= STEP_MS) {
+    } else if (work_has_failed(w, w->plan->to, VERB_UNLOCK) || work_step_ms(w) >= STEP_MS) {
         give_up(w, repair_error(w, w->plan->to, VERB_UNLOCK));
     } else if (repair_may_act(w)) {
         struct verb *v = work_ask(w, w->plan->to, VERB_UNLOCK);
@@ -72,11 +71,8 @@ static void repoint(struct work *w)
     } else if (work_step_ms(w) >= STEP_MS || repair_is_lost(w, server)) {
         give_up(w, repair_error(w, server, VERB_FOLLOW));
     } else if (repair_may_act(w)) {
-        struct verb *v = work_ask(w, server, VERB_FOLLOW);
-        work_source(w, v, w->plan->to);
-        if (v == NULL) return;
-        v->is_acker = w->plan->acker == server;
-        (void)TEXT_COPY(v->account, w->in->view->own_users[server]);
+        struct verb *v = work_ask_follow(w, server, w->plan->to, w->plan->acker == server);
+        if (v != NULL) (void)TEXT_COPY(v->account, w->in->view->own_users[server]);
     }
 }
 

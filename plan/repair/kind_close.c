@@ -14,11 +14,10 @@
 static bool is_open_stranger(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    const struct view_observation *o = evidence_self(w->in->view, server);
     if (server == w->cluster->master || s->maintenance || s->identity[0] == '\0') return false;
     if (choose_was_promoted(w, server)) return false; /* No stranger: the failover to it continues. */
-    if (!evidence_ok(w->cluster, o) || o->facts.read_only) return false;
-    return text_equal(o->facts.identity, s->identity);
+    if (!work_reads(w, server)) return false;
+    return !facts_of(w, server)->read_only;
 }
 
 /* It boots closed, and its scheduled events run all the same, under accounts that read_only does not stop. CLOSE parks
@@ -38,9 +37,7 @@ static bool runs_events(const struct work *w, uint8_t server)
 bool close_begin(struct work *w)
 {
     /* A reading from before the last plan ended may show a server as open that this plan has closed. */
-    int64_t ended_ms = work_decided_ms(w);
-    bool is_early = ended_ms <= evidence_fresh_ms(w->cluster) || evidence_has_older(w->cluster, w->in->view, ended_ms);
-    if (ended_ms >= 0 && is_early) return false;
+    if (work_is_settling(w, work_decided_ms(w))) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         bool is_open = is_open_stranger(w, i);
         if (!is_open && !runs_events(w, i)) continue;

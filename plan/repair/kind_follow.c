@@ -22,12 +22,6 @@ enum {
     LOST_MS = 2000,          /* Of no answer from the server. */
 };
 
-static bool is_lost(const struct work *w, uint8_t server)
-{
-    const struct view_observation *o = evidence_self(w->in->view, server);
-    return evidence_fails(w->cluster, o) && o->failing_ms >= LOST_MS && work_step_ms(w) >= LOST_MS;
-}
-
 /* True when it proposed to end the plan. */
 static bool give_up(struct work *w)
 {
@@ -39,7 +33,7 @@ static bool give_up(struct work *w)
         WORK_FAIL(w, failover_first, master);
         return true;
     }
-    if (is_lost(w, server)) {
+    if (work_is_lost(w, server, LOST_MS)) {
         MARK(follow_lost);
         WORK_FAIL(w, replica_lost, name);
         return true;
@@ -87,9 +81,7 @@ static void follow(struct work *w)
         return;
     }
     if (maintenance_withdraws_proof(w)) return;
-    struct verb *v = work_ask(w, server, VERB_FOLLOW);
-    work_source(w, v, w->plan->to);
-    if (v != NULL) v->is_acker = w->plan->acker == server;
+    struct verb *v = work_ask_follow(w, server, w->plan->to, w->plan->acker == server);
     received_allow_refetch(w, v);
     if (v != NULL && maintenance_refetches(w)) {
         v->may_refetch = true;

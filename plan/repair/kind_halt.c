@@ -13,7 +13,7 @@ enum { STEP_MS = 3000, RETRY_MS = 5000 };
 
 static bool is_due(const struct work *w, uint8_t server)
 {
-    if (!fsm_doubt_halts(w->cluster, server) || !fsm_set_has(choose_reached(w), server)) return false;
+    if (!fsm_doubt_halts(w->cluster, server) || !work_reads(w, server)) return false;
     const struct view_channel *ch = evidence_feed(w->cluster, facts_of(w, server));
     if (ch == NULL || ch->io == VIEW_IO_NO || stopped_by_hand(w, server)) return false;
     return work_is_read_since(w, server) && !repair_pauses(w, PLAN_HALT, server, RETRY_MS, false);

@@ -73,9 +73,8 @@ static bool lets_admins_write(const struct work *w, uint8_t server)
 /* The verdict of the plan that 'server' needs; NULL: none. */
 static const char *find_cause(struct work *w, uint8_t server)
 {
-    const struct fsm_server *s = &w->cluster->servers[server];
-    if (!work_may_touch(w, server) || !evidence_reached(w->cluster, w->in->view, server)) return NULL;
-    if (!text_equal(facts_of(w, server)->identity, s->identity)) return NULL;
+    if (!work_may_touch(w, server)) return NULL;
+    if (!work_reads(w, server)) return NULL;
     /* A verb would replace the token, which shows whether a plan stopped this replica. */
     if (stopped_by_hand(w, server) || stopped_awaits_repointing(w, server)) return NULL;
     if (facts_of(w, server)->mysql.lacks_guards) return guards;

@@ -71,7 +71,7 @@ static void save(struct work *w)
     const struct view_observation *seen = evidence_self(w->in->view, master);
     const char *problem = "the master is not read";
     char kept[FSM_GTID_SIZE];
-    if (evidence_ok(w->cluster, seen) && evidence_is_after(seen, work_step_ms(w)))
+    if (work_is_read_after(w, master, work_step_ms(w)))
         problem = ring_sent(w, seen->facts.binlog, kept);
     if (problem != NULL) {
         WORK_WHY(w, "prepare: %s", problem);
@@ -94,10 +94,10 @@ static void save(struct work *w)
 /* A server that an earlier plan has taken back already must not be undone again. */
 static bool is_undone(struct work *w, uint8_t server)
 {
-    const struct view_observation *seen = evidence_self(w->in->view, server);
     bool is_begun = work_outcome(w, server, VERB_UNDO) != NULL;
-    if (!is_begun && (!evidence_ok(w->cluster, seen) || !evidence_is_after(seen, work_step_ms(w)))) return false;
-    return (!is_begun && !text_equal(seen->facts.binlog, saved_of(w)->tail.until)) || PERFORM(w, server, VERB_UNDO);
+    if (!is_begun && !work_is_read_after(w, server, work_step_ms(w))) return false;
+    return (!is_begun && !text_equal(facts_of(w, server)->binlog, saved_of(w)->tail.until)) ||
+           PERFORM(w, server, VERB_UNDO);
 }
 
 static bool is_through(struct work *w, uint8_t server)

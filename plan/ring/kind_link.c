@@ -74,7 +74,7 @@ static void fill_aim(const struct work *w, const struct fsm_channel *channel, co
 static bool has_leftovers(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    if (!fsm_set_has(choose_reached(w), server) || w->cluster->servers[server].maintenance) return false;
+    if (!work_reads(w, server) || w->cluster->servers[server].maintenance) return false;
     if (server == w->cluster->master) return view_find_link(f, VIEW_TAIL_LINK) != NULL;
     return view_first_link(f) != NULL && f->read_only && w->cluster->servers[server].identity[0] != '\0';
 }
@@ -136,9 +136,8 @@ static bool may_yield(const struct work *w)
 static struct verb *ask(struct work *w, enum verb_kind kind)
 {
     uint8_t server = w->plan->from;
-    const struct verb_outcome *o = work_outcome(w, server, kind);
     WORK_WHY(w, "%s on %s (%s)", verb_name(kind), work_name(w, server), repair_error(w, server, kind));
-    if (work_step_ms(w) >= GIVE_UP_MS || (kind == VERB_LINK && o != NULL && o->state == VERB_STATE_FAILED)) {
+    if (work_step_ms(w) >= GIVE_UP_MS || (kind == VERB_LINK && work_has_failed(w, server, kind))) {
         give_up(w, repair_error(w, server, kind));
         return NULL;
     }

@@ -84,7 +84,7 @@ static bool is_in_service(const struct work *f, uint8_t server)
 
 static bool can_send(const struct work *f, uint8_t server)
 {
-    if (!is_in_service(f, server) || !fsm_set_has(choose_reached(f), server)) return false;
+    if (!is_in_service(f, server) || !work_reads(f, server)) return false;
     const struct view_facts *facts = &evidence_self(f->in->view, server)->facts;
     const struct view_channel *feed = evidence_feed(f->cluster, facts);
     if (!facts->log_replica_updates) return false;

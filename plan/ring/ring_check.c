@@ -47,7 +47,7 @@ static const struct view_facts *facts_in(const struct checking *c, uint8_t clust
 {
     struct ring_other room;
     const struct work *other = ring_other(c->w, cluster, &room);
-    if (other == NULL || !fsm_set_has(choose_reached(other), server)) return NULL;
+    if (other == NULL || !work_reads(other, server)) return NULL;
     return &evidence_self(other->in->view, server)->facts;
 }
 

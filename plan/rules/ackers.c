@@ -25,11 +25,7 @@ unsigned ackers_wanted(const struct work *w)
 
 fsm_set ackers_attached(const struct work *w)
 {
-    fsm_set listed = work_reign(w)->ackers, attached = 0;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (fsm_set_has(listed, i) && repair_is_attached(w, i)) attached |= FSM_BIT(i);
-    }
-    return attached;
+    return work_select(w, work_reign(w)->ackers, repair_is_attached);
 }
 
 fsm_set ackers_having(const struct work *w, const char *position)

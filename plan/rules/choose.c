@@ -345,12 +345,7 @@ uint8_t choose_acker(const struct work *w, uint8_t to, fsm_set except)
 
 fsm_set choose_reached(const struct work *w)
 {
-    fsm_set reached = 0;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        bool is_ours = text_equal(facts_of(w, i)->identity, w->cluster->servers[i].identity);
-        if (is_ours && evidence_reached(w->cluster, w->in->view, i)) reached |= FSM_BIT(i);
-    }
-    return reached;
+    return work_select(w, ~(fsm_set)0, work_reads);
 }
 
 bool choose_master_proves(const struct work *w, const struct fsm_reign *reign)
@@ -438,7 +433,7 @@ bool choose_is_provable(const struct work *w, uint8_t to, bool may_close, struct
         if (r->master == w->cluster->master && async_fence(w) != fsm_fence_none) continue;
         if (r->master == w->cluster->master && async_is_unprotected(w->cluster) && stop_is_possible(w)) continue;
         if (r->ackers & choose_reached(w) & ~reached) MARK(unprovable_acker_read_long_ago);
-        if (!may_close && fsm_set_has(choose_reached(w), r->master)) MARK(choose_spares_answering_master);
+        if (!may_close && work_reads(w, r->master)) MARK(choose_spares_answering_master);
         if (!fsm_reign_is_revoked(w->cluster, r, reached, started_s)) add_unproven(w, r, reached, t);
         else if (r->master != w->cluster->master || may_rest_on_acks(w)) continue;
         else if (!device_add_obstacle(w->cluster, w->in->view, t)) stop_add_advice(w->cluster, t);

@@ -121,7 +121,7 @@ const char *doubt_check_problem(const struct plan_input *input, uint8_t server, 
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
     const struct fsm_server *s = &w.cluster->servers[server];
     *is_lasting = false;
-    if (!fsm_set_has(choose_reached(&w), server)) return "the leader does not read it";
+    if (!work_reads(&w, server)) return "the leader does not read it";
     if (fsm_job_runs(&s->job) && s->job.kind == JOB_START) return "its agent is starting it";
     if (check == CHECK_SHUTDOWN) return NULL;
     if (check != CHECK_FLUSH) return find_comparison_problem(&w, server, check, is_lasting);

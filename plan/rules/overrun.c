@@ -101,7 +101,7 @@ static bool set_aside_for_good(struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     if (!traits_of(w->cluster)->has_gtid_sets || w->in->state->salvages_n == 0 || f->reigns[0] == '\0') return false;
-    if (server == w->cluster->master || !fsm_set_has(choose_reached(w), server)) return false;
+    if (server == w->cluster->master || !work_reads(w, server)) return false;
     FOR_EACH_PLAN(w, p) {
         if (!has_skipped(w, f, p) || !work_is_read_since(w, server)) continue;
         struct text reason = work_set_state(w, server, SERVER_QUARANTINED);
@@ -128,7 +128,7 @@ bool overrun_keep_out(struct work *w)
     if (!traits_of(w->cluster)->has_gtid_sets || w->in->state->salvages_n == 0) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
-        if (i == w->cluster->master || s->maintenance || !fsm_set_has(choose_reached(w), i)) continue;
+        if (i == w->cluster->master || s->maintenance || !work_reads(w, i)) continue;
         const struct fsm_plan *p = s->state == SERVER_MEMBER || errant_is_quarantined(s) ? find_reuse(w, i) : NULL;
         if (p == NULL || p->to == i || overrun_find(w, i) != NULL || !work_is_read_since(w, i)) continue;
         struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
@@ -147,7 +147,7 @@ bool overrun_set_aside(struct work *w)
         if (!work_may_touch(w, i)) continue;
         if (set_aside_for_good(w, i)) return true;
         const struct fsm_plan *end = fsm_rejoin_is_listed(w->cluster, i, true) ? NULL : overrun_find(w, i);
-        if (end == NULL || !fsm_set_has(choose_reached(w), i) || !work_is_read_since(w, i)) continue;
+        if (end == NULL || !work_reads(w, i) || !work_is_read_since(w, i)) continue;
         if (facts_of(w, i)->channels[0].io == VIEW_IO_YES || !overrun_is_undone(w, i, end)) continue;
         struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
         WORK_SAY(w, &reason, overrun, PHRASE_NUMBER(end->token));

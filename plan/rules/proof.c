@@ -343,9 +343,7 @@ static bool is_settling(const struct work *w, const char *event_kind, int64_t pl
 {
     int64_t event_ms = work_event_ms(w, event_kind);
     bool is_plan_newer = event_ms < 0 || (plan_ms >= 0 && plan_ms < event_ms);
-    int64_t since_ms = is_plan_newer ? plan_ms : event_ms;
-    if (since_ms < 0) return false;
-    return since_ms <= evidence_fresh_ms(w->cluster) || evidence_has_older(w->cluster, w->in->view, since_ms);
+    return work_is_settling(w, is_plan_newer ? plan_ms : event_ms);
 }
 
 /* How long ago a plan may have changed what is wrong with 'server'. Repairs of replicas, which may follow each other

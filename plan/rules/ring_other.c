@@ -25,7 +25,7 @@ const struct view_facts *ring_master(const struct work *w, uint8_t cluster)
 {
     struct ring_other room;
     const struct work *other = ring_other(w, cluster, &room);
-    if (other == NULL || !fsm_set_has(choose_reached(other), other->cluster->master)) return NULL;
+    if (other == NULL || !work_reads(other, other->cluster->master)) return NULL;
     return &evidence_self(other->in->view, other->cluster->master)->facts;
 }
 
@@ -55,7 +55,7 @@ bool ring_identify(struct work *w)
     if (traits_of(w->cluster)->has_gtid_domains || !fsm_cluster_is_linked(w->in->state, w->cluster)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const char *uuid = facts_of(w, i)->mysql.uuid;
-        if (!fsm_set_has(choose_reached(w), i) || text_equal(uuid, w->cluster->servers[i].uuid)) continue;
+        if (!work_reads(w, i) || text_equal(uuid, w->cluster->servers[i].uuid)) continue;
         struct fsm_cmd_ring *c = &work_propose(w, CMD_RING)->u.ring;
         c->act = RING_ACT_IDENTIFY;
         (void)TEXT_COPY(c->cluster, w->cluster->name);

@@ -130,10 +130,7 @@ bool stopped_is_spared(const struct work *w, uint8_t server)
 
 bool stopped_has_acker(const struct work *w)
 {
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (fsm_set_has(choose_ackers(w->cluster), i) && stopped_by_hand(w, i)) return true;
-    }
-    return false;
+    return work_select(w, choose_ackers(w->cluster), stopped_by_hand) != 0;
 }
 
 /* --- the record --- */

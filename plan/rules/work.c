@@ -71,11 +71,37 @@ bool work_may_touch(const struct work *w, uint8_t server)
     return w->cluster->servers[server].state == SERVER_MEMBER && !w->cluster->servers[server].maintenance;
 }
 
+bool work_reads(const struct work *w, uint8_t server)
+{
+    if (!evidence_reached(w->cluster, w->in->view, server)) return false; /* The facts may be old. */
+    return text_equal(facts_of(w, server)->identity, w->cluster->servers[server].identity); /* Else: other data. */
+}
+
+bool work_is_read_after(const struct work *w, uint8_t server, int64_t since_ms)
+{
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    return evidence_ok(w->cluster, o) && evidence_is_after(o, since_ms);
+}
+
+bool work_is_lost(const struct work *w, uint8_t server, int64_t after_ms)
+{
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    return evidence_fails(w->cluster, o) && o->failing_ms >= after_ms && work_step_ms(w) >= after_ms;
+}
+
+fsm_set work_select(const struct work *w, fsm_set among, bool (*test)(const struct work *w, uint8_t server))
+{
+    fsm_set selected = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(among, i) && test(w, i)) selected |= FSM_BIT(i);
+    }
+    return selected;
+}
+
 bool work_reads_replica(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    if (!evidence_reached(w->cluster, w->in->view, server)) return false; /* The facts may be old. */
-    if (!text_equal(f->identity, w->cluster->servers[server].identity)) return false; /* It has other data now. */
+    if (!work_reads(w, server)) return false;
     if (!f->supported) return false; /* Our statements may mean something else to it. */
     if (!f->read_only) return false; /* An operator may have promoted it. */
     return f->channels_n == 1;
@@ -93,6 +119,12 @@ bool work_is_done(const struct work *w, uint8_t server, enum verb_kind kind)
 {
     const struct verb_outcome *o = work_outcome(w, server, kind);
     return o != NULL && o->state == VERB_STATE_DONE;
+}
+
+bool work_has_failed(const struct work *w, uint8_t server, enum verb_kind kind)
+{
+    const struct verb_outcome *o = work_outcome(w, server, kind);
+    return o != NULL && o->state == VERB_STATE_FAILED;
 }
 
 const struct view_reading *work_reading(const struct work *w, uint8_t server, enum verb_kind kind)
@@ -151,6 +183,14 @@ struct verb *work_ask_again(struct work *w, uint8_t server, enum verb_kind kind)
     (void)TEXT_COPY(v->cluster_name, w->cluster->name);
     outside_name(facts_of(w, server), v);
     v->is_for_ring = facts_of(w, server)->ring.ignores_duplicates;
+    return v;
+}
+
+struct verb *work_ask_follow(struct work *w, uint8_t server, uint8_t source, bool is_acker)
+{
+    struct verb *v = work_ask(w, server, VERB_FOLLOW);
+    work_source(w, v, source);
+    if (v != NULL) v->is_acker = is_acker;
     return v;
 }
 
@@ -350,6 +390,12 @@ int64_t work_decided_ms(const struct work *w)
         if (p != NULL && (newest == NULL || p->token > newest->token)) newest = p;
     }
     return work_since_ms(w, newest);
+}
+
+bool work_is_settling(const struct work *w, int64_t since_ms)
+{
+    if (since_ms < 0) return false;
+    return since_ms <= evidence_fresh_ms(w->cluster) || evidence_has_older(w->cluster, w->in->view, since_ms);
 }
 
 bool work_backs_off(struct work *w, enum fsm_plan_kind kind)

@@ -47,12 +47,21 @@ static inline const struct fsm_reign *work_reign(const struct work *w)
 
 /* True for a member that is not in maintenance (S7). */
 bool work_may_touch(const struct work *w, uint8_t server);
+/* True when the leader's newest probe shows the enrolled server. */
+bool work_reads(const struct work *w, uint8_t server);
+/* True when the leader has recent facts of 'server', which it asked for after an event 'since_ms' ago. */
+bool work_is_read_after(const struct work *w, uint8_t server, int64_t since_ms);
+/* True when the leader has had no answer from 'server' for so long, within this step. */
+bool work_is_lost(const struct work *w, uint8_t server, int64_t after_ms);
+/* Those of 'among' for which the test is true. */
+fsm_set work_select(const struct work *w, fsm_set among, bool (*test)(const struct work *w, uint8_t server));
 /* True when the leader's newest probe shows the enrolled server, read-only, with one channel. */
 bool work_reads_replica(const struct work *w, uint8_t server);
 
 /* The outcome of 'kind' on 'server' under the running plan's current step, or NULL: nothing is known of it. */
 const struct verb_outcome *work_outcome(const struct work *w, uint8_t server, enum verb_kind kind);
 bool work_is_done(const struct work *w, uint8_t server, enum verb_kind kind);
+bool work_has_failed(const struct work *w, uint8_t server, enum verb_kind kind);
 /* The facts that this verb read at its end. Never NULL: empty and not 'set' while it runs, or if it read nothing. */
 const struct view_reading *work_reading(const struct work *w, uint8_t server, enum verb_kind kind);
 
@@ -61,6 +70,8 @@ const struct view_reading *work_reading(const struct work *w, uint8_t server, en
 struct verb *work_ask(struct work *w, uint8_t server, enum verb_kind kind);
 /* The same, also when it is done. It is performed once more only with other arguments. */
 struct verb *work_ask_again(struct work *w, uint8_t server, enum verb_kind kind);
+/* work_ask() for FOLLOW. */
+struct verb *work_ask_follow(struct work *w, uint8_t server, uint8_t source, bool is_acker);
 /* Asks 'server' for these verbs, one after the other; the list ends with VERB_none. 'fill' completes each. True when
  * all are done. */
 bool work_perform(struct work *w, uint8_t server, const enum verb_kind *verbs,
@@ -102,6 +113,8 @@ int64_t work_ended_ms(const struct work *w);
 bool work_is_read_since(const struct work *w, uint8_t server);
 /* The same as work_ended_ms(), for plans that open or close servers. */
 int64_t work_decided_ms(const struct work *w);
+/* True while readings may show the state before an event 'since_ms' ago (-1: there was none). */
+bool work_is_settling(const struct work *w, int64_t since_ms);
 /* How long ago the newest event of 'kind' of this cluster was recorded, likewise. */
 int64_t work_event_ms(const struct work *w, const char *kind);
 /* True while a plan of 'kind' that failed or was aborted is so young that the next one has to wait; says so. */

@@ -42,7 +42,7 @@ static bool is_chained(const struct work *w)
 
 bool switchover_has_read(const struct work *w, uint8_t server)
 {
-    return fsm_set_has(choose_reached(w), server) &&
+    return work_reads(w, server) &&
            evidence_is_after(evidence_self(w->in->view, server), work_step_ms(w));
 }
 

@@ -82,7 +82,7 @@ static uint8_t choose_next_acker(const struct work *w, uint8_t to)
 static const char *master_problem(const struct work *w)
 {
     const struct view_facts *f = facts_of(w, w->cluster->master);
-    if (!fsm_set_has(choose_reached(w), w->cluster->master)) {
+    if (!work_reads(w, w->cluster->master)) {
         return "does not answer the leader; regent failover replaces a master that is lost";
     }
     if (f->read_only) return "is read-only; regent failover replaces a master that does not work";
@@ -179,7 +179,7 @@ static bool choose(const struct work *w, struct fsm_cmd_plan_begin *b, struct te
 static bool is_closed_at(const struct work *w, uint8_t server, const char *target)
 {
     const struct view_facts *f = facts_of(w, server);
-    if (!fsm_set_has(choose_reached(w), server)) return false; /* The facts may be old. */
+    if (!work_reads(w, server)) return false; /* The facts may be old. */
     if (!f->read_only) return false; /* S1: it may take writes. */
     if (!position_contains(w->cluster->flavour, f->executed, target)) return false; /* It lacks acknowledged writes. */
     return !position_is_own(w->cluster->flavour, f->binlog, target, f->server_id); /* Only it would have those. */

@@ -10,7 +10,7 @@ static const struct fsm_plan *find_unfinished_demotion(const struct work *w, uin
 {
     const struct view_facts *f = facts_of(w, server);
     if (f->channels_n + f->outside_n > 0 || !f->read_only || server == w->cluster->master) return NULL;
-    if (!work_may_touch(w, server) || !fsm_set_has(choose_reached(w), server)) return NULL;
+    if (!work_may_touch(w, server) || !work_reads(w, server)) return NULL;
     return work_is_read_since(w, server) ? work_demotion(w, server) : NULL;
 }
 

@@ -59,9 +59,7 @@ static bool keeps_failing(const struct work *w, uint8_t server)
 static bool is_out_of_patience(const struct work *w)
 {
     if (switchover_overdue_ms(w) < READY_MS) return false;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (keeps_failing(w, i)) return true;
-    }
+    if (work_select(w, ~(fsm_set)0, keeps_failing) != 0) return true;
     return switchover_overdue_ms(w) >= MOVING_MS || !is_catching_up(w, w->plan->to);
 }
 

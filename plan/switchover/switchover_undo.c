@@ -48,11 +48,8 @@ static bool return_replicas(struct work *w)
         if (!fsm_set_has(find_changed(w), i) || work_is_done(w, i, VERB_FOLLOW)) continue;
         if (repair_is_lost(w, i) || restarted_has_forgotten(w, i) || stopped_is_spared(w, i)) continue;
         is_all = false;
-        struct verb *v = work_ask(w, i, VERB_FOLLOW);
-        if (v == NULL) continue;
-        work_source(w, v, w->plan->from);
-        v->is_acker = fsm_set_has(awaited, i);
-        v->ends_locks = false;
+        struct verb *v = work_ask_follow(w, i, w->plan->from, fsm_set_has(awaited, i));
+        if (v != NULL) v->ends_locks = false;
     }
     return is_all;
 }
