@@ -97,9 +97,12 @@ static void fill_kind(struct fsm_plan *plan, struct fsm_cluster *cluster, const 
 
 static void note_begin(struct fsm_apply *a, struct fsm_cluster *cluster, struct fsm_plan *plan)
 {
+    const struct fsm_kind *kind = fsm_kind_of(plan);
+
     FSM_RECORD(a, cluster, plan_begins, fsm_plan_kind_name(plan->kind), PHRASE_NUMBER(plan->token));
     if (plan->by_operator) FSM_SAY(a, asked_by_operator);
-    fsm_kind_of(plan)->describe(&(struct fsm_step_context){.a = a, .plan = plan, .cluster = cluster});
+    if (kind->describe != NULL) kind->describe(&(struct fsm_step_context){.a = a, .plan = plan, .cluster = cluster});
+    else fsm_say(a, &(struct phrase_use){kind->aim, {fsm_server_name(cluster, plan->from)}});
     if (plan->accept_loss) FSM_SAY(a, loss_accepted);
     if (plan->verdict[0] != '\0') FSM_SAY(a, with_verdict, plan->verdict);
     fsm_say_evidence(a, a->command->u.plan_begin.evidence);

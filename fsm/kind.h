@@ -7,7 +7,7 @@
 #define REGENT_FSM_KIND_H
 
 #include "fsm/command.h"
-#include "lib/base/text.h"
+#include "fsm/phrase.h"
 
 struct fsm_apply;
 
@@ -68,6 +68,7 @@ struct fsm_kind {
     void (*begin)(struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan);
     /* Appends what the plan will do, for the event's text. s->c is NULL. */
     void (*describe)(const struct fsm_step_context *s);
+    enum phrase aim; /* In place of that function: a phrase that names only 'from'. */
     /* Checks whether the command's next step may follow the current one. NULL: only the next of 'steps', or DONE after
      * the last one. */
     bool (*may_follow)(const struct fsm_plan *plan, const struct fsm_cmd_plan_step *c);

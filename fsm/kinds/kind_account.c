@@ -7,11 +7,6 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return fsm_kind_follow.check(a, cluster);
 }
 
-static void describe(const struct fsm_step_context *s)
-{
-    FSM_SAY(s->a, aim_account, FSM_NAME_OF(s, from));
-}
-
 static const struct fsm_kind_step steps[] = {{.step = STEP_PREPARE}, {.step = STEP_REPOINT}};
 
 const struct fsm_kind fsm_kind_account = {
@@ -23,5 +18,5 @@ const struct fsm_kind fsm_kind_account = {
     .steps_n = ARRAY_LEN(steps),
     .precondition = FSM_NEEDS_MASTER,
     .check = check,
-    .describe = describe,
+    .aim = PHRASE_aim_account,
 };

@@ -12,11 +12,6 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return fsm_job_check_release(a, &cluster->servers[c->from]);
 }
 
-static void describe(const struct fsm_step_context *s)
-{
-    FSM_SAY(s->a, aim_member, FSM_NAME_OF(s, from));
-}
-
 static enum fsm_code check_prepare(const struct fsm_step_context *s)
 {
     uint8_t from = s->plan->from;
@@ -55,5 +50,5 @@ const struct fsm_kind fsm_kind_admit = {
     .steps_n = ARRAY_LEN(steps),
     .precondition = FSM_NEEDS_MASTER,
     .check = check,
-    .describe = describe,
+    .aim = PHRASE_aim_member,
 };

@@ -41,10 +41,9 @@ static enum fsm_code check_prepare(const struct fsm_step_context *s)
 /* A server that is in A already keeps its incarnation: it may have lost acknowledged writes in a restart (A4). */
 static void enact_prepare(const struct fsm_step_context *s)
 {
-    struct fsm_reign *reign = fsm_reign_find(s->cluster, s->plan->epoch);
+    struct fsm_reign *reign = fsm_step_reign(s);
     uint8_t acker = s->plan->acker;
 
-    MUST(reign != NULL);
     if (fsm_has_no_ackers(s) || fsm_set_has(reign->ackers, acker)) return;
     reign->ackers |= fsm_set_one(acker);
     reign->started_s[acker] = s->c->started_s[acker];

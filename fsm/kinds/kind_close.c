@@ -12,11 +12,6 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return FSM_OK;
 }
 
-static void describe(const struct fsm_step_context *s)
-{
-    FSM_SAY(s->a, aim_close, FSM_NAME_OF(s, from));
-}
-
 static fsm_set shut_needs(const struct fsm_step_context *s)
 {
     (void)s;
@@ -38,5 +33,5 @@ const struct fsm_kind fsm_kind_close = {
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
     .check = check,
-    .describe = describe,
+    .aim = PHRASE_aim_close,
 };

@@ -46,7 +46,7 @@ static enum fsm_code check_establish(const struct fsm_step_context *s)
 
 static void enact_establish(const struct fsm_step_context *s)
 {
-    fsm_reign_find(s->cluster, s->plan->epoch)->k = s->plan->k;
+    fsm_step_reign(s)->k = s->plan->k;
 }
 
 static const char *invariant(const struct fsm_cluster *cluster, const struct fsm_plan *plan)

@@ -39,10 +39,7 @@ static void enact_revoke(const struct fsm_step_context *s)
 
 static void enact_catch_up(const struct fsm_step_context *s)
 {
-    struct fsm_reign *reign = fsm_reign_find(s->cluster, s->plan->epoch);
-
-    MUST(reign != NULL);
-    fsm_reign_shrink(s->a->state, reign, s->plan->revoked);
+    fsm_reign_shrink(s->a->state, fsm_step_reign(s), s->plan->revoked);
 }
 
 static const struct fsm_kind_step steps[] = {

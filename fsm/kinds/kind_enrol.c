@@ -73,11 +73,6 @@ static void enact_prepare(const struct fsm_step_context *s)
     fsm_reign_begin(s, plan->acker);
 }
 
-static fsm_set verify_needs(const struct fsm_step_context *s)
-{
-    return fsm_set_one(s->plan->to) | fsm_plan_ackers(s->plan);
-}
-
 static void enact_verify(const struct fsm_step_context *s)
 {
     fsm_reign_prove(s);
@@ -87,7 +82,7 @@ static void enact_verify(const struct fsm_step_context *s)
 
 static const struct fsm_kind_step steps[] = {
     {STEP_PREPARE, prepare_needs, check_prepare, enact_prepare, fsm_describe_choice},
-    {STEP_VERIFY, verify_needs, NULL, enact_verify, fsm_describe_master},
+    {STEP_VERIFY, fsm_step_reign_servers, NULL, enact_verify, fsm_describe_master},
 };
 
 const struct fsm_kind fsm_kind_enrol = {

@@ -201,15 +201,12 @@ static void enact_promote(const struct fsm_step_context *s)
 
 static fsm_set establish_needs(const struct fsm_step_context *s)
 {
-    return s->c->next == STEP_ESTABLISH ? promote_needs(s) : fsm_set_one(s->plan->to) | fsm_plan_ackers(s->plan);
+    return s->c->next == STEP_ESTABLISH ? promote_needs(s) : fsm_step_reign_servers(s);
 }
 
 static enum fsm_code check_open(const struct fsm_step_context *s)
 {
-    const struct fsm_reign *reign = fsm_reign_find(s->cluster, s->plan->epoch);
-
-    MUST(reign != NULL);
-    if (reign->k > 0 && s->c->target[0] == '\0') {
+    if (fsm_step_reign(s)->k > 0 && s->c->target[0] == '\0') {
         return FSM_REFUSE(s->a, FSM_INVALID, "the position at which the reign was acknowledged is missing");
     }
     return FSM_OK;
@@ -222,9 +219,8 @@ static enum fsm_code check_established(const struct fsm_step_context *s)
 
 static void enact_establish_again(const struct fsm_step_context *s)
 {
-    struct fsm_reign *reign = fsm_reign_find(s->cluster, s->plan->epoch);
+    struct fsm_reign *reign = fsm_step_reign(s);
 
-    MUST(reign != NULL);
     /* A only grows here: the replaced acker may still acknowledge until it is revoked (A2). */
     s->plan->acker = s->c->acker;
     s->plan->partners = s->c->partners;
@@ -245,7 +241,7 @@ static void enact_establish_again(const struct fsm_step_context *s)
  * on its own acker too: a restart cannot lose it with the relay log (A4). */
 static void trust_candidate(const struct fsm_step_context *s)
 {
-    if (s->a->state->version < 2 || !fsm_reign_find(s->cluster, s->plan->epoch)->lossless) return;
+    if (s->a->state->version < 2 || !fsm_step_reign(s)->lossless) return;
     if (s->plan->fence != FENCE_F1_ACKS_REVOKED) return;
     if (s->cluster->servers[s->plan->to].relaxed_s != 0) return; /* PROMOTE may lack a privilege to end that (A10). */
     for (struct fsm_reign *r = s->plan->ended_reigns; r < s->plan->ended_reigns + s->plan->ended_reigns_n; r++) {
@@ -260,7 +256,7 @@ static void enact_established(const struct fsm_step_context *s)
         return;
     }
     fsm_reign_prove(s);
-    fsm_reign_find(s->cluster, s->plan->epoch)->opened = true;
+    fsm_step_reign(s)->opened = true;
     trust_candidate(s);
 }
 
@@ -281,7 +277,7 @@ static enum fsm_code check_opened(const struct fsm_step_context *s)
  * they may still acknowledge for the old master. */
 static void keep_given_up(const struct fsm_step_context *s, uint64_t epoch_before)
 {
-    fsm_set kept = fsm_set_one(s->plan->to) | fsm_plan_ackers(s->plan) | fsm_set_one(s->plan->from);
+    fsm_set kept = fsm_step_reign_servers(s) | fsm_set_one(s->plan->from);
 
     fsm_reigns_keep_given_up(s->cluster, s->plan);
     for (uint8_t i = 1; i < s->cluster->reigns_n; i++) {
@@ -338,15 +334,10 @@ static void enact_opened(const struct fsm_step_context *s)
     else enact_establish_again(s);
 }
 
-static fsm_set repoint_needs(const struct fsm_step_context *s)
-{
-    return fsm_set_one(s->plan->to) | fsm_plan_ackers(s->plan);
-}
-
 /* The command may not remove the acker on which the reign rests (A2). */
 static enum fsm_code check_repoint(const struct fsm_step_context *s)
 {
-    fsm_set kept = fsm_set_one(s->plan->to) | fsm_plan_ackers(s->plan);
+    fsm_set kept = fsm_step_reign_servers(s);
 
     if ((s->c->revoked & kept) == 0 && (s->c->revoked & ~fsm_set_all(s->cluster)) == 0) return FSM_OK;
     return FSM_REFUSE(s->a, FSM_INVALID, "revoked at the end of repoint: no such server, or the acker itself");
@@ -356,10 +347,7 @@ static enum fsm_code check_repoint(const struct fsm_step_context *s)
  * given up. */
 static void enact_repoint(const struct fsm_step_context *s)
 {
-    struct fsm_reign *reign = fsm_reign_find(s->cluster, s->plan->epoch);
-
-    MUST(reign != NULL);
-    fsm_reign_release(reign, s->c->revoked);
+    fsm_reign_release(fsm_step_reign(s), s->c->revoked);
     fsm_reigns_shrink_given_up(s->cluster, s->c->revoked);
 }
 
@@ -370,7 +358,7 @@ static const struct fsm_kind_step steps[] = {
     {STEP_PROMOTE, promote_needs, check_promote, enact_promote, describe_promote},
     {STEP_ESTABLISH, establish_needs, check_established, enact_established, describe_established},
     {STEP_OPEN, establish_needs, check_opened, enact_opened, fsm_describe_master},
-    {STEP_REPOINT, repoint_needs, check_repoint, enact_repoint, NULL},
+    {STEP_REPOINT, fsm_step_reign_servers, check_repoint, enact_repoint, NULL},
 };
 
 /* --- its end --- */

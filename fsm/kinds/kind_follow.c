@@ -54,10 +54,7 @@ static enum fsm_code check_repoint(const struct fsm_step_context *s)
 
 static void enact_repoint(const struct fsm_step_context *s)
 {
-    struct fsm_reign *reign = fsm_reign_find(s->cluster, s->plan->epoch);
-
-    MUST(reign != NULL);
-    fsm_reign_shrink(s->a->state, reign, s->c->revoked);
+    fsm_reign_shrink(s->a->state, fsm_step_reign(s), s->c->revoked);
     fsm_reigns_shrink_given_up(s->cluster, s->c->revoked);
     fsm_reigns_drop_prepared(s->cluster, s->plan->from);
     fsm_strays_forget(s->cluster, fsm_set_one(s->plan->from));

@@ -13,11 +13,6 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return FSM_OK;
 }
 
-static void describe(const struct fsm_step_context *s)
-{
-    FSM_SAY(s->a, aim_halt, FSM_NAME_OF(s, from));
-}
-
 static const struct fsm_kind_step steps[] = {{STEP_REVOKE, NULL, NULL, NULL, NULL}};
 
 const struct fsm_kind fsm_kind_halt = {
@@ -28,5 +23,5 @@ const struct fsm_kind fsm_kind_halt = {
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
     .check = check,
-    .describe = describe,
+    .aim = PHRASE_aim_halt,
 };

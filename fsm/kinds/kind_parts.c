@@ -117,10 +117,9 @@ static enum phrase find_unproven(const struct fsm_step_context *s, const struct 
 
 void fsm_reign_prove(const struct fsm_step_context *s)
 {
-    struct fsm_reign *reign = fsm_reign_find(s->cluster, s->plan->epoch);
+    struct fsm_reign *reign = fsm_step_reign(s);
     enum phrase why;
 
-    MUST(reign != NULL);
     why = find_unproven(s, reign);
     fsm_reign_started_set(reign, s->c->started_s, s->c->no_tx);
     reign->lossless = why == PHRASE_none;
@@ -174,6 +173,19 @@ void fsm_describe_master(const struct fsm_step_context *s)
 {
     FSM_SAY(s->a, is_master, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
     fsm_describe_proof(s);
+}
+
+struct fsm_reign *fsm_step_reign(const struct fsm_step_context *s)
+{
+    struct fsm_reign *reign = fsm_reign_find(s->cluster, s->plan->epoch);
+
+    MUST(reign != NULL);
+    return reign;
+}
+
+fsm_set fsm_step_reign_servers(const struct fsm_step_context *s)
+{
+    return fsm_set_one(s->plan->to) | fsm_plan_ackers(s->plan);
 }
 
 struct fsm_channel *fsm_step_channel(const struct fsm_step_context *s)

@@ -19,6 +19,9 @@ enum fsm_code fsm_check_partners(struct fsm_apply *a, const struct fsm_cluster *
 void fsm_note_lowered(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign);
 
 /* --- its steps --- */
+/* The reign of the plan, which must be listed; and the plan's master with its ackers. */
+struct fsm_reign *fsm_step_reign(const struct fsm_step_context *s);
+fsm_set fsm_step_reign_servers(const struct fsm_step_context *s);
 /* The channel that a LINK or ROUTE plan moves; NULL when it has none. */
 struct fsm_channel *fsm_step_channel(const struct fsm_step_context *s);
 /* The acker that the command names may acknowledge for 'to'. */

@@ -70,7 +70,7 @@ static void begin_prepare(const struct fsm_step_context *s)
     if (s->a->state->version >= FSM_VERSION_SPARE_ACKER && s->c->acker == s->plan->from) s->plan->acker = s->plan->from;
     if (s->plan->acker == s->plan->from) return;
     fsm_reign_begin(s, s->plan->acker);
-    fsm_reign_find(s->cluster, s->plan->epoch)->is_prepared = true;
+    fsm_step_reign(s)->is_prepared = true;
 }
 
 static void begin_open(const struct fsm_step_context *s)
@@ -86,7 +86,7 @@ static void begin_open(const struct fsm_step_context *s)
     fsm_reign_begin(s, plan->acker);
     fsm_strays_list(s->cluster, plan);
     fsm_reign_prove(s);
-    fsm_reign_find(s->cluster, plan->epoch)->opened = true;
+    fsm_step_reign(s)->opened = true;
     fsm_reign_take_over(s);
     fsm_roles_set(s->cluster);
 }
@@ -121,7 +121,7 @@ static void describe_undo(const struct fsm_step_context *s)
 /* A stray acker of the new master follows as a plain replica now (A2). */
 static void enact_repoint(const struct fsm_step_context *s)
 {
-    fsm_reign_release(fsm_reign_find(s->cluster, s->plan->epoch), s->c->revoked & ~fsm_plan_ackers(s->plan));
+    fsm_reign_release(fsm_step_reign(s), s->c->revoked & ~fsm_plan_ackers(s->plan));
 }
 
 static const struct fsm_kind_step steps[] = {

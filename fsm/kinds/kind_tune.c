@@ -12,11 +12,6 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     return FSM_OK;
 }
 
-static void describe(const struct fsm_step_context *s)
-{
-    FSM_SAY(s->a, aim_tune, FSM_NAME_OF(s, from));
-}
-
 static const struct fsm_kind_step steps[] = {{STEP_PREPARE, NULL, NULL, NULL, NULL}};
 
 const struct fsm_kind fsm_kind_tune = {
@@ -26,5 +21,5 @@ const struct fsm_kind fsm_kind_tune = {
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
     .check = check,
-    .describe = describe,
+    .aim = PHRASE_aim_tune,
 };
