@@ -104,6 +104,15 @@ const struct fsm_reign *fsm_reign_current(const struct fsm_cluster *cluster)
     return NULL;
 }
 
+bool fsm_reign_is_superseded(const struct fsm_cluster *cluster)
+{
+    for (uint8_t i = 0; i < cluster->reigns_n; i++) {
+        const struct fsm_reign *r = &cluster->reigns[i];
+        if (r->opened && !r->loss_accepted && r->epoch > cluster->epoch) return true;
+    }
+    return false;
+}
+
 fsm_set fsm_reign_awaited(const struct fsm_cluster *cluster, const struct fsm_reign *reign)
 {
     return reign == NULL || reign->k == 0 || cluster->durability == DURABILITY_ASYNC ? 0 : reign->ackers;

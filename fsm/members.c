@@ -9,16 +9,15 @@
 
 #include "fsm/internal.h"
 
-/* The writable row of 'id', or NULL with a text in the result. */
-static struct fsm_member *find_row(struct fsm_apply *a, uint64_t id)
-{
-    const struct fsm_member *m = fsm_member_find(a->state, id);
+typedef enum fsm_code change_fn(struct fsm_apply *a, const struct fsm_cmd_member *c, struct fsm_member *m);
 
-    if (m == NULL) {
-        (void)FSM_REFUSE(a, FSM_NOT_FOUND, "the group has no member with the id %llu", (unsigned long long)id);
-        return NULL;
-    }
-    return &a->state->members[m - a->state->members];
+/* Changes the row that the command names, or refuses. */
+static enum fsm_code change_row(struct fsm_apply *a, const struct fsm_cmd_member *c, change_fn *change)
+{
+    const struct fsm_member *m = fsm_member_find(a->state, c->id);
+
+    if (m != NULL) return change(a, c, &a->state->members[m - a->state->members]);
+    return FSM_REFUSE(a, FSM_NOT_FOUND, "the group has no member with the id %llu", (unsigned long long)c->id);
 }
 
 static void drop_row(struct fsm_state *state, const struct fsm_member *row)
@@ -200,11 +199,8 @@ static const char *want_kind(enum fsm_member_role role)
     return role == MEMBER_VOTER ? "member.promote" : role == MEMBER_STANDBY ? "member.demote" : "member.remove";
 }
 
-static enum fsm_code apply_want(struct fsm_apply *a, const struct fsm_cmd_member *c)
+static enum fsm_code apply_want(struct fsm_apply *a, const struct fsm_cmd_member *c, struct fsm_member *m)
 {
-    struct fsm_member *m = find_row(a, c->id);
-
-    if (m == NULL) return FSM_NOT_FOUND;
     if (c->role != MEMBER_STANDBY && c->role != MEMBER_VOTER && c->role != MEMBER_GONE) {
         return FSM_REFUSE(a, FSM_INVALID, "a member can be a standby, a voter or be removed");
     }
@@ -220,11 +216,8 @@ static enum fsm_code apply_want(struct fsm_apply *a, const struct fsm_cmd_member
     return FSM_OK;
 }
 
-static enum fsm_code apply_keep(struct fsm_apply *a, const struct fsm_cmd_member *c)
+static enum fsm_code apply_keep(struct fsm_apply *a, const struct fsm_cmd_member *c, struct fsm_member *m)
 {
-    struct fsm_member *m = find_row(a, c->id);
-
-    if (m == NULL) return FSM_NOT_FOUND;
     if (m->role == MEMBER_JOINING) return FSM_REFUSE(a, FSM_INVALID, "%s is not in the group yet", m->name);
     if (m->want == m->role) return FSM_OK;
     m->want = m->role;
@@ -241,12 +234,10 @@ static enum fsm_code found_gone(struct fsm_apply *a, struct fsm_member *m)
     return FSM_OK;
 }
 
-static enum fsm_code apply_is(struct fsm_apply *a, const struct fsm_cmd_member *c)
+static enum fsm_code apply_is(struct fsm_apply *a, const struct fsm_cmd_member *c, struct fsm_member *m)
 {
-    struct fsm_member *m = find_row(a, c->id);
     const char *kind = "member.added";
 
-    if (m == NULL) return FSM_NOT_FOUND;
     if (c->role == MEMBER_GONE) return found_gone(a, m);
     if (c->role != MEMBER_STANDBY && c->role != MEMBER_VOTER) return FSM_REFUSE(a, FSM_INVALID, "no such role");
     if (m->role == c->role) return FSM_OK;
@@ -260,13 +251,10 @@ static enum fsm_code apply_is(struct fsm_apply *a, const struct fsm_cmd_member *
     return FSM_OK;
 }
 
-static enum fsm_code apply_move(struct fsm_apply *a, const struct fsm_cmd_member *c)
+static enum fsm_code apply_move(struct fsm_apply *a, const struct fsm_cmd_member *c, struct fsm_member *m)
 {
-    struct fsm_member *m = find_row(a, c->id);
-    enum fsm_code code;
+    enum fsm_code code = check_place(a, m->name, c->address);
 
-    if (m == NULL) return FSM_NOT_FOUND;
-    code = check_place(a, m->name, c->address);
     if (code == FSM_OK) code = check_free(a, m->id, c->address);
     if (code != FSM_OK) return code;
     if (text_equal(m->address, c->address)) return FSM_OK;
@@ -299,10 +287,10 @@ enum fsm_code fsm_apply_member(struct fsm_apply *a)
     switch (c->act) {
     case MEMBER_ACT_FIRST: return apply_first(a, c);
     case MEMBER_ACT_JOIN: return apply_join(a, c);
-    case MEMBER_ACT_WANT: return apply_want(a, c);
-    case MEMBER_ACT_KEEP: return apply_keep(a, c);
-    case MEMBER_ACT_IS: return apply_is(a, c);
-    case MEMBER_ACT_MOVE: return apply_move(a, c);
+    case MEMBER_ACT_WANT: return change_row(a, c, apply_want);
+    case MEMBER_ACT_KEEP: return change_row(a, c, apply_keep);
+    case MEMBER_ACT_IS: return change_row(a, c, apply_is);
+    case MEMBER_ACT_MOVE: return change_row(a, c, apply_move);
     case MEMBER_ACT_REVOKE: return apply_revoke(a, c);
     case fsm_member_act_none:
     case fsm_member_act_count: break;

@@ -847,6 +847,8 @@ bool fsm_stopped_can_begin(const struct fsm_cluster *cluster, uint8_t server);
 bool fsm_reign_can_spare(const struct fsm_cluster *cluster, const struct fsm_reign *reign, uint8_t server);
 /* The current reign (that of cluster->epoch) in the list of A8, or NULL. */
 const struct fsm_reign *fsm_reign_current(const struct fsm_cluster *cluster);
+/* True when a failover came as far as opening its candidate, and did not finish. */
+bool fsm_reign_is_superseded(const struct fsm_cluster *cluster);
 /* The ackers of 'reign' (may be NULL) that commits wait for. None in a reign without acknowledgements (k is 0), and
  * none in an async cluster: its reigns list the backup, which follows first and acknowledges nothing. */
 fsm_set fsm_reign_awaited(const struct fsm_cluster *cluster, const struct fsm_reign *reign);

@@ -52,8 +52,6 @@ bool errant_release_harmless(struct work *w);
 
 /* Appends the reason for a quarantine of 'servers': "errant", or one that asks for a rebuild. */
 void errant_add_reason(const struct work *w, fsm_set servers, struct text *t);
-/* True when it was quarantined for ERRANT_REASON. */
-bool errant_is_quarantined(const struct fsm_server *server);
 
 /* How many 'server' is known to have. */
 uint64_t errant_count(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,

@@ -57,16 +57,6 @@ static bool reaches_more(const struct fsm_cluster *cluster, const struct view *v
 
 /* --- before a plan --- */
 
-/* True when an earlier failover may have opened another server, and did not finish. */
-static bool has_successor(const struct fsm_cluster *cluster)
-{
-    for (uint8_t i = 0; i < cluster->reigns_n; i++) {
-        const struct fsm_reign *r = &cluster->reigns[i];
-        if (r->opened && !r->loss_accepted && r->epoch > cluster->epoch) return true;
-    }
-    return false;
-}
-
 static bool is_open_stranger(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
 {
     const struct view_observation *o = evidence_best(cluster, view, server);
@@ -82,7 +72,7 @@ static fsm_set wanted(const struct fsm_cluster *cluster, const struct view *view
     diagnose_verdict(cluster, view, &d);
     /* Only a manager that reaches the master can judge it. */
     bool is_blind = is_lost(cluster, evidence_self(view, cluster->master));
-    bool is_due = d.acts || is_blind || has_successor(cluster);
+    bool is_due = d.acts || is_blind || fsm_reign_is_superseded(cluster);
     for (uint8_t i = 0; i < cluster->reigns_n && is_due; i++) servers |= cluster->reigns[i].ackers;
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (is_due && cluster->servers[i].state == SERVER_MEMBER) servers |= fsm_set_one(i);
@@ -122,7 +112,7 @@ uint8_t plan_hand_over_to_begin(const struct plan_input *in, struct view *scratc
     const struct fsm_cluster *c = &in->state->clusters[in->cluster];
     if (c->paused || c->epoch == 0 || c->plan != 0 || !has_lost(c, in->view, ~(fsm_set)0)) return HAND_OVER_NONE;
     plan_step(in, update);
-    if (update->propose || (!update->diagnosis.acts && !has_successor(c))) return HAND_OVER_NONE;
+    if (update->propose || (!update->diagnosis.acts && !fsm_reign_is_superseded(c))) return HAND_OVER_NONE;
     for (uint8_t m = 0; m < in->view->managers_n; m++) {
         if (m == in->view->self || !evidence_heard(in->view, m) || !would_begin(in, m, scratch, update)) continue;
         MARK(hand_over_who_would_begin);

@@ -310,12 +310,8 @@ static bool is_attached(const struct work *w, uint8_t server)
 bool follow_is_to_acknowledge(const struct work *w, uint8_t server)
 {
     const struct fsm_reign *reign = follow_reign_of_acker(w, server);
-    unsigned others = 0;
     if (reign == NULL) return false;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        others += i != server && fsm_set_has(reign->ackers, i) && is_attached(w, i);
-    }
-    return others < ackers_wanted(w);
+    return fsm_set_count(work_select(w, reign->ackers & ~FSM_BIT(server), is_attached)) < ackers_wanted(w);
 }
 
 /* True when the proof still rests on an earlier incarnation of this acker, whose received position is lost. */

@@ -63,11 +63,10 @@ static const enum verb_kind *find_verbs(const struct work *w, const struct fsm_c
         repointed[] = {VERB_FOLLOW, VERB_none}, closed[] = {VERB_CLOSE, VERB_none},
         demoted[] = {VERB_FREEZE, VERB_EVICT, VERB_FOLLOW, VERB_none}, frozen[] = {VERB_FREEZE, VERB_EVICT, VERB_none},
         untouched[] = {VERB_none};
-    const struct fsm_server *s = &w->cluster->servers[server];
     if (!work_reads(w, server)) return untouched;
     if (server == b->to) return promoted;
     if (stopped_is_spared(w, server)) return untouched;
-    if (server != b->from) return s->state == SERVER_MEMBER && !s->maintenance ? repointed : untouched;
+    if (server != b->from) return work_may_touch(w, server) ? repointed : untouched;
     if (b->kind == PLAN_FAILOVER) return closed;
     return facts_of(w, server)->log_replica_updates ? demoted : frozen;
 }

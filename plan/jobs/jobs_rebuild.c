@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "fsm/kind.h"
 #include "fsm/salvage.h"
 #include "fsm/verify.h"
 #include "lib/base/mark.h"
@@ -175,7 +176,7 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
     if (fsm_doubt_is_final(&s->doubt)) text_addf(t, ": %s", s->doubt.text);
     else if (verify_wants_rebuild(w->cluster, server)) text_addf(t, ", in %s", place);
     else if (ch == NULL && has_failed) text_addf(t, ": %s", s->job.text);
-    else if (errant_is_quarantined(s)) text_addf(t, ": %s", PHRASE_SHOWN(s->reason));
+    else if (fsm_server_is_errant(s)) text_addf(t, ": %s", PHRASE_SHOWN(s->reason));
 }
 
 /* --- one at a time --- */

@@ -335,7 +335,7 @@ bool errant_is_certain(const struct work *w, uint8_t server)
 {
     const struct view_observation *master = read_master(w);
     if (master == NULL || !is_replica(w, server) || !has_unknown(w, facts_of(w, server)->executed)) return false;
-    if (errant_is_quarantined(&w->cluster->servers[server])) return true;
+    if (fsm_server_is_errant(&w->cluster->servers[server])) return true;
     return overrun_find(w, server) == NULL && is_certain(w, server, master) && !would_skip(w, server);
 }
 
@@ -357,17 +357,12 @@ bool errant_set_aside(struct work *w)
     return false;
 }
 
-bool errant_is_quarantined(const struct fsm_server *server)
-{
-    return fsm_server_is_errant(server);
-}
-
 bool errant_wants_rebuild(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_facts *f = facts_of(w, server);
     /* Before that version nothing judges them. */
-    if (!errant_is_quarantined(s) || (!s->is_judged && w->in->state->version >= FSM_VERSION_NEUTRALISE)) return false;
+    if (!fsm_server_is_errant(s) || (!s->is_judged && w->in->state->version >= FSM_VERSION_NEUTRALISE)) return false;
     /* In a domain of its own a replica of MariaDB may be written to on purpose, and still follows. */
     return !traits_of(w->cluster)->has_gtid_domains || f->channels[0].sql_errno != 0 ||
            passing_source_refuses(f->channels[0].io_errno);
@@ -376,7 +371,7 @@ bool errant_wants_rebuild(const struct work *w, uint8_t server)
 bool errant_release(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!errant_is_quarantined(&w->cluster->servers[i]) || !is_replica(w, i)) continue;
+        if (!fsm_server_is_errant(&w->cluster->servers[i]) || !is_replica(w, i)) continue;
         work_look_again(w); /* No event reports a cure. */
         if (!follow_has_master(w) || !work_is_read_since(w, i) || fsm_set_has(choose_given_up(w), i)) continue;
         if (facts_of(w, i)->executed[0] == '\0') continue; /* A reset has not set its position again. */
@@ -393,7 +388,7 @@ bool errant_release_harmless(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
-        if (!errant_is_quarantined(s) || s->is_judged || fsm_job_runs(&s->job) || !is_replica(w, i)) continue;
+        if (!fsm_server_is_errant(s) || s->is_judged || fsm_job_runs(&s->job) || !is_replica(w, i)) continue;
         if (fsm_set_has(choose_given_up(w), i) || filter_problem(w, i) != NULL) continue;
         if (!errant_is_in(w, choose_received(w, i)) || errant_hinders(w, choose_received(w, i))) continue;
         struct text reason = work_set_state(w, i, SERVER_MEMBER);
@@ -434,7 +429,7 @@ static bool report_by_domains(const struct work *w, uint8_t server, struct text 
 {
     MUST(traits_of(w->cluster)->has_gtid_domains);
     const struct fsm_server *s = &w->cluster->servers[server];
-    if (!errant_is_quarantined(s) && !neutralise_is_pending(w, server)) return false;
+    if (!fsm_server_is_errant(s) && !neutralise_is_pending(w, server)) return false;
     /* Without a master the relay log must stay, and the advice for that comes first. */
     if (s->state == SERVER_MEMBER && read_master(w) == NULL && !neutralise_helps_failover(w, server)) return false;
     text_addf(t, "%s (", s->state == SERVER_MEMBER ? ERRANT_REASON : PHRASE_SHOWN(s->reason));
@@ -466,19 +461,19 @@ bool errant_report(const struct fsm_state *state, const struct fsm_cluster *clus
     const struct work w = {.in = &in, .cluster = cluster};
     if (view == NULL || cluster->epoch == 0) return false;
     if (traits_of(cluster)->has_gtid_domains) return report_by_domains(&w, server, t);
-    if (!errant_is_quarantined(&cluster->servers[server])) {
+    if (!fsm_server_is_errant(&cluster->servers[server])) {
         if (cluster->plan != 0 || !is_suspect(&w, server)) return false;
         if (!errant_hinders(&w, choose_received(&w, server))) return false;
         if (read_master(&w) != NULL && !is_certain(&w, server, read_master(&w))) return false;
     }
     if (!has_unknown(&w, choose_received(&w, server))) {
-        if (!errant_is_quarantined(&cluster->servers[server]) || is_replica(&w, server)) return false;
+        if (!fsm_server_is_errant(&cluster->servers[server]) || is_replica(&w, server)) return false;
         text_addf(t, "%s, and the leader does not read it as a replica now: bring it back, or rebuild it",
                   PHRASE_SHOWN(cluster->servers[server].reason));
         return true;
     }
     const struct fsm_server *s = &cluster->servers[server];
-    text_addf(t, "%s (", errant_is_quarantined(s) && s->is_judged ? PHRASE_SHOWN(s->reason) : ERRANT_REASON);
+    text_addf(t, "%s (", fsm_server_is_errant(s) && s->is_judged ? PHRASE_SHOWN(s->reason) : ERRANT_REASON);
     errant_add(&w, choose_received(&w, server), t);
     text_add(t, "), so it is neither promoted nor made an acker: ");
     add_ways(&w, server, t);

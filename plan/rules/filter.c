@@ -130,7 +130,7 @@ const char *filter_distrust(const struct work *w, uint8_t server)
         return "it does not replicate from the master: make it a replica first";
     }
     /* Without a master errant transactions have no cure, and only a member can be adopted with them. */
-    bool is_last_resort = errant_is_quarantined(&w->cluster->servers[server]) &&
+    bool is_last_resort = fsm_server_is_errant(&w->cluster->servers[server]) &&
                           evidence_best(w->cluster, w->in->view, w->cluster->master) == NULL;
     if (!is_last_resort && (choose_is_errant(w, o->facts.executed) || choose_is_errant(w, o->facts.binlog))) {
         return "it has a transaction that is not its master's: rebuild it";

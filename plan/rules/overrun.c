@@ -129,7 +129,7 @@ bool overrun_keep_out(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
         if (i == w->cluster->master || s->maintenance || !work_reads(w, i)) continue;
-        const struct fsm_plan *p = s->state == SERVER_MEMBER || errant_is_quarantined(s) ? find_reuse(w, i) : NULL;
+        const struct fsm_plan *p = s->state == SERVER_MEMBER || fsm_server_is_errant(s) ? find_reuse(w, i) : NULL;
         if (p == NULL || p->to == i || overrun_find(w, i) != NULL || !work_is_read_since(w, i)) continue;
         struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
         WORK_SAY(w, &reason, has_undone, work_name(w, p->to), w->cluster->name, s->name);

@@ -87,21 +87,12 @@ static bool is_cut_off(const struct fsm_cluster *cluster, const struct view *vie
     return true;
 }
 
-/* True when a failed failover came as far as opening its candidate. The former ackers have transactions of that reign,
- * so they never acknowledge for this master again. */
-static bool is_superseded(const struct fsm_cluster *cluster)
-{
-    for (const struct fsm_reign *r = cluster->reigns; r < cluster->reigns + cluster->reigns_n; r++) {
-        if (r->epoch > cluster->epoch && r->opened && !r->loss_accepted) return true;
-    }
-    return false;
-}
-
 bool sick_is_due(const struct fsm_cluster *cluster, const struct view *view, enum diagnosis_row row)
 {
     unsigned majority = evidence_majority(view);
     if (row == DIAGNOSIS_UNUSABLE) return witnesses(cluster, view, cluster->master, is_overdue) >= majority;
-    if (row == DIAGNOSIS_BLOCKED && is_superseded(cluster)) {
+    /* The former ackers have transactions of the newer reign, so they never acknowledge for this master again. */
+    if (row == DIAGNOSIS_BLOCKED && fsm_reign_is_superseded(cluster)) {
         MARK(sick_is_superseded);
         return true;
     }

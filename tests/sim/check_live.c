@@ -565,7 +565,7 @@ static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint
 {
     const struct fsm_server *s = &c->servers[server];
     const char *how = has_open_master(cs, c) && c->plan == 0 && is_up(cs, server) ? find_astray(cs, c, server) : NULL;
-    bool is_told = errant_is_quarantined(s) || says_what_to_do(PHRASE_SHOWN(s->reason)) || s->job.kind == JOB_REBUILD;
+    bool is_told = fsm_server_is_errant(s) || says_what_to_do(PHRASE_SHOWN(s->reason)) || s->job.kind == JOB_REBUILD;
     /* The last acker waits for a successor, and a donor for its receiver. */
     bool is_due = fsm_job_runs(&s->job) && s->job.kind != JOB_DONATE && !fsm_is_last_acker(c, server) &&
                   has_open_master(cs, c) && cs->site->world->is_all_healed;
@@ -598,7 +598,7 @@ static void check_server_told(struct check_site *cs, const struct word *word, ui
     if (!is_ok && buffer[0] == '\0')
         world_break(cs->site->world, WORLD_LIVENESS, "L2: nothing says what is wrong with %s", name_of(cs, server));
     /* That advice depends on the servers' facts, so status has it, and the stored reason has not. */
-    if (errant_is_quarantined(&c->servers[server]) && !is_fleeting && !says_what_to_do(buffer))
+    if (fsm_server_is_errant(&c->servers[server]) && !is_fleeting && !says_what_to_do(buffer))
         world_break(cs->site->world, WORLD_LIVENESS, "L2: nothing says what to do with %s: %s", name_of(cs, server),
                     buffer);
     if (is_ok && !is_in_place)

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "fsm/kind.h"
 #include "model/position.h"
 #include "plan/adopt.h"
 #include "plan/due/returning.h"
@@ -159,7 +160,7 @@ static void errant_backup_is_replaced_until_it_is_cured(void **arg)
         const struct fsm_cluster *c = begin(true);
         more[1].written = errants[i];
         run(2000);
-        assert_true(errant_is_quarantined(&c->servers[1]));
+        assert_true(fsm_server_is_errant(&c->servers[1]));
         assert_has(report(1), errants[i]);
         assert_has(report(1), "SET gtid_next");
         assert_int_equal(c->reigns[0].ackers, FSM_BIT(2));
@@ -204,7 +205,7 @@ static void transaction_of_an_earlier_source_is_found(void **arg)
     const struct fsm_cluster *c = begin(true);
     more[2].written = more[3].retrieved = UUID(3) ":10";
     run(200);
-    assert_true(errant_is_quarantined(&c->servers[2]) && errant_is_quarantined(&c->servers[3]));
+    assert_true(fsm_server_is_errant(&c->servers[2]) && fsm_server_is_errant(&c->servers[3]));
 }
 
 static void replica_that_returns_with_a_tail_is_not_repointed(void **arg)
