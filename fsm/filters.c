@@ -112,9 +112,8 @@ static bool has_pattern(const char *list, enum setting setting, const char *name
 bool fsm_filters_leave_out(const char *declared, const char *schema, const char *table)
 {
     char name[2 * FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(name);
 
-    text_addf(&text, "%s.%s", schema, table);
+    TEXT_FORMAT(name, "%s.%s", schema, table);
     bool is_logged = has_rule(declared, LOG_DO, NULL) ? has_rule(declared, LOG_DO, schema)
                                                       : !has_rule(declared, LOG_IGNORE, schema);
     bool is_applied = has_rule(declared, DO_DB, NULL) ? has_rule(declared, DO_DB, schema)

@@ -51,13 +51,12 @@ static void end(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_verif
 {
     struct fsm_verify *v = &cluster->verify;
     char kind[FSM_NAME_SIZE];
-    struct text text = TEXT_ON(kind);
 
     v->state = state;
     v->ended = a->command->time;
     if (v->table[0] == '\0') v->all_ended = v->ended;
     FSM_TEXT_SET(v->text, why);
-    text_addf(&text, "verify.%s", fsm_verify_state_name(state));
+    TEXT_FORMAT(kind, "verify.%s", fsm_verify_state_name(state));
     fsm_event_add(a, cluster, kind);
     text_add(&a->event, why);
 }

@@ -43,6 +43,9 @@ bool text_copy(char *to, size_t size, const char *s);
 
 #define TEXT_COPY(array, s) text_copy((array), sizeof(array), (s))
 
+/* Replaces the content of 'array' by printf-formatted text, which is cut if it does not fit. */
+#define TEXT_FORMAT(array, ...) text_addf(&(struct text){.base = (array), .size = sizeof(array)}, __VA_ARGS__)
+
 /* True when both strings are equal. */
 bool text_equal(const char *a, const char *b);
 

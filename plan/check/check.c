@@ -58,8 +58,7 @@ void findings_correct(struct check_finding *f, const struct view_facts *facts, e
 
 void findings_grant(struct check_finding *f, const char *privileges, const char *on, const char *account)
 {
-    struct text sql = TEXT_ON(f->sql);
-    text_addf(&sql, "GRANT %s ON %s TO %s;", privileges, on[0] != '\0' ? on : "*.*", account);
+    TEXT_FORMAT(f->sql, "GRANT %s ON %s TO %s;", privileges, on[0] != '\0' ? on : "*.*", account);
 }
 
 void findings_withhold(struct check_finding *f, const char *why)

@@ -44,8 +44,7 @@ static void judge_workers(const struct checked *c, uint8_t server)
                               .should = "several, in commit order", .why = setting_of(SETTING_WORKERS)->finding};
     if (!workers->known || (is_serial && is_chosen(workers))) return;
     if ((lacks_type && is_chosen(type)) || (lacks_order && is_chosen(order))) return;
-    struct text is = TEXT_ON(f.is);
-    text_addf(&is, "%s%s", workers->value, !is_serial && lacks_order ? ", in any order" : "");
+    TEXT_FORMAT(f.is, "%s%s", workers->value, !is_serial && lacks_order ? ", in any order" : "");
     if (!is_serial && lacks_order) f.why = setting_of(SETTING_COMMIT_ORDER)->finding;
     /* In this order an applier can start after each line. */
     if (lacks_type) findings_correct(&f, facts, SETTING_PARALLEL_TYPE);

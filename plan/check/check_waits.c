@@ -83,9 +83,8 @@ static void ask_for_maintenance(const struct checked *c, uint8_t server)
 {
     struct check_finding f = {.server = server, .level = CHECK_YOU, .hinders = true, .point = "maintenance",
                               .is = "off", .why = "commits wait for this server, and a line below takes it away"};
-    struct text should = TEXT_ON(f.should);
-    text_addf(&should, "on (regent maintenance on %s %s --reason restart)", c->w->cluster->name,
-              work_name(c->w, server));
+    TEXT_FORMAT(f.should, "on (regent maintenance on %s %s --reason restart)", c->w->cluster->name,
+                work_name(c->w, server));
     c->each(c->arg, &f);
 }
 

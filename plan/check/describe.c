@@ -55,8 +55,7 @@ static void add_on_channel(struct text *t, const struct view_facts *f, const str
 static void add_change(struct text *t, const struct view_facts *f, const struct view_channel *ch, const char *setting)
 {
     char tail[CHECK_TEXT_SIZE];
-    struct text change = TEXT_ON(tail);
-    text_addf(&change, "TO %s", setting);
+    TEXT_FORMAT(tail, "TO %s", setting);
     text_addf(t, " %s", words_for(f, WORD_CHANGE_SOURCE));
     end_on_channel(t, f, ch, tail);
 }
@@ -126,8 +125,7 @@ static void describe_relay_log(const struct subject *t, struct check_finding *f)
 
 static void describe_version(const struct subject *t, struct check_finding *f)
 {
-    struct text is = TEXT_ON(f->is);
-    text_addf(&is, "%s%s", t->f->version, t->f->untested ? " (untested)" : "");
+    TEXT_FORMAT(f->is, "%s%s", t->f->version, t->f->untested ? " (untested)" : "");
     put(f->should, t->traits->tested_versions);
     if (!t->f->untested) return;
     f->why = "Regent was never run with this version, so a failover may fail or lose writes. `cluster add` takes it "
@@ -284,8 +282,7 @@ static void describe_problem(const struct subject *t, struct check_finding *f)
 static void describe_server_id(const struct subject *t, struct check_finding *f)
 {
     uint32_t free_id = 1;
-    struct text is = TEXT_ON(f->is);
-    text_addf(&is, "%u", t->f->server_id);
+    TEXT_FORMAT(f->is, "%u", t->f->server_id);
     if (t->problem == NULL) return;
     for (uint8_t i = 0; i < t->c->w->cluster->servers_n; i++) {
         const struct view_facts *other = findings_facts(t->c, i);
@@ -327,9 +324,8 @@ static void describe_durable(const struct subject *t, struct check_finding *f)
     findings_correct(f, t->f, SETTING_SYNC_BINLOG);
     findings_correct(f, t->f, SETTING_FLUSH_LOG);
     if (t->survey == NULL) return;
-    struct text is = TEXT_ON(f->is);
-    text_addf(&is, "%s and %s", t->survey->settings[SETTING_SYNC_BINLOG].value,
-              t->survey->settings[SETTING_FLUSH_LOG].value);
+    TEXT_FORMAT(f->is, "%s and %s", t->survey->settings[SETTING_SYNC_BINLOG].value,
+                t->survey->settings[SETTING_FLUSH_LOG].value);
 }
 
 /* A server with transactions of its own would acknowledge what it never received. */
@@ -347,8 +343,7 @@ static void describe_acknowledges(const struct subject *t, struct check_finding 
 
 static void describe_delay(const struct subject *t, struct check_finding *f)
 {
-    struct text is = TEXT_ON(f->is);
-    text_addf(&is, "%u s", t->f->channels[0].delay_s);
+    TEXT_FORMAT(f->is, "%u s", t->f->channels[0].delay_s);
     if (t->problem != NULL) findings_change_channel(t->f, t->ch, ADVICE(t->f, "", ADVICE_SOURCE, "_DELAY = 0"), f);
 }
 
@@ -378,8 +373,7 @@ static bool names(const char *list, const char *name)
 static void add_unfilter(struct text *sql, const struct subject *t, const struct filter *filter)
 {
     char setting[64];
-    struct text to = TEXT_ON(setting);
-    text_addf(&to, "%s = %s", filter->name, filter->value);
+    TEXT_FORMAT(setting, "%s = %s", filter->name, filter->value);
     if (filter->is_of_channel) {
         add_change(sql, t->f, t->ch, setting);
     } else if (t->traits->has_filter_statement && text_equal(filter->value, "''")) {
@@ -506,9 +500,8 @@ static const struct shown {
 /* Semi-sync is switched on only where a replica is attached for it at that moment: else all commits would wait. */
 static void switch_on(const struct subject *t, struct check_finding *f)
 {
-    struct text sql = TEXT_ON(f->sql);
-    text_addf(&sql, "SET GLOBAL %s = (SELECT VARIABLE_VALUE > %u FROM %s WHERE VARIABLE_NAME = '%s');", f->point,
-              findings_acks_n(t->c) - 1, t->traits->status_table, words_for(t->f, WORD_SOURCE_CLIENTS));
+    TEXT_FORMAT(f->sql, "SET GLOBAL %s = (SELECT VARIABLE_VALUE > %u FROM %s WHERE VARIABLE_NAME = '%s');", f->point,
+                findings_acks_n(t->c) - 1, t->traits->status_table, words_for(t->f, WORD_SOURCE_CLIENTS));
 }
 
 static bool restarts_channel(enum admit_point point)

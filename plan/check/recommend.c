@@ -23,8 +23,7 @@ static void describe_origin(const struct survey_value *v, struct check_finding *
         [SURVEY_ORIGIN_COMMAND_LINE] = "on its command line",
         [SURVEY_ORIGIN_RUN_TIME] = "set at run time",
     };
-    struct text is = TEXT_ON(f->is);
-    text_addf(&is, "%s (%s)", v->value, v->file[0] != '\0' ? v->file : origins[v->origin]);
+    TEXT_FORMAT(f->is, "%s (%s)", v->value, v->file[0] != '\0' ? v->file : origins[v->origin]);
 }
 
 /* Only a value that was not set at run time shows what the files say. The statement sets what is in force already, and
@@ -133,8 +132,7 @@ static void refuse_password(const struct checked *c, const struct survey_login *
     struct check_finding f = {.server = c->master, .level = CHECK_YOU, .hinders = true, .is = "too long",
                               .point = "password of the replication account",
                               .why = "no replica could be repointed with it (docs/accounts.md, \"New passwords\")"};
-    struct text should = TEXT_ON(f.should);
-    text_addf(&should, "at most %u bytes", login->password_len_max);
+    TEXT_FORMAT(f.should, "at most %u bytes", login->password_len_max);
     c->each(c->arg, &f);
 }
 
@@ -290,8 +288,7 @@ static void judge_series(const struct checked *c, uint8_t server)
     struct check_finding finding = {.server = server, .level = CHECK_YOU, .point = "version",
                                     .why = "an older server may not understand what its master sends: upgrade it"};
     (void)TEXT_COPY(finding.is, f->version);
-    struct text should = TEXT_ON(finding.should);
-    text_addf(&should, "at least %s, as on the master", m->version);
+    TEXT_FORMAT(finding.should, "at least %s, as on the master", m->version);
     c->each(c->arg, &finding);
 }
 
@@ -354,8 +351,7 @@ void recommend_tables(const struct checked *c)
     if (s == NULL) return;
     judge_tables(c, &s->memory, &memory);
     if (s->tables_known && s->other_engine.first[0] != '\0') {
-        struct text sql = TEXT_ON(other.sql);
-        text_addf(&sql, "ALTER TABLE %s ENGINE = InnoDB;", s->other_engine.first);
+        TEXT_FORMAT(other.sql, "ALTER TABLE %s ENGINE = InnoDB;", s->other_engine.first);
     }
     /* MEMORY tables are not counted there, and "none" would be wrong. */
     if (s->other_engine.n > 0 || s->memory.n == 0) judge_tables(c, &s->other_engine, &other);
@@ -380,8 +376,7 @@ void recommend_replicas(const struct checked *c)
         struct check_finding f = {.server = FSM_SERVER_NONE, .level = CHECK_YOU, .point = "replica",
                                   .should = "in the cluster file",
                                   .why = "a failover leaves out a replica that is not declared, or was not read"};
-        struct text is = TEXT_ON(f.is);
-        text_addf(&is, "%s:%u with server_id %u is not", r->host[0] != '\0' ? r->host : "?", r->port, r->server_id);
+        TEXT_FORMAT(f.is, "%s:%u with server_id %u is not", r->host[0] != '\0' ? r->host : "?", r->port, r->server_id);
         c->each(c->arg, &f);
     }
     struct check_finding skip = {.server = FSM_SERVER_NONE, .level = CHECK_UNKNOWN, .point = "skip_slave_start",

@@ -419,11 +419,10 @@ static void propose(struct work *w, uint8_t server)
     const char *cause = NULL;
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW, server, master, find_cause(w, server, &cause));
     b->acker = is_acker ? server : FSM_SERVER_NONE;
-    struct text evidence = TEXT_ON(b->evidence);
     bool is_receiving = is_held_up(w, facts_of(w, server)) || has_old_address(w, facts_of(w, server));
-    text_addf(&evidence, "%s: closed, %s%s; executed %s\n%s: open, %s\n", work_name(w, server),
-              is_receiving ? "" : "its receiver is stopped, ", cause, facts_of(w, server)->executed,
-              work_name(w, master), facts_of(w, master)->binlog);
+    TEXT_FORMAT(b->evidence, "%s: closed, %s%s; executed %s\n%s: open, %s\n", work_name(w, server),
+                is_receiving ? "" : "its receiver is stopped, ", cause, facts_of(w, server)->executed,
+                work_name(w, master), facts_of(w, master)->binlog);
     if (is_receiving) {
         MARK(follow_starts_applier);
         WORK_WHY(w, "%s: %s; it is repaired", work_name(w, server), cause);

@@ -39,7 +39,6 @@ bool host_lease_is_confirmed(const struct host_lease *lease, uint32_t agreed_n)
 bool host_is_named(const char *name, const char *cluster, const char *server)
 {
     char both[2 * FSM_NAME_SIZE];
-    struct text t = TEXT_ON(both);
-    text_addf(&t, "%s.%s", cluster, server);
+    TEXT_FORMAT(both, "%s.%s", cluster, server);
     return text_equal(name, server) || text_equal(name, both);
 }

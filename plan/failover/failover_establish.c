@@ -202,8 +202,7 @@ bool failover_replace_acker(struct work *w)
     if (next == FSM_SERVER_NONE) MARK(acker_replaced_by_none);
     else MARK(acker_replaced);
     if (next != FSM_SERVER_NONE) step->started_s[next] = facts_of(w, next)->started_s;
-    struct text t = TEXT_ON(step->evidence);
-    text_addf(&t, "%s did not attach: %s\n", work_name(w, acker), work_error(w, acker, VERB_FOLLOW));
+    TEXT_FORMAT(step->evidence, "%s did not attach: %s\n", work_name(w, acker), work_error(w, acker, VERB_FOLLOW));
     WORK_WHY(w, "%s does not attach to %s; %s is tried", work_name(w, acker), work_name(w, w->plan->to),
              work_name(w, next));
     return true;

@@ -486,9 +486,8 @@ static bool awaits_comparison(const struct work *w, uint8_t server)
 static void fail_comparison(struct work *w, uint8_t server)
 {
     char why[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(why);
-    text_addf(&text, "the copy is not the master's data, and the old data stays: %s",
-              w->cluster->servers[server].doubt.text);
+    TEXT_FORMAT(why, "the copy is not the master's data, and the old data stays: %s",
+                w->cluster->servers[server].doubt.text);
     give_up(w, server, PLAN_STATE_FAILED, why);
     w->update->command.u.job.flags = JOB_IS_FINAL;
 }

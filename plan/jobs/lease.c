@@ -92,10 +92,9 @@ static void add_confirmer(const struct fsm_cluster *c, uint8_t server, struct ho
 {
     const char *address = c->servers[server].address, *colon = strrchr(address, ':');
     struct host_confirmer *confirmer = &answer->confirmers[answer->confirmers_n++];
-    struct text t = TEXT_ON(confirmer->address);
     int len = colon != NULL ? (int)(colon - address) : (int)strlen(address);
     (void)TEXT_COPY(confirmer->name, c->servers[server].name);
-    text_addf(&t, "%.*s:%u", len, address, (unsigned)c->lease.ports[server]);
+    TEXT_FORMAT(confirmer->address, "%.*s:%u", len, address, (unsigned)c->lease.ports[server]);
 }
 
 void lease_answer(const struct fsm_state *state, const struct host_lease_request *request, struct host_lease *answer)

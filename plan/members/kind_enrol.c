@@ -183,8 +183,7 @@ static void end_prepare(struct work *w, fsm_set missing, const char *reason)
     if (missing == 0) return;
     MARK(enrol_sets_aside);
     if (w->in->state->version >= 2) { /* They stay new, until they are ready (plan/members/kind_admit.c). */
-        struct text waiting = TEXT_ON(step->evidence);
-        text_addf(&waiting, "not ready yet: %s\n", reason);
+        TEXT_FORMAT(step->evidence, "not ready yet: %s\n", reason);
         return;
     }
     step->set_aside = missing;
@@ -263,8 +262,7 @@ static void verify_step(struct work *w)
     } else if (!is_lossless && (work_step_ms(w) >= PROOF_MS || w->plan->acker == FSM_SERVER_NONE)) {
         MARK(enrol_degraded);
         struct fsm_cmd_plan_step *step = end_verify(w, NULL);
-        struct text t = TEXT_ON(step->evidence);
-        text_addf(&t, "not lossless: %s\n", missing);
+        TEXT_FORMAT(step->evidence, "not lossless: %s\n", missing);
         (void)TEXT_COPY(step->reason, missing);
         WORK_WHY(w, "enrolled, but not lossless: %s", missing);
     } else {

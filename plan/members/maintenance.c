@@ -186,11 +186,10 @@ bool maintenance_withdraws_proof(struct work *w)
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     if (!reign->lossless || !fsm_set_has(reign->ackers, w->plan->from) || !maintenance_refetches(w)) return false;
     struct fsm_cmd_reign_proof *c = &work_propose(w, CMD_REIGN_PROOF)->u.reign_proof;
-    struct text reason = TEXT_ON(c->reason);
     (void)TEXT_COPY(c->cluster, w->cluster->name);
     c->epoch = w->cluster->epoch;
-    text_addf(&reason, "%s: the acker was stopped in maintenance, and fetches its relay log again",
-              work_name(w, w->plan->from));
+    TEXT_FORMAT(c->reason, "%s: the acker was stopped in maintenance, and fetches its relay log again",
+                work_name(w, w->plan->from));
     return true;
 }
 

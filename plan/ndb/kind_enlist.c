@@ -112,9 +112,8 @@ static void step(struct work *w)
     WORK_WHY(w, "enlisting %s", work_name(w, server));
     struct verb *v = work_ask(w, server, VERB_ENLIST);
     if (v == NULL || v->identity[0] != '\0') return;
-    struct text identity = TEXT_ON(v->identity);
-    text_addf(&identity, "%016llx%016llx", (unsigned long long)w->in->random[server][0],
-              (unsigned long long)w->in->random[server][1]);
+    TEXT_FORMAT(v->identity, "%016llx%016llx", (unsigned long long)w->in->random[server][0],
+                (unsigned long long)w->in->random[server][1]);
 }
 
 const struct plan_kind plan_kind_enlist = {.step = step, .servers = plan_kind_from};

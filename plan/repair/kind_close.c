@@ -46,10 +46,9 @@ bool close_begin(struct work *w)
         MARK(close_begins);
         const char *verdict = is_open ? "open-stranger" : "events-run";
         struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_CLOSE, i, FSM_SERVER_NONE, verdict);
-        struct text evidence = TEXT_ON(b->evidence);
-        text_addf(&evidence, "%s: %s, but %s is the master of epoch %llu\n", work_name(w, i),
-                  is_open ? "answers and is writable" : "runs scheduled events", work_name(w, w->cluster->master),
-                  (unsigned long long)w->cluster->epoch);
+        TEXT_FORMAT(b->evidence, "%s: %s, but %s is the master of epoch %llu\n", work_name(w, i),
+                    is_open ? "answers and is writable" : "runs scheduled events", work_name(w, w->cluster->master),
+                    (unsigned long long)w->cluster->epoch);
         WORK_WHY(w, "%s %s, but is not the master: closing it", work_name(w, i),
                  is_open ? "is writable" : "runs scheduled events");
         return true;

@@ -99,8 +99,7 @@ static bool have_spread(const struct work *w, const char *gtids)
 static void end_prepare(struct work *w, enum fsm_step next, const struct verb_own *own, const char *obstacle)
 {
     struct fsm_cmd_plan_step *step = work_advance(w, next);
-    struct text reason = TEXT_ON(step->reason);
-    text_addf(&reason, "%s%s", own->statement, obstacle);
+    TEXT_FORMAT(step->reason, "%s%s", own->statement, obstacle);
     (void)TEXT_COPY(step->target, has_domains(w) ? own->after : own->gtids);
 }
 
@@ -123,10 +122,9 @@ static void choose_cure_of_mysql(struct work *w, const struct verb_own *own)
 static void end_with_judgement(struct work *w, const struct verb_own *own)
 {
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_DONE);
-    struct text evidence = TEXT_ON(step->evidence);
     bool is_harmless = own->is_harmless && errant_is_of(own->gtids, facts_of(w, w->plan->from));
-    text_addf(&evidence, "%s: they %s: %s", work_name(w, w->plan->from),
-              is_harmless ? "change no row, and hinder no failover" : "may change rows", own->statement);
+    TEXT_FORMAT(step->evidence, "%s: they %s: %s", work_name(w, w->plan->from),
+                is_harmless ? "change no row, and hinder no failover" : "may change rows", own->statement);
     if (is_harmless) (void)TEXT_COPY(step->target, own->gtids);
 }
 

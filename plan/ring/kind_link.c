@@ -181,10 +181,9 @@ static void cut(struct work *w, const struct fsm_channel *channel, const struct 
     bool may_point = is_drained || (choice->may_refetch && link != NULL && !link->applier);
     bool is_due = may_point && is_still_chosen(w, channel, choice);
     struct fsm_cmd_plan_step *step = work_advance(w, is_due ? STEP_REPOINT : STEP_DONE);
-    struct text evidence = TEXT_ON(step->evidence);
     (void)TEXT_COPY(step->target, r->received);
-    text_addf(&evidence, "%s: received %s, executed %s\n", work_name(w, w->plan->from),
-              POSITION_PAIR(r->received, r->executed));
+    TEXT_FORMAT(step->evidence, "%s: received %s, executed %s\n", work_name(w, w->plan->from),
+                POSITION_PAIR(r->received, r->executed));
 }
 
 static void point(struct work *w, const struct fsm_channel *channel, const struct link_choice *choice)

@@ -378,8 +378,7 @@ bool proof_withdraw(struct work *w)
             c->started_s[reign->master] = m->facts.started_s;
             c->no_tx = m->facts.no_tx;
         }
-        struct text reason = TEXT_ON(c->reason);
-        text_addf(&reason, "%s: %s", work_name(w, i), what);
+        TEXT_FORMAT(c->reason, "%s: %s", work_name(w, i), what);
         WORK_WHY(w, "no longer lossless. %s: %s", work_name(w, i), what);
         return true;
     }
