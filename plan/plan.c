@@ -11,7 +11,6 @@
 #include "plan/due/brake.h"
 #include "plan/due/neutralise.h"
 #include "plan/errant.h"
-#include "plan/evidence.h"
 #include "plan/maintenance.h"
 #include "plan/ndb/ndb.h"
 #include "plan/promoted.h"

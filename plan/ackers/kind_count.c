@@ -9,7 +9,6 @@
 #include "lib/base/mutant.h"
 #include "plan/due/protect.h"
 #include "plan/due/repair.h"
-#include "plan/evidence.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/proof.h"

@@ -5,7 +5,6 @@
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
 #include "plan/rules/ackers.h"
-#include "plan/rules/choose.h"
 #include "plan/rules/stopped.h"
 
 enum { RETRY_MS = 2000 };

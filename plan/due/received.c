@@ -3,7 +3,6 @@
 
 #include "model/relay_log.h"
 #include "plan/due/repair.h"
-#include "plan/evidence.h"
 
 const struct view_reading *received_ask(struct work *w, uint8_t server)
 {

@@ -18,7 +18,6 @@
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/rules/ahead.h"
-#include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
 #include "plan/rules/overrun.h"
 #include "plan/rules/proof.h"

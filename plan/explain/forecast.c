@@ -1,7 +1,6 @@
 /* The duration of a failover: forecast.h. PURE. */
 #include "plan/forecast.h"
 
-#include "plan/evidence.h"
 #include "plan/failover/failover.h"
 #include "plan/rules/choose.h"
 

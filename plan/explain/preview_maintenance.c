@@ -5,7 +5,6 @@
 #include "plan/jobs/jobs_private.h"
 #include "plan/preview.h"
 #include "plan/privileged.h"
-#include "plan/rules/ackers.h"
 #include "plan/rules/stopped.h"
 #include "plan/temporary.h"
 

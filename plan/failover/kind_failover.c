@@ -6,7 +6,6 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/due/brake.h"
-#include "plan/evidence.h"
 #include "plan/failover/failover.h"
 #include "plan/gate.h"
 #include "plan/rules/ackers.h"

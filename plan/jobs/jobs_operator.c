@@ -4,7 +4,6 @@
 #include "model/advice.h"
 #include "plan/due/returning.h"
 #include "plan/evidence.h"
-#include "plan/rules/choose.h"
 #include "plan/temporary.h"
 
 enum { FREE_MIN_PERCENT = 5, SYNC_MAX_US = 1000000, CLOCK_MAX_MS = 2000 };

@@ -9,8 +9,6 @@
 #include "model/advice.h"
 #include "plan/due/admit.h"
 #include "plan/due/returning.h"
-#include "plan/evidence.h"
-#include "plan/jobs.h"
 #include "plan/members/enrolled.h"
 #include "plan/rules/filter.h"
 #include "plan/rules/kind.h"

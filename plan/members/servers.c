@@ -11,7 +11,6 @@
 #include "plan/members/enrolled.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/ahead.h"
-#include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
 #include "plan/rules/proof.h"
 

@@ -10,7 +10,6 @@
 #include "plan/due/protect.h"
 #include "plan/due/received.h"
 #include "plan/due/repair.h"
-#include "plan/evidence.h"
 #include "plan/maintenance.h"
 #include "plan/members/fence.h"
 #include "plan/rules/kind.h"

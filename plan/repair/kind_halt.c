@@ -5,7 +5,6 @@
 #include "fsm/doubt.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
-#include "plan/rules/choose.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/stopped.h"
 

@@ -5,7 +5,6 @@
 #include "model/words.h"
 #include "plan/due/admit.h"
 #include "plan/due/repair.h"
-#include "plan/evidence.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/stopped.h"

@@ -6,11 +6,9 @@
  * Failure modes: the tail cannot be undone: the plan fails before anything is changed; a replica does not keep up with
  * a step: it is quarantined; the master is lost after APPLY has begun: the next plan continues there. */
 #include "fsm/salvage.h"
-#include "model/position.h"
 #include "plan/due/repair.h"
 #include "plan/due/saving.h"
 #include "plan/evidence.h"
-#include "plan/rules/choose.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/ring.h"
 #include "plan/rules/stopped.h"

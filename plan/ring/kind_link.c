@@ -11,7 +11,6 @@
 #include "plan/broken.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
-#include "plan/rules/choose.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/ring.h"
 

@@ -3,11 +3,9 @@
  * First the cluster: the declared one; while that is lost, a survivor that has more of its updates and would not send
  * them otherwise; then the detour. Then the server of that cluster. A source that still fits is kept. */
 #include "fsm/kind.h"
-#include "model/advice.h"
 #include "model/position.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
-#include "plan/rules/choose.h"
 #include "plan/rules/ring.h"
 
 struct choosing {

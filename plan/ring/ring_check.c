@@ -3,7 +3,6 @@
 #include "model/position.h"
 #include "plan/evidence.h"
 #include "plan/ndb/ndb.h"
-#include "plan/rules/choose.h"
 
 struct checking {
     const struct work *w;

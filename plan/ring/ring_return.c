@@ -4,10 +4,8 @@
  * master gets its ackers and its links, and executes what it has missed. OPENING: its readers leave their detours; then
  * it opens. Each stage waits without a limit and says for what: the ring works without this cluster. */
 #include "model/position.h"
-#include "plan/due/repair.h"
 #include "plan/evidence.h"
 #include "plan/restarted.h"
-#include "plan/rules/kind.h"
 #include "plan/rules/ring.h"
 
 enum { LAG_MS = 1000 };

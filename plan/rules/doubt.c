@@ -5,7 +5,6 @@
 #include "fsm/version.h"
 #include "plan/due/returning.h"
 #include "plan/evidence.h"
-#include "plan/rules/choose.h"
 #include "plan/verify.h"
 
 enum {

@@ -12,7 +12,6 @@
 #include "model/advice.h"
 #include "model/position.h"
 #include "plan/doubt.h"
-#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/rules/ahead.h"
 #include "plan/rules/choose.h"

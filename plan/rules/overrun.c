@@ -5,7 +5,6 @@
 #include "fsm/salvage.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
-#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"

@@ -1,6 +1,5 @@
 /* The other clusters of a ring, as the leader sees them: ring.h. PURE. */
 #include "plan/evidence.h"
-#include "plan/rules/choose.h"
 #include "plan/rules/ring.h"
 
 static const struct view *view_of(const struct work *w, uint8_t cluster)

@@ -4,7 +4,6 @@
  * together confirm none once one of them has stored that end. So the lease is over when its length has passed since
  * this leader knows both. */
 #include "fsm/fencing.h"
-#include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/stop.h"

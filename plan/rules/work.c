@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "fsm/brake.h"
 #include "fsm/filters.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"

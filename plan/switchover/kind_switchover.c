@@ -11,7 +11,6 @@
  *
  * Failure modes: any failure before OPEN leads to UNDO (switchover_undo.c); a new master that cannot open is replaced
  * or opened by a failover; servers that are away are put in their places later (switchover_leftovers.c). */
-#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/position.h"

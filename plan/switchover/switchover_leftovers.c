@@ -1,8 +1,6 @@
 /* Finds the servers that a switchover could not put in their places, because they were away. PURE. */
-#include "fsm/kind.h"
 #include "model/position.h"
 #include "plan/evidence.h"
-#include "plan/rules/choose.h"
 #include "plan/switchover/switchover.h"
 
 /* work_demotion(), for a server that is read, and has no channel. */

@@ -8,9 +8,7 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/due/repair.h"
-#include "plan/evidence.h"
 #include "plan/restarted.h"
-#include "plan/rules/choose.h"
 #include "plan/rules/stopped.h"
 #include "plan/switchover/switchover.h"
 
