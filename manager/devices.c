@@ -87,8 +87,7 @@ static void end(struct job *j, enum verb_state state, const char *result)
 static void fail(struct job *j, enum verb_state state, const char *what, const char *answer)
 {
     char buffer[FSM_TEXT_SIZE];
-    struct text error = TEXT_ON(buffer);
-    text_addf(&error, "%s%s", what, answer);
+    TEXT_FORMAT(buffer, "%s%s", what, answer);
     log_warn("device.failed", "server=%s device=%s text=\"%s\"", server_of(j)->name, server_of(j)->device, buffer);
     device_checks_note_failure(j->owner->checks, j->cluster, j->server, buffer);
     end(j, state, buffer);

@@ -67,8 +67,7 @@ static void show_job(struct screen *s, json_t *job)
     text_addf(&t, "%s: ", field(job, "server"));
     describe_job(job, &t);
     char phase[sizeof s->job_phase];
-    struct text key = TEXT_ON(phase);
-    text_addf(&key, "%s %s %s %s", field(job, "kind"), field(job, "state"), field(job, "step"), field(job, "peer"));
+    TEXT_FORMAT(phase, "%s %s %s %s", field(job, "kind"), field(job, "state"), field(job, "step"), field(job, "peer"));
     bool is_progress = text_equal(phase, s->job_phase) && text_equal(field(job, "state"), "running");
     if (text_equal(line, s->job)) return;
     if (is_progress && mono_since_ms(clock_mono(), s->shown_at) < JOB_PROGRESS_MS) return;

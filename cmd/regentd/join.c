@@ -23,8 +23,7 @@ static int own_nonce(const char *dir, uint8_t nonce[TOKEN_NONCE_SIZE], struct er
     char path[FSM_PATH_SIZE + 8];
     char *data = NULL;
     size_t size = 0;
-    struct text t = TEXT_ON(path);
-    text_addf(&t, "%s/join", dir);
+    TEXT_FORMAT(path, "%s/join", dir);
     int rc = file_read(path, TOKEN_NONCE_SIZE, &data, &size, e);
     if (rc == 0 && size == TOKEN_NONCE_SIZE) {
         memcpy(nonce, data, TOKEN_NONCE_SIZE);
@@ -40,8 +39,7 @@ static int own_nonce(const char *dir, uint8_t nonce[TOKEN_NONCE_SIZE], struct er
 static void forget_nonce(const char *dir)
 {
     char path[FSM_PATH_SIZE + 8];
-    struct text t = TEXT_ON(path);
-    text_addf(&t, "%s/join", dir);
+    TEXT_FORMAT(path, "%s/join", dir);
     (void)unlink(path); /* A left-over file does no harm. */
 }
 

@@ -115,8 +115,7 @@ json_t *report_lines(const char *text)
     while (*text != '\0') {
         size_t len = strcspn(text, "\n");
         char line[FSM_EVIDENCE_SIZE];
-        struct text t = TEXT_ON(line);
-        text_addf(&t, "%.*s", (int)len, text);
+        TEXT_FORMAT(line, "%.*s", (int)len, text);
         if (len > 0) push(lines, report_string(line));
         text += len + (text[len] == '\n');
     }
@@ -201,8 +200,7 @@ json_t *report_versions(const struct report_node *node)
 static void put_source(json_t *object, const struct fsm_cluster *c, const struct view_channel *channel)
 {
     char address[FSM_ADDRESS_SIZE + 8];
-    struct text t = TEXT_ON(address);
-    text_addf(&t, "%s:%u", channel->source_host, channel->source_port);
+    TEXT_FORMAT(address, "%s:%u", channel->source_host, channel->source_port);
     for (uint8_t i = 0; i < c->servers_n; i++) {
         const struct fsm_server *s = &c->servers[i];
         bool by_id = s->server_id != 0 && s->server_id == channel->source_server_id;

@@ -481,8 +481,7 @@ static void find_servers(const struct report_cluster *c, struct findings *f)
         if (strcmp(health, "ok") == 0) continue;
         if (c->view == NULL && strcmp(health, "unknown") == 0) continue; /* Nothing was observed yet. */
         char line[REPORT_TEXT_SIZE];
-        struct text t = TEXT_ON(line);
-        text_addf(&t, "%s: %s", health, buffer);
+        TEXT_FORMAT(line, "%s: %s", health, buffer);
         found(f, c->cluster->servers[i].name, line);
     }
 }
@@ -561,8 +560,7 @@ static void find_all(const struct report_cluster *c, struct findings *f)
 {
     if (!verdict_is_good(c)) {
         char line[FSM_TEXT_SIZE];
-        struct text t = TEXT_ON(line);
-        text_addf(&t, "%s (verdict %s)", diagnosis_text(c->diagnosis->row), diagnosis_name(c->diagnosis->row));
+        TEXT_FORMAT(line, "%s (verdict %s)", diagnosis_text(c->diagnosis->row), diagnosis_name(c->diagnosis->row));
         found(f, name_of(c->cluster, c->cluster->master), line);
     }
     find_unconfirmed(c->cluster, f);

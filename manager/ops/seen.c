@@ -30,8 +30,7 @@ static void foresee(const struct plan_input *input, const struct fsm_cluster *cl
 static void foresee_no_failover(const char *rule, struct foresight *out)
 {
     *out = (struct foresight){.is_known = true, .to = FSM_SERVER_NONE};
-    struct text why = TEXT_ON(out->why);
-    text_addf(&why, "its state breaks the invariant \"%s\"", rule);
+    TEXT_FORMAT(out->why, "its state breaks the invariant \"%s\"", rule);
 }
 
 void seen_fill(const struct answer_world *w, const struct fsm_cluster *cluster, struct seen *out)

@@ -133,13 +133,13 @@ static void put_finding(const struct page *p, json_t *f)
     const char *server = field(f, "server"), *sql = field(f, "sql");
     const char *level = field(f, "level");
     char line[CHECK_TEXT_SIZE * 4], head[FSM_NAME_SIZE + 32];
-    struct text t = TEXT_ON(line), h = TEXT_ON(head);
+    struct text t = TEXT_ON(line);
     for (unsigned i = 0; i < CHECK_LEVELS_N; i++)
         if (strcmp(level, level_names[i]) == 0) text_addf(&t, "%s: ", check_level_text((enum check_level)i));
     text_addf(&t, "%s: %s: %s, should be %s: %s", server[0] != '\0' ? server : "cluster", field(f, "point"),
               field(f, "is"), field(f, "should"), field(f, "why"));
     put_line(p, "", line);
-    text_addf(&h, "    %s> ", server);
+    TEXT_FORMAT(head, "    %s> ", server);
     if (sql[0] != '\0') put_line(p, head, sql);
     put_lines(p, "    option file: ", field(f, "option"));
     put_lines(p, "    unit: ", field(f, "unit"));

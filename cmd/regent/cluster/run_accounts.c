@@ -68,8 +68,7 @@ static void list_groups(struct job *job)
 {
     static const char *const suffixes[SURVEY_ACCOUNTS_N] = {"", "-control", "-replication"};
     for (unsigned i = 0; i < SURVEY_ACCOUNTS_N; i++) {
-        struct text name = TEXT_ON(job->groups[i]);
-        text_addf(&name, "%s%s", job->spec.group, suffixes[i]);
+        TEXT_FORMAT(job->groups[i], "%s%s", job->spec.group, suffixes[i]);
     }
     job->accounts_n = SURVEY_ACCOUNTS_N;
     bool has_ackers = job->spec.flavour != FLAVOUR_NDB;

@@ -14,8 +14,7 @@
 static int read_group(const struct fsm_cluster_spec *spec, const char *suffix, struct client_account *to, struct err *e)
 {
     struct db_endpoint known = {0};
-    struct text group = TEXT_ON(to->group);
-    text_addf(&group, "%s%s", spec->group, suffix);
+    TEXT_FORMAT(to->group, "%s%s", spec->group, suffix);
     int rv = db_endpoint_read(&known, spec->defaults_file, to->group, e);
     if (rv == 0 && (known.tls_ca[0] != '\0' || known.tls_cert[0] != '\0')) { /* A copy would log in without TLS. */
         rv = err_set(e, -EINVAL, "[%s] names certificates, which are not sent: copy them and the file", to->group);

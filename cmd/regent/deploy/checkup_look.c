@@ -49,14 +49,13 @@ static void take_servers(struct checkup *c)
 /* A row with this label was written while all of these servers replicated, so it reaches each of them. */
 static void make_label(struct checkup *c)
 {
-    struct text label = TEXT_ON(c->label);
     uLong sum = crc32(0, NULL, 0);
     for (unsigned i = 0; i < c->servers_n; i++) {
         const char *name = c->servers[i].name, *identity = field(c->servers[i].status, "identity");
         sum = crc32(sum, (const Bytef *)name, (uInt)strlen(name) + 1);
         sum = crc32(sum, (const Bytef *)identity, (uInt)strlen(identity) + 1);
     }
-    text_addf(&label, "verify-deployment %08lx", sum);
+    TEXT_FORMAT(c->label, "verify-deployment %08lx", sum);
 }
 
 /* ---- the servers ---- */

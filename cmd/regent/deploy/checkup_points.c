@@ -151,8 +151,7 @@ static void judge_servers(struct point *p)
 static const struct checkup_server *find_source(const struct checkup *c, const struct view_channel *channel)
 {
     char address[FSM_ADDRESS_SIZE + 8];
-    struct text t = TEXT_ON(address);
-    text_addf(&t, "%s:%u", channel->source_host, channel->source_port);
+    TEXT_FORMAT(address, "%s:%u", channel->source_host, channel->source_port);
     EACH_SERVER(s, c) {
         if (text_equal(s->address, address)) return s;
     }

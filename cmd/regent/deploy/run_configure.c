@@ -22,8 +22,7 @@ static int write_files(const struct package *package, const char *dir, struct er
     int rv = 0;
     for (const struct package_file *f = package->files; rv == 0 && f < package->files + package->files_n; f++) {
         char path[PATH_MAX];
-        struct text t = TEXT_ON(path);
-        text_addf(&t, "%s/%s", dir, f->name);
+        TEXT_FORMAT(path, "%s/%s", dir, f->name);
         char *slash = strrchr(path, '/');
         *slash = '\0';
         rv = file_make_dirs(path, 0755, e);

@@ -12,8 +12,7 @@ enum client_code run_deploy(const struct cli *cli)
 {
     const char *package = cli->args[0];
     char script[PATH_MAX];
-    struct text t = TEXT_ON(script);
-    text_addf(&t, "%s/deploy.sh", package);
+    TEXT_FORMAT(script, "%s/deploy.sh", package);
     if (cli->json) return refuse(CLIENT_USAGE, "`deploy` does not take --json; `verify-deployment` does");
     if (access(script, R_OK) != 0) {
         const char *advice = errno != ENOTDIR                    ? "`regent configure` writes one"

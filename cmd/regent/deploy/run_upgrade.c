@@ -70,8 +70,7 @@ static void print_clusters_not_ok(const struct upgrade_look *look)
     json_array_foreach(field_array(look->status, "clusters"), i, cluster)
     {
         char line[UPGRADE_WHY_SIZE];
-        struct text t = TEXT_ON(line);
-        text_addf(&t, "%s is %s: %s", field(cluster, "name"), field(cluster, "state"), field(cluster, "text"));
+        TEXT_FORMAT(line, "%s is %s: %s", field(cluster, "name"), field(cluster, "state"), field(cluster, "text"));
         if (!text_equal(field(cluster, "state"), "ok")) put_safe_line(stdout, "Note: cluster ", line);
     }
 }

@@ -93,8 +93,7 @@ static bool change(struct upgrade_group *g, struct client_request *r, const char
     struct client_answer a;
     json_decref(ask_patiently(&g->asker, END_AT_ONCE, r, &a));
     g->code = a.code;
-    struct text why = TEXT_ON(g->why);
-    text_addf(&why, "%s %s has failed: %s", what, r->server, a.text);
+    TEXT_FORMAT(g->why, "%s %s has failed: %s", what, r->server, a.text);
     return g->code == CLIENT_OK;
 }
 
@@ -157,8 +156,7 @@ static bool await_lifted(struct upgrade_group *g, const char *name)
         const char *state = field(json_object_get(cluster, "lease"), "state");
         if (upgrade_is_lifted(cluster) && !text_equal(state, "asked") && !text_equal(state, "held")) return true;
     }
-    struct text why = TEXT_ON(g->why);
-    text_addf(&why, "the lease in %s is not lifted: see `regent status`", name);
+    TEXT_FORMAT(g->why, "the lease in %s is not lifted: see `regent status`", name);
     return false;
 }
 

@@ -114,10 +114,9 @@ static int take_managers(struct group *g, const struct cli *cli, struct err *e)
 static int copy_file(const struct group *g, const char *node, const char *name, mode_t mode, struct err *e)
 {
     char source[PATH_MAX], target[PATH_MAX], *data = NULL;
-    struct text s = TEXT_ON(source), t = TEXT_ON(target);
     size_t size = 0;
-    text_addf(&s, "%s/pki/%s", g->work, name);
-    text_addf(&t, "%s/%s/tls/%s", g->work, node, name);
+    TEXT_FORMAT(source, "%s/pki/%s", g->work, name);
+    TEXT_FORMAT(target, "%s/%s/tls/%s", g->work, node, name);
     int rv = file_read(source, FILE_MAX, &data, &size, e);
     if (rv == 0) rv = file_write_atomic(target, data, size, mode, e);
     if (data != NULL) explicit_bzero(data, size);
@@ -128,8 +127,8 @@ static int copy_file(const struct group *g, const char *node, const char *name, 
 static int copy_pair(const struct group *g, const char *node, const char *owner, struct err *e)
 {
     char cert[FSM_NAME_SIZE + 8], key[FSM_NAME_SIZE + 8];
-    struct text c = TEXT_ON(cert), k = TEXT_ON(key);
-    text_addf(&c, "%s.crt", owner);
+    struct text k = TEXT_ON(key);
+    TEXT_FORMAT(cert, "%s.crt", owner);
     text_addf(&k, "%s.key", owner);
     int rv = copy_file(g, node, cert, 0644, e);
     return rv != 0 ? rv : copy_file(g, node, key, 0600, e);
@@ -175,9 +174,8 @@ static int write_config(struct group *g, unsigned i, struct err *e)
 {
     static struct config read_back;
     char path[PATH_MAX];
-    struct text t = TEXT_ON(path);
     fill_config(g, i);
-    text_addf(&t, "%s/%s/regentd.yaml", g->work, g->config.node);
+    TEXT_FORMAT(path, "%s/%s/regentd.yaml", g->work, g->config.node);
     FILE *out = fopen(path, "wxe");
     if (out == NULL) return err_errno(e, -errno, "%s", path);
     config_print(&g->config, out);
@@ -189,8 +187,7 @@ static int write_manager(struct group *g, unsigned i, struct err *e)
 {
     const char *node = g->config.group[i].name;
     char dir[PATH_MAX];
-    struct text t = TEXT_ON(dir);
-    text_addf(&t, "%s/%s/tls", g->work, node);
+    TEXT_FORMAT(dir, "%s/%s/tls", g->work, node);
     int rv = file_make_dirs(dir, 0755, e);
     if (rv == 0) rv = write_config(g, i, e);
     if (rv == 0) rv = copy_file(g, node, "ca.crt", 0644, e);
@@ -203,8 +200,7 @@ static int write_manager(struct group *g, unsigned i, struct err *e)
 static void remove_key(const struct group *g, const char *owner)
 {
     char path[PATH_MAX];
-    struct text t = TEXT_ON(path);
-    text_addf(&t, "%s/pki/%s.key", g->work, owner);
+    TEXT_FORMAT(path, "%s/pki/%s.key", g->work, owner);
     (void)unlink(path);
 }
 

@@ -96,13 +96,12 @@ void render_verification(const struct style *s, json_t *answer)
     json_t *v = json_object_get(answer, "verification");
     const char *cluster = field(answer, "cluster");
     char buffer[LINE_SIZE];
-    struct text line = TEXT_ON(buffer);
     if (!json_is_object(v)) {
         fprintf(s->out, "%s was never verified: regent verify %s\n", cluster, cluster);
         return;
     }
-    text_addf(&line, "verification of %s, begun %.19s: %s: %s", cluster, short_time(field(v, "began")),
-              field(v, "state"), field(v, "text"));
+    TEXT_FORMAT(buffer, "verification of %s, begun %.19s: %s: %s", cluster, short_time(field(v, "began")),
+                field(v, "state"), field(v, "text"));
     put_safe_line(s->out, "", buffer);
     render_list(s, field_array(v, "differences"), json_object_get(v, "differences_n"), add_difference);
     render_list(s, field_array(v, "left_out"), json_object_get(v, "left_out_n"), add_left_out);

@@ -99,8 +99,7 @@ int ndb_tools_back_up(const struct fsm_cluster_spec *cluster, uint64_t *id, stru
 int ndb_tools_find(struct ndb_part *part, const char *dir, struct err *e)
 {
     char name[FSM_NAME_SIZE];
-    struct text t = TEXT_ON(name);
-    text_addf(&t, "BACKUP-%llu.%u.ctl", (unsigned long long)part->backup, part->node);
+    TEXT_FORMAT(name, "BACKUP-%llu.%u.ctl", (unsigned long long)part->backup, part->node);
     FTS *tree = fts_open((char *const[]){(char *)(uintptr_t)dir, NULL}, FTS_LOGICAL | FTS_NOCHDIR, NULL);
     part->path[0] = '\0';
     for (FTSENT *f; tree != NULL && part->path[0] == '\0' && (f = fts_read(tree)) != NULL;) {
