@@ -59,8 +59,7 @@ static const char *read_meta(const uint8_t *data, size_t size, struct log_snapsh
 
 static int problem(struct log_snapshot *s, const char *suffix, const char *why)
 {
-    struct text t = TEXT_ON(s->problem);
-    text_addf(&t, "%s%s: %s", s->name, suffix, why);
+    TEXT_FORMAT(s->problem, "%s%s: %s", s->name, suffix, why);
     free(s->data);
     s->data = NULL;
     s->size = 0;

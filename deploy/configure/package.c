@@ -155,8 +155,7 @@ void package_make(struct package *package, const struct answers *answers)
     } files[] = {{"README.txt", print_readme}, {"answers.yaml", answers_print},  {"cluster.yaml", files_print_cluster},
                  {"hosts.txt", print_hosts},   {"firewall.txt", print_firewall}, {"deploy.sh", print_script}};
     memset(package, 0, sizeof *package);
-    struct text name = TEXT_ON(package->name);
-    text_addf(&name, "%s-deployment", answers->cluster);
+    TEXT_FORMAT(package->name, "%s-deployment", answers->cluster);
     for (size_t i = 0; i < ARRAY_LEN(files); i++) {
         FILE *out = begin_file(package, "", files[i].name);
         files[i].print(answers, out);

@@ -93,9 +93,8 @@ static void on_apply(void *arg, uint64_t index, const void *data, size_t size)
     int rc = proto_command_decode_at(&c->command, data, size, c->state->version, &e);
     if (rc != 0 && rc != -ENOTSUP) {
         char base[ERR_TEXT_SIZE];
-        struct text text = TEXT_ON(base);
-        text_addf(&text, "the Raft log is corrupt at index %llu (%s): wipe this node's data directory and add it again"
-                         " under a new id", (unsigned long long)index, e.text);
+        TEXT_FORMAT(base, "the Raft log is corrupt at index %llu (%s): wipe this node's data directory and add it again"
+                           " under a new id", (unsigned long long)index, e.text);
         fail(c, base);
         return;
     }

@@ -137,9 +137,8 @@ static void dial_ready(void *arg, struct conn *conn)
     struct peers *p = arg;
     if (!is_leader(p, conn)) {
         char why[CONN_TEXT_SIZE + 64];
-        struct text text = TEXT_ON(why);
-        text_addf(&text, "%s answers, member %llu is wanted: check the addresses of the group", conn_name(conn),
-                  (unsigned long long)p->leader_id);
+        TEXT_FORMAT(why, "%s answers, member %llu is wanted: check the addresses of the group", conn_name(conn),
+                    (unsigned long long)p->leader_id);
         conn_close(conn, why);
         return;
     }

@@ -127,8 +127,7 @@ static void start(struct process *p, const struct words *words, const char *inpu
     }
     if (rv == 0) return;
     bool is_script = rv == ENOEXEC || (rv == ENOENT && access(words->text, F_OK) == 0);
-    struct text result = TEXT_ON(p->result);
-    text_addf(&result, "cannot execute %s: %s", words->text, is_script ? NO_SCRIPT : strerror(rv));
+    TEXT_FORMAT(p->result, "cannot execute %s: %s", words->text, is_script ? NO_SCRIPT : strerror(rv));
 }
 
 void process_start(struct process *p, const struct config_hook *hook, json_t *message)

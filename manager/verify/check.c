@@ -11,8 +11,7 @@ enum { HOP_EVENTS = 4096, LOGS_MAX = 16, EVENT_OFFSET = 1, EVENT_TYPE = 2, FIRST
 
 static bool fail(struct run *run, const struct session *s)
 {
-    struct text failure = TEXT_ON(run->failure);
-    text_addf(&failure, "%s: %s", run->servers[0].name, s->error);
+    TEXT_FORMAT(run->failure, "%s: %s", run->servers[0].name, s->error);
     return false;
 }
 

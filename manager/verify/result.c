@@ -45,8 +45,7 @@ void result_leave_server(struct run *run, struct server *replica, const char *wh
 static void leave_without_agent(struct run *run, struct server *server)
 {
     char why[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(why);
-    text_addf(&text, "%s: %s", server->name, server->session.error);
+    TEXT_FORMAT(why, "%s: %s", server->name, server->session.error);
     FOR_REPLICAS(r, run) if (!r->is_out && (r == server || server == run->servers)) result_leave_server(run, r, why);
 }
 

@@ -155,8 +155,7 @@ struct table *table_read(struct session *s, const char *schema, const char *name
 {
     struct table *t = calloc(1, sizeof *t);
     MUST(t != NULL);
-    struct text label = TEXT_ON(t->label);
-    text_addf(&label, "%s.%s", schema, name);
+    TEXT_FORMAT(t->label, "%s.%s", schema, name);
     t->schema = schema;
     t->name = name;
     t->engine = "";

@@ -49,8 +49,7 @@ static bool read_file(struct run *run, const char *from)
 bool touched_read(struct run *run, bool has_undo, uint64_t cut_job)
 {
     char cut[FSM_NAME_SIZE];
-    struct text text = TEXT_ON(cut);
-    text_addf(&text, "regent.cut WHERE job = %llu", (unsigned long long)cut_job);
+    TEXT_FORMAT(cut, "regent.cut WHERE job = %llu", (unsigned long long)cut_job);
     if (has_undo && !read_file(run, "regent.undone ORDER BY id DESC LIMIT 1")) return false;
     return cut_job == 0 || read_file(run, cut);
 }

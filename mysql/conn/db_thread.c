@@ -39,8 +39,7 @@ static bool set_up(struct db_conn *conn, struct db_session *session, struct db_r
     if (!is_ok) {
         reply->result.status = init->result.status;
         reply->result.code = init->result.code;
-        struct text t = TEXT_ON(reply->result.error);
-        text_addf(&t, "session settings: %s", init->result.error);
+        TEXT_FORMAT(reply->result.error, "session settings: %s", init->result.error);
     }
     db_reply_free(init);
     return is_ok;

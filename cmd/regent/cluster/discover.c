@@ -123,8 +123,7 @@ static void name_server(struct looked *l, uint8_t server)
     }
     unsigned number = server;
     do {
-        struct text name = TEXT_ON(s->name);
-        text_addf(&name, "db%u", ++number);
+        TEXT_FORMAT(s->name, "db%u", ++number);
     } while (is_taken(l, server, SETTING_REPORT_HOST, s->name) || is_taken(l, server, SETTING_HOSTNAME, s->name));
 }
 

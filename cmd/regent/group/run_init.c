@@ -230,8 +230,7 @@ static int write_all(struct group *g, const struct cli *cli, struct err *e)
 {
     int64_t now_s = clock_wall().us / 1000000;
     char pki[PATH_MAX];
-    struct text t = TEXT_ON(pki);
-    text_addf(&t, "%s/pki", g->work);
+    TEXT_FORMAT(pki, "%s/pki", g->work);
     int rv = pki_init(pki, "regent", now_s + PKI_CA_DAYS * PKI_DAY_S, e);
     if (rv == 0) rv = write_certificates(g, pki, now_s, cli, e);
     for (unsigned i = 0; i < g->config.group_n && rv == 0; i++) rv = write_manager(g, i, e);
@@ -279,8 +278,7 @@ static int start_here(const struct group *g, bool is_quiet, struct err *e)
     program_find("regentd", regentd);
     if (!is_quiet) puts("\nAll managers are of this machine. Start each in a terminal or service of its own:\n");
     for (unsigned i = 0; i < g->config.group_n && rv == 0; i++) {
-        struct text t = TEXT_ON(config);
-        text_addf(&t, "%s/%s/regentd.yaml", g->dir, g->config.group[i].name);
+        TEXT_FORMAT(config, "%s/%s/regentd.yaml", g->dir, g->config.group[i].name);
         rv = bootstrap(regentd, config, e);
         if (rv == 0 && !is_quiet) printf("    %s --config %s\n", regentd, config);
     }
