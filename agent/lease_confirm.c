@@ -11,7 +11,6 @@
 #include "agent/agent_private.h"
 #include "agent/lookup.h"
 #include "lib/base/text.h"
-#include "lib/log.h"
 
 enum { CONFIRM_ASK = 1, CONFIRM_YES = 2, CONFIRM_NO = 3 };
 enum { PATIENCE_MS = 2000, CALLERS_MAX = 16, LIFE_S = 10, PAUSE_US = 20000 };

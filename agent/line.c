@@ -2,11 +2,9 @@
 #include "agent/line.h"
 
 #include <errno.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "agent/tree.h"
 #include "fsm/state.h"
 #include "lib/clock.h"
 #include "lib/net/address.h"

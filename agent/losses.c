@@ -2,8 +2,6 @@
  * after a start is a logged write. */
 #include "agent/losses.h"
 
-#include <string.h>
-
 #include "lib/base/text.h"
 #include "mysql/binlog/zoned.h"
 

@@ -1,11 +1,9 @@
 /* The channel of a server that no plan manages at the moment: FOLLOW after a rebuild, PAUSE in maintenance. A3, A6. */
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "agent/mysqld.h"
-#include "agent/role.h"
 #include "agent/task.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"

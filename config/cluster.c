@@ -1,5 +1,4 @@
 /* Cluster files: an operator's declaration of one cluster. */
-#include <errno.h>
 #include <string.h>
 
 #include "config/config.h"

@@ -1,7 +1,6 @@
 /* regentd.yaml: its keys, and the rules that concern more than one of them. */
 #include "config/config.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "config/types.h"

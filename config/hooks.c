@@ -3,7 +3,6 @@
 
 #include "config/config.h"
 #include "config/types.h"
-#include "lib/base/text.h"
 
 /* Characters that mean something to a shell are refused, so that no operator believes that one reads the line. */
 static bool run_is_right(const char *s)

@@ -2,7 +2,6 @@
 #include "config/types.h"
 
 #include <arpa/inet.h>
-#include <errno.h>
 #include <string.h>
 #include <strings.h>
 

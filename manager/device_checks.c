@@ -2,7 +2,6 @@
 #include "manager/device_checks.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "config/types.h"
 #include "lib/clock.h"

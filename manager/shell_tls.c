@@ -6,7 +6,6 @@
  * - The files do not fit together: the old ones stay in force, which is logged.
  * - The new certificate belongs to another node: logged, since the other managers would refuse it.
  * - The certificate of a connection has expired or was revoked meanwhile: the connection is closed. */
-#include <errno.h>
 #include <signal.h>
 #include <string.h>
 

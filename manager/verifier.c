@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "fsm/invariant.h"
-#include "fsm/verify.h"
 #include "fsm/version.h"
 #include "lib/clock.h"
 #include "lib/json.h"

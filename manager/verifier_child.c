@@ -2,7 +2,6 @@
 #include "manager/verifier_child.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>

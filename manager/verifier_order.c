@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "fsm/doubt.h"
 #include "fsm/verify.h"
 #include "manager/credentials.h"
 #include "manager/ops/report.h"

@@ -2,7 +2,6 @@
 #include "proto/long_texts.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "lib/base/text.h"
 #include "lib/longtext.h"

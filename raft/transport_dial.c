@@ -8,7 +8,6 @@
  *
  * libraft waits the same time after each failure. So that members that lost the same peer do not retry at the same
  * moment, a dial to a peer that failed last time begins after a random wait. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,8 +2,6 @@
  * asks the manager for a retry. */
 #include <getopt.h>
 #include <stdarg.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "cmd/regent-notify/notify.h"

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "cmd/regent/commands.h"
-#include "lib/base/must.h"
 
 struct script {
     FILE *out;

@@ -1,7 +1,6 @@
 /* See follow.h. All that it prints comes from the notes of the procedure, wherever that runs. */
 #include "cmd/regent/follow.h"
 
-#include <string.h>
 #include <unistd.h>
 
 #include "cmd/regent/render/render.h"

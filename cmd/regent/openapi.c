@@ -1,5 +1,4 @@
 /* regent --openapi: the description of the HTTP API, from the table of operations. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/regent/commands.h"

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "cmd/regent/commands.h"
-#include "lib/base/text.h"
 
 static const struct schema {
     const char *name, *keys;

@@ -5,7 +5,6 @@
  * address leaves time for the next. Failure modes: no address, refused, silent: the next address; after the last one
  * the connection closes with the reason of the last attempt. A running look-up can not be stopped: it continues without
  * its connection. libuv lets look-ups use half of its threads at most, so that they never hold up writes to the log. */
-#include <errno.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -12,9 +12,6 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <poll.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "lib/net/conn_private.h"
 #include "lib/thread_buffer.h"

@@ -6,7 +6,6 @@
 #include "lib/tls/pki.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

@@ -6,7 +6,6 @@
  *
  * People may read it; only the tools write it. */
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

@@ -16,7 +16,6 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-#include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/log.h"

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -12,7 +11,6 @@
 #include <openssl/x509v3.h>
 
 #include "lib/base/text.h"
-#include "lib/clock.h"
 #include "lib/log.h"
 #include "lib/text_file.h"
 #include "lib/tls/tls_private.h"

@@ -2,7 +2,6 @@
  * there, then those that are missing. */
 #include "lib/yaml/schema.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
  * no value of ours spans two lines. */
 #include "lib/yaml/yaml_text.h"
 
-#include <errno.h>
 #include <stdbool.h>
 #include <string.h>
 

@@ -1,7 +1,6 @@
 /* Samples for the history, and its file: sampler.h. */
 #include "manager/alarms/sampler.h"
 
-#include <errno.h>
 #include <stdlib.h>
 
 #include "lib/base/text.h"

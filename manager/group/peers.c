@@ -1,7 +1,6 @@
 /* Exchange of observations. See peers.h. */
 #include "manager/group/peers.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <uv.h>

@@ -2,7 +2,6 @@
 #include "manager/hooks/gates.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "fsm/kind.h"
 #include "lib/clock.h"

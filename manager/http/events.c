@@ -1,7 +1,6 @@
 /* Streams of events: events.h. */
 #include "manager/http/events.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,5 @@
 /* Requests about agents and their jobs. No sockets. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "manager/ops/answer_private.h"
 #include "plan/jobs.h"

@@ -1,6 +1,5 @@
 /* The code and the words of a refusal. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "fsm/kind.h"
 #include "manager/ops/answer_private.h"

@@ -1,7 +1,6 @@
 /* JSON for operators and programs. Shapes: docs/regent.md; keys are added, none is changed. */
 #include "manager/ops/report.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "config/config.h"
@@ -9,7 +8,6 @@
 #include "fsm/fencing.h"
 #include "fsm/kind.h"
 #include "fsm/phrase_old.h"
-#include "fsm/verify.h"
 #include "lib/clock.h"
 #include "lib/json.h"
 #include "lib/longtext.h"

@@ -2,7 +2,6 @@
  *
  * DDL may run meanwhile. So a definition differs only when it stays as it is on both servers for several looks, and a
  * table that is altered while its rows are compared is begun again. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "fsm/filters.h"

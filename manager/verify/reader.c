@@ -1,8 +1,6 @@
 /* Answers queries for an agent: reader.h. */
 #include "manager/verify/reader.h"
 
-#include <string.h>
-
 #include "manager/verify/packed.h"
 
 enum { CONNECT_MS = 3000, DEFINITION_CHANGED = 1412 };

@@ -7,9 +7,6 @@
  * The session is one of the control account, so every plan that takes the server ends it first. The transaction holds
  * a lock on the server's token, and refuses one that is newer than the leader's word. Whatever fails, it is rolled
  * back, and the rows stay reported. */
-#include <stdlib.h>
-#include <string.h>
-
 #include "manager/verify/run.h"
 #include "mysql/binlog/zoned.h"
 #include "mysql/survey_sql.h"

@@ -8,7 +8,6 @@
  * they stay as they are on both servers for several looks, with no write to them under way. Without row locks a write
  * is logged before a reader sees it, so there a look also counts when no write falls into it. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "lib/clock.h"
 #include "manager/verify/run.h"

@@ -2,9 +2,6 @@
  *
  * Its row cannot be locked, and needs no lock: it only moves on. A replica that is ahead of the master leaves a gap
  * once it is promoted, as a restart does. One that is behind would hand out numbers a second time. */
-#include <stdlib.h>
-#include <string.h>
-
 #include "manager/verify/run.h"
 
 enum { LOOKS_N = 3, PAUSE_MS = 100, NUMBER_SIZE = 32 };

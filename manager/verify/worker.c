@@ -2,7 +2,6 @@
 #include "manager/verify/worker.h"
 
 #include <signal.h>
-#include <stdio.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 

@@ -5,9 +5,7 @@
 #include "model/gtid/gtid.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "lib/base/text.h"
 #include "lib/longtext.h"

@@ -6,7 +6,6 @@
  * the request itself: its answer is not read, and the caller sees that the commits still wait. */
 #include <mysql.h>
 #include <poll.h>
-#include <string.h>
 
 #include "lib/base/text.h"
 #include "mysql/acknowledge.h"

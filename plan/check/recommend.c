@@ -1,7 +1,5 @@
 /* Findings that only a survey knows: what a server does by itself after a start (A3), the accounts, and settings that
  * are recommended, though no failover rests on them. See check.h and findings.h. PURE. */
-#include <string.h>
-
 #include "model/advice.h"
 #include "plan/check/findings.h"
 #include "plan/evidence.h"

@@ -6,8 +6,6 @@
  * away: its job fails, unless it may be replacing the data, which only the agent can finish. */
 #include "plan/jobs/jobs_private.h"
 
-#include <string.h>
-
 #include "fsm/channel.h"
 #include "fsm/kind.h"
 #include "fsm/salvage.h"

@@ -1,7 +1,6 @@
 /* See findings.h. Texts of servers are in it (errors, names of tables), so each line goes through put_safe(). */
 #include "cmd/regent/cluster/findings.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/text.h"

@@ -8,7 +8,6 @@
 #include <fcntl.h>
 #include <openssl/sha.h>
 #include <pwd.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <termios.h>

@@ -6,7 +6,6 @@
  * no server answers: then the cluster file alone is checked, and a line says so. */
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -18,7 +17,6 @@
 #include "lib/base/text.h"
 #include "manager/ops/report.h"
 #include "model/traits.h"
-#include "plan/unit.h"
 
 /* The suffix of the group's name, and the purpose of the account (docs/accounts.md). */
 static const struct kind {

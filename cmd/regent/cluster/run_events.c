@@ -4,9 +4,6 @@
  * Failure modes: the manager dies, freezes or loses leadership while we follow -> the leader is asked from the event
  * after the last one shown; no event is shown twice, and none is left out while the managers keep it.
  */
-#include <stdlib.h>
-#include <string.h>
-
 #include "cmd/regent/render/render.h"
 #include "cmd/regent/run.h"
 

@@ -1,5 +1,4 @@
 /* One round of `regent verify-deployment`: asks the managers, then all servers at once. Changes nothing. */
-#include <stdlib.h>
 #include <string.h>
 #include <zlib.h>
 
@@ -7,7 +6,6 @@
 #include "cmd/regent/deploy/checkup.h"
 #include "cmd/regent/query.h"
 #include "mysql/probe.h"
-#include "plan/outside.h"
 
 bool checkup_is_delayed(const struct checkup_server *s)
 {

@@ -3,8 +3,6 @@
  * Happy path: a session on the master starts a short time limit there; the leader confirms master and epoch; the row is
  * written within that limit. Failure modes: the master is closed meanwhile, or the time is over: nothing is written,
  * and the next round tries again. The commit waits for an acker: this program gives up, and never sends another. */
-#include <string.h>
-
 #include "cmd/regent/deploy/checkup.h"
 #include "cmd/regent/query.h"
 #include "lib/clock.h"

@@ -1,6 +1,5 @@
 /* Which hosts an upgrade visits, and in which order: upgrade.h. */
 #include <errno.h>
-#include <string.h>
 
 #include "cmd/regent/deploy/upgrade.h"
 #include "cmd/regent/render/render.h"

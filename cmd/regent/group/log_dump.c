@@ -8,7 +8,6 @@
 
 #include "cmd/regent/commands.h"
 #include "cmd/regent/group/log.h"
-#include "cmd/regent/render/render.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "manager/group/replay.h"

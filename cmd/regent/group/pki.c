@@ -1,8 +1,6 @@
 /* `regent pki`: the commands around a CA in a directory. They need no manager; lib/tls/pki does the work. */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "cmd/regent/group/pki.h"
 #include "cmd/regent/run.h"

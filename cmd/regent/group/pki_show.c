@@ -1,8 +1,6 @@
 /* `regent pki show`: the index of a CA as JSON and as a table, with warnings. */
 #include <inttypes.h>
 #include <libsmartcols.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "cmd/regent/group/pki.h"
 #include "cmd/regent/render/render.h"

@@ -1,6 +1,4 @@
 /* regent api token: makes a token here. The managers get only its hash, by their file of users. */
-#include <string.h>
-
 #include "cmd/regent/run.h"
 #include "lib/base/text.h"
 #include "lib/tls/token.h"

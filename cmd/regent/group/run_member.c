@@ -1,7 +1,6 @@
 /* regent member and regent token: the managers of the group, which may join and which leave.
  *
  * The secret of a token is made here; only its hash leaves this process, and it is printed once. */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,7 +3,6 @@
  * enrolled again. Failure modes: a file that is no export changes nothing; the result of each cluster is reported, and
  * one that cannot be declared does not stop the others (exit code of the worst). */
 #include <stdlib.h>
-#include <string.h>
 
 #include "cmd/regent/cluster/declaration.h"
 #include "cmd/regent/render/render.h"

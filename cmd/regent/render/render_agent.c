@@ -1,6 +1,4 @@
 /* Agents, their jobs and their backups, for people: render.h. */
-#include <stdlib.h>
-
 #include "cmd/regent/render/render.h"
 
 static long long number(json_t *object, const char *key)

@@ -1,5 +1,4 @@
 /* Plans, events, explain, members, declarations as text. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "model/position.h"
@@ -7,7 +6,6 @@
 #include "cmd/regent/cluster/declaration.h"
 #include "cmd/regent/render/render.h"
 #include "config/config.h"
-#include "lib/base/must.h"
 
 static void put_line(FILE *out, const char *label, const char *text)
 {

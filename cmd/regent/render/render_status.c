@@ -1,9 +1,7 @@
 /* Status and topology, which an operator reads first. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/regent/render/render.h"
-#include "lib/base/must.h"
 
 enum { TREE_MAX = 64 }; /* Servers of one tree; a cluster has at most FSM_SERVERS_MAX. */
 

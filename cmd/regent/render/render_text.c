@@ -1,5 +1,4 @@
 /* Shared by all renderers: fields of JSON, colours, times, tables. */
-#include <inttypes.h>
 #include <libsmartcols.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,6 @@
 /* What the stages of a procedure wait for. Scripts rely on these conditions: after `maintenance on` the server may be
  * stopped, after `maintenance off` it works again. They read the JSON that all releases give. */
 #include <inttypes.h>
-#include <string.h>
 
 #include "fsm/job.h"
 #include "manager/ops/procedure/stages.h"
