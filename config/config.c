@@ -5,6 +5,7 @@
 
 #include "config/types.h"
 #include "lib/base/text.h"
+#include "lib/net/address.h"
 #include "lib/suggest.h"
 #include "lib/yaml/schema.h"
 #include "lib/yaml/yaml.h"
@@ -62,7 +63,7 @@ static bool is_wildcard(const char *address)
     char host[FSM_ADDRESS_SIZE];
     uint16_t port;
 
-    if (config_split_address(address, host, sizeof host, &port) != 0) return false;
+    if (address_split(address, host, sizeof host, &port) != 0) return false;
     return text_equal(host, "0.0.0.0") || text_equal(host, "::");
 }
 
@@ -74,8 +75,8 @@ static bool listens_on_own(const struct config *config, const char *own)
 
     if (config_address_equal(config->listen, own)) return true;
     if (config->tls.ca[0] == '\0' || !is_wildcard(config->listen)) return false;
-    if (config_split_address(config->listen, host, sizeof host, &port) != 0) return false;
-    return config_split_address(own, host, sizeof host, &own_port) == 0 && port == own_port;
+    if (address_split(config->listen, host, sizeof host, &port) != 0) return false;
+    return address_split(own, host, sizeof host, &own_port) == 0 && port == own_port;
 }
 
 const char *config_own_address(const struct config *config)

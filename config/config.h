@@ -93,7 +93,4 @@ int config_read_channels(struct fsm_cmd_channels *channels, const char *path, st
 int config_parse_cluster(struct fsm_cluster_spec *spec, const char *content, struct err *e) MUST_CHECK;
 int config_parse_channels(struct fsm_cmd_channels *channels, const char *content, struct err *e) MUST_CHECK;
 
-/* Splits "host:port" ("[::1]:7401" too). Returns 0 or -EINVAL. */
-int config_split_address(const char *address, char *host, size_t host_size, uint16_t *port) MUST_CHECK;
-
 #endif

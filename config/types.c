@@ -20,7 +20,7 @@ static bool address_is_right(const char *s)
     char host[HOST_SIZE];
     uint16_t port;
 
-    return strlen(s) < FSM_ADDRESS_SIZE && config_split_address(s, host, sizeof host, &port) == 0;
+    return strlen(s) < FSM_ADDRESS_SIZE && address_split(s, host, sizeof host, &port) == 0;
 }
 
 static bool path_is_right(const char *s)
@@ -68,19 +68,14 @@ const struct schema_key config_member_keys[] = {
     SCHEMA_KEY(config_member, "", "address", config_type_address, address, NULL),
 };
 
-int config_split_address(const char *address, char *host, size_t host_size, uint16_t *port)
-{
-    return address_split(address, host, host_size, port);
-}
-
 bool config_address_equal(const char *a, const char *b)
 {
     char host_a[HOST_SIZE], host_b[HOST_SIZE];
     struct in6_addr v6_a, v6_b;
     uint16_t port_a, port_b;
 
-    if (config_split_address(a, host_a, sizeof host_a, &port_a) != 0) return false;
-    if (config_split_address(b, host_b, sizeof host_b, &port_b) != 0) return false;
+    if (address_split(a, host_a, sizeof host_a, &port_a) != 0) return false;
+    if (address_split(b, host_b, sizeof host_b, &port_b) != 0) return false;
     if (port_a != port_b) return false;
     if (strcasecmp(host_a, host_b) == 0) return true;
     if (inet_pton(AF_INET6, host_a, &v6_a) != 1 || inet_pton(AF_INET6, host_b, &v6_b) != 1) return false;
@@ -94,7 +89,7 @@ bool config_address_is_loopback(const char *address)
     struct in_addr v4;
     uint16_t port;
 
-    if (config_split_address(address, host, sizeof host, &port) != 0) return false;
+    if (address_split(address, host, sizeof host, &port) != 0) return false;
     if (strcasecmp(host, "localhost") == 0) return true;
     if (inet_pton(AF_INET, host, &v4) == 1) return ntohl(v4.s_addr) >> 24 == 127;
     return inet_pton(AF_INET6, host, &v6) == 1 && memcmp(&v6, &in6addr_loopback, sizeof v6) == 0;

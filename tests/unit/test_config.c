@@ -17,6 +17,7 @@
 #include "config/types.h"
 #include "lib/base/text.h"
 #include "lib/file.h"
+#include "lib/net/address.h"
 #include "lib/suggest.h"
 
 static const char golden_path[] = "tests/golden/config_bad.txt";
@@ -386,16 +387,16 @@ static void addresses_are_split(void **state)
     uint16_t port = 0;
 
     (void)state;
-    assert_int_equal(config_split_address("127.0.0.1:7401", host, sizeof host, &port), 0);
+    assert_int_equal(address_split("127.0.0.1:7401", host, sizeof host, &port), 0);
     assert_string_equal(host, "127.0.0.1");
     assert_int_equal(port, 7401);
-    assert_int_equal(config_split_address("[::1]:65535", host, sizeof host, &port), 0);
+    assert_int_equal(address_split("[::1]:65535", host, sizeof host, &port), 0);
     assert_string_equal(host, "::1");
     assert_int_equal(port, 65535);
-    assert_int_equal(config_split_address("db-1.example:1", host, 12, &port), -EINVAL); /* Host does not fit. */
-    assert_int_equal(config_split_address("db-1.example:1", host, 13, &port), 0);
+    assert_int_equal(address_split("db-1.example:1", host, 12, &port), -EINVAL); /* Host does not fit. */
+    assert_int_equal(address_split("db-1.example:1", host, 13, &port), 0);
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
-        if (config_split_address(bad[i], host, sizeof host, &port) != -EINVAL) fail_msg("\"%s\" was accepted", bad[i]);
+        if (address_split(bad[i], host, sizeof host, &port) != -EINVAL) fail_msg("\"%s\" was accepted", bad[i]);
     }
 }
 

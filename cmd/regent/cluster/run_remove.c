@@ -253,7 +253,7 @@ enum client_code run_cluster_remove(const struct cli *cli)
     json_t *declaration = ask_about(&k, CLIENT_CLUSTER_SHOW, job.spec.name, &a);
     if (declaration == NULL) {
         code = print_failure(&a);
-    } else if (!declaration_read(declaration, &job.spec) || flavour_find(job.spec.flavour) == NULL) {
+    } else if (!declaration_read(declaration, &job.spec)) {
         fputs("regent: this program does not understand the cluster's declaration: upgrade it\n", stderr);
     } else if (job.spec.flavour == FLAVOUR_NDB && cli->drop_schema) {
         fputs("regent: nothing is removed: --drop-schema is not for NDB. Leave it out, and then run on one SQL node: "

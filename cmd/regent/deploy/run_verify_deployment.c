@@ -43,7 +43,7 @@ static enum client_code prepare(struct checkup *c)
     struct err e;
     json_t *declaration = ask_about(&c->asker, CLIENT_CLUSTER_SHOW, c->spec.name, &a);
     if (declaration == NULL) return print_failure(&a);
-    bool is_understood = declaration_read(declaration, &c->spec) && flavour_find(c->spec.flavour) != NULL;
+    bool is_understood = declaration_read(declaration, &c->spec);
     json_decref(declaration);
     if (!is_understood) {
         fputs("regent: this program does not understand the cluster's declaration: upgrade it\n", stderr);
