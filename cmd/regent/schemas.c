@@ -9,7 +9,7 @@
 static const struct schema {
     const char *name, *keys;
 } schemas[] = {
-    {"failure", "error | code ..."},
+    {"failure", "error code | ..."},
     {"user", "user role manager"},
     {"receipt", "result index:integer repeated:boolean | token:integer warning cluster server? "
                 "maintenance:maintenance not_done:difference[]"},

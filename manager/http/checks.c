@@ -170,7 +170,8 @@ static void answer_server(const struct checks_world *w, struct http *http, const
     }
     if (w->has_leader) checks_log_wrong(e.text);
     /* Not 404, which HAProxy can be told to take for "drain". */
-    http_refuse(http, rv == -ENOENT ? HTTP_STATUS_SERVICE_UNAVAILABLE : HTTP_STATUS_BAD_REQUEST, NULL, "%s", e.text);
+    if (rv == -ENOENT) http_refuse_as(http, HTTP_STATUS_SERVICE_UNAVAILABLE, REFUSAL_NO_SERVER, e.text);
+    else http_refuse(http, HTTP_STATUS_BAD_REQUEST, NULL, "%s", e.text);
 }
 
 bool checks_answer(const struct checks_world *w, struct http *http, const struct http_request *r)

@@ -10,7 +10,7 @@
 /* With the line, a form knows at which of its fields the mistake is. */
 static void refuse(struct http *http, const struct err *e)
 {
-    json_t *json = json_pack("{s:o}", "error", report_string(e->text));
+    json_t *json = http_failure(HTTP_STATUS_BAD_REQUEST, e->text);
     if (e->line != 0) MUST(json_object_set_new(json, "line", json_integer(e->line)) == 0);
     http_send_json(http, HTTP_STATUS_BAD_REQUEST, NULL, json);
 }

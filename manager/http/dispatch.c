@@ -230,7 +230,8 @@ static int begin_command(struct api_client *client, const struct config_user *us
 static void refuse(struct http *http, int rv, const struct err *e)
 {
     if (rv == -EAGAIN) http_refuse(http, HTTP_STATUS_TOO_MANY_REQUESTS, "Retry-After: 1", "%s", e->text);
-    else if (rv == -ENOENT) http_refuse(http, HTTP_STATUS_NOT_FOUND, NULL, "%s", e->text);
+    else if (rv == -ENOENT) http_refuse_as(http, HTTP_STATUS_NOT_FOUND, REFUSAL_NO_CLUSTER, e->text);
+    else if (rv == -ENOTCONN) http_refuse_as(http, HTTP_STATUS_CONFLICT, REFUSAL_FAILED, e->text);
     else if (rv == -EBUSY) http_refuse(http, HTTP_STATUS_CONFLICT, NULL, "%s", e->text);
     else if (rv == -EPROTOTYPE) http_refuse(http, HTTP_STATUS_UNSUPPORTED_MEDIA_TYPE, NULL, "%s", e->text);
     else http_refuse(http, HTTP_STATUS_BAD_REQUEST, NULL, "%s", e->text);

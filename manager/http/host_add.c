@@ -24,8 +24,8 @@ static const char *const states[] = {
 static int explain(const struct host_add *h, int code, struct err *e)
 {
     if (code == ENOENT || code == ECONNREFUSED)
-        return err_set(e, -EBUSY, "regent-host-add.socket is off on the host of this manager");
-    return err_set(e, -EBUSY, "this manager cannot use %s: %s", h->socket, strerror(code));
+        return err_set(e, -ENOTCONN, "regent-host-add.socket is off on the host of this manager");
+    return err_set(e, -ENOTCONN, "this manager cannot use %s: %s", h->socket, strerror(code));
 }
 
 /* A local socket connects at once or not at all, and has room for one line. Returns it, or a negative errno. */

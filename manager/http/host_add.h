@@ -29,7 +29,7 @@ struct host_add {
     int exit_code;
 };
 
-/* Begins a run, unless the last one has this 'id'. -EBUSY: 'e' says why it cannot. */
+/* Begins a run, unless the last one has this 'id'. -EBUSY: another one runs. -ENOTCONN: the service is off. */
 int host_add_begin(struct host_add *h, const struct host_request *request, const char *user, uint64_t id,
                    struct err *e) MUST_CHECK;
 /* Whether the service is on, and the last run. */

@@ -93,6 +93,28 @@ void http_send_json(struct http *h, enum http_status status, const char *header,
     free(text);
 }
 
+static const char *code_of(enum http_status status)
+{
+    if (status == HTTP_STATUS_UNAUTHORIZED) return "unauthorized";
+    if (status == HTTP_STATUS_FORBIDDEN) return "forbidden";
+    if (status == HTTP_STATUS_NOT_FOUND) return "not_found";
+    if (status == HTTP_STATUS_CONFLICT) return "busy";
+    if (status == HTTP_STATUS_TOO_MANY_REQUESTS) return "too_many_requests";
+    return status < HTTP_STATUS_INTERNAL_SERVER_ERROR ? "bad_request" : "failed";
+}
+
+json_t *http_failure(enum http_status status, const char *text)
+{
+    return json_pack("{s:o, s:s}", "error", report_string(text), "code", code_of(status));
+}
+
+void http_refuse_as(struct http *h, enum http_status status, enum client_refusal refusal, const char *text)
+{
+    json_t *json = json_object();
+    report_add_failure(json, refusal, text);
+    http_send_json(h, status, NULL, json);
+}
+
 void http_refuse(struct http *h, enum http_status status, const char *header, const char *format, ...)
 {
     char text[1024];
@@ -100,7 +122,7 @@ void http_refuse(struct http *h, enum http_status status, const char *header, co
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    http_send_json(h, status, header, json_pack("{s:o}", "error", report_string(text)));
+    http_send_json(h, status, header, http_failure(status, text));
 }
 
 void http_begin_stream(struct http *h, const char *type)

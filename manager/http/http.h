@@ -10,6 +10,7 @@
 #include <jansson.h>
 
 #include "lib/net/conn.h"
+#include "proto/client.h"
 
 enum {
     HTTP_TARGET_SIZE = 2048,
@@ -68,9 +69,13 @@ struct conn *http_conn(const struct http *http);
 void http_send(struct http *http, const struct http_response *response);
 /* The same with a JSON value, which is released. */
 void http_send_json(struct http *http, enum http_status status, const char *header, json_t *json);
-/* The same with {"error": TEXT}. */
+/* The same with http_failure(). */
 void http_refuse(struct http *http, enum http_status status, const char *header, const char *format, ...)
     REGENT_PRINTF(4, 5);
+/* The same with a code that says more than the status. */
+void http_refuse_as(struct http *http, enum http_status status, enum client_refusal refusal, const char *text);
+/* {"error": TEXT, "code": the usual one of that status}. */
+json_t *http_failure(enum http_status status, const char *text);
 
 /* Answers with a body that never ends, and sends a part of it. */
 void http_begin_stream(struct http *http, const char *type);

@@ -32,7 +32,8 @@ static void answer(const struct checks_world *w, struct http *http, const char *
     int rv = given != NULL ? read_parameters(given, w->state, &place, &lag_max_ms, &e) : -EINVAL;
     json_decref(given);
     if (rv != 0) {
-        http_refuse(http, rv == -ENOENT ? HTTP_STATUS_NOT_FOUND : HTTP_STATUS_BAD_REQUEST, NULL, "%s", e.text);
+        if (rv == -ENOENT) http_refuse_as(http, HTTP_STATUS_NOT_FOUND, REFUSAL_NO_CLUSTER, e.text);
+        else http_refuse(http, HTTP_STATUS_BAD_REQUEST, NULL, "%s", e.text);
         return;
     }
     bool is_needed;

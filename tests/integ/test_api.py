@@ -154,7 +154,8 @@ def test_host_is_added_once_and_outlasts_the_manager(scene):
         return wait_for("the run ends", 30, lambda: (run := api.ask(manager, "/v1/host/progress")[1]["run"])["state"]
                         != "running" and run)
 
-    assert add(first, "db5=10.0.0.5") == (409, {"error": "regent-host-add.socket is off on the host of this manager"})
+    assert add(first, "db5=10.0.0.5") == (409, {"error": "regent-host-add.socket is off on the host of this manager",
+                                                "code": "failed"})
     service.switch_on()
     assert add(first, "db5=10.0.0.5", None)[0] == add(first, "db5\nadd shop db6")[0] == add(first, "10.0.0.5")[0] == 400
     assert add(first, "loud=10.0.0.5")[0] == 202
@@ -163,7 +164,8 @@ def test_host_is_added_once_and_outlasts_the_manager(scene):
 
     status, begun = add(first, "db5=10.0.0.5")
     assert status == 202 and add(first, "db5=10.0.0.5")[1]["run"]["id"] == begun["run"]["id"]
-    assert add(first, "db6=10.0.0.6")[0] == 409
+    status, said = add(first, "db6=10.0.0.6")
+    assert (status, said["code"]) == (409, "busy")
     assert first.lines('api.change user=admin command="host add" cluster="shop" host="db5=10.0.0.5"')
     wait_for("the command runs", 30, lambda: len(service.calls()) == 2)
     first.stop()
@@ -177,7 +179,11 @@ def test_host_is_added_once_and_outlasts_the_manager(scene):
 
 def test_logins(api):
     leader, follower = sides(api.group)
-    assert api.ask(follower, "/v1/status", role="nobody") == (401, {"error": "no user has this token"})
+    assert api.ask(follower, "/v1/status", role="nobody") == (401, {"error": "no user has this token",
+                                                                    "code": "unauthorized"})
+    for path, code in (("host/progress", "forbidden"), ("nothing", "not_found"), ("status?x=1", "bad_request"),
+                       ("events?cluster=x", "no_cluster")):
+        assert api.ask(follower, f"/v1/{path}", role="viewer")[1]["code"] == code
     assert api.plain(follower, "/v1/status")[0] == 404
     assert api.ask(follower, "/readiness", role=None)[0] == 200 and api.ask(follower, "/metrics", role=None)[0] == 401
 
