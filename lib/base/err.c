@@ -19,7 +19,7 @@ int err_set(struct err *e, int code, const char *format, ...)
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
     e->code = code;
-    e->line = 0;
+    e->line = e->reason_at = 0;
     (void)TEXT_COPY(e->text, text);
     return code;
 }
@@ -36,7 +36,7 @@ int err_errno(struct err *e, int code, const char *format, ...)
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
     e->code = code;
-    e->line = 0;
+    e->line = e->reason_at = 0;
     t = TEXT_ON(e->text);
     text_addf(&t, "%s: %s", text, strerror_r(-code, reason, sizeof reason));
     return code;
@@ -54,6 +54,7 @@ int err_wrap(struct err *e, int code, const char *format, ...)
     va_end(args);
     (void)TEXT_COPY(inner, e->text);
     if (e->code == 0) e->code = code;
+    e->reason_at = 0;
     t = TEXT_ON(e->text);
     text_add(&t, text);
     if (inner[0] != '\0') text_addf(&t, ": %s", inner);

@@ -13,6 +13,7 @@ struct err {
     int code;                 /* 0 or negative errno. */
     char text[ERR_TEXT_SIZE]; /* One sentence for an operator; cut at the end when too long. */
     unsigned line;            /* Of the YAML file that has the mistake; else 0. */
+    unsigned reason_at;       /* If 'text' begins with that file and line: where they end; else 0. */
 };
 
 /* Sets code and text. 'e' may be NULL. Returns 'code', which must be negative. */

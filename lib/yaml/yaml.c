@@ -40,8 +40,13 @@ int yaml_file_error(struct err *e, const char *path, unsigned line, const char *
         if ((unsigned char)*c < 0x20 || *c == 0x7f) *c = '?'; /* From the file: the message stays one line. */
     }
     size_t cut_n = len > YAML_PATH_SHOWN_MAX ? len - YAML_PATH_SHOWN_MAX : 0;
-    int rv = err_set(e, -EINVAL, "%s%s:%u: %s", cut_n > 0 ? "..." : "", path + cut_n, line, text);
-    if (e != NULL) e->line = line;
+    char buffer[ERR_TEXT_SIZE];
+    struct text place = TEXT_ON(buffer);
+    text_addf(&place, "%s%s:%u: ", cut_n > 0 ? "..." : "", path + cut_n, line);
+    int rv = err_set(e, -EINVAL, "%s%s", buffer, text);
+    if (e == NULL) return rv;
+    e->line = line;
+    e->reason_at = (unsigned)place.len;
     return rv;
 }
 

@@ -11,6 +11,7 @@
 static void refuse(struct http *http, const struct err *e)
 {
     json_t *json = http_failure(HTTP_STATUS_BAD_REQUEST, e->text);
+    MUST(json_object_set_new(json, "reason", report_string(e->text + e->reason_at)) == 0);
     if (e->line != 0) MUST(json_object_set_new(json, "line", json_integer(e->line)) == 0);
     http_send_json(http, HTTP_STATUS_BAD_REQUEST, NULL, json);
 }

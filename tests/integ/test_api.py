@@ -117,6 +117,7 @@ def test_configure_needs_no_leader_and_no_key(api):
     assert (status, made["name"], made["files"][0]["name"]) == (200, "shop-deployment", "README.txt")
     status, said = api.ask(first, "/v1/configure", {"file": answers.replace("16GB", "x" + "ü" * 40)})
     assert (status, said["line"]) == (400, 6) and said["error"].startswith("answers:6: memory is")
+    assert said["error"] == "answers:6: " + said["reason"] and said["code"] == "bad_request"
     for wrong in (7, "", "#" * 70_000):
         assert api.ask(first, "/v1/configure", {"file": wrong})[0] == 400
 

@@ -404,9 +404,9 @@ def refused(page, text, focus):
 
 def wizard_makes_the_package_of_the_command(scene, page):
     page.getByRole("link", name="New Cluster").click()
-    refused(page, "This has no value, expected at most 31 letters", ".field:has(#cluster)")
+    refused(page, "cluster has no value, expected at most 31 letters", ".field:has(#cluster)")
     page.getByLabel("Name of the cluster").fill('a"\u2028port: "1')
-    refused(page, 'This is "a"', ".field:has(#cluster)")
+    refused(page, 'cluster is "a"', ".field:has(#cluster)")
     for label, choice in (("Flavour", "mysql"), ("Workload", "write-heavy"), ("Durability", "lossless")):
         page.getByLabel(label).selectOption(choice)
     for label, text in (("Name of the cluster", " shop "), ("Directory of MySQL", '/opt/"my" sql\\n #ü: {😀}'),
@@ -422,7 +422,7 @@ def wizard_makes_the_package_of_the_command(scene, page):
     refused(page, MARKUP, "[aria-label='Host 3'] .field:nth-child(2)")
     look(page, "wizard")
     host_field(page, 3, "Address").fill("db4.example.org")
-    refused(page, "This is 11.8, expected 8.0", ".field:has(#version)")
+    refused(page, "version is 11.8, expected 8.0", ".field:has(#version)")
     page.getByLabel("Version").fill("8.4")
     refused(page, "ops has the address of db1", "[aria-label='Host 4']")
     host_field(page, 4, "Address").fill("10.0.0.5")

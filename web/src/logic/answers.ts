@@ -89,10 +89,3 @@ export function writeAnswers({ values, hosts }: Answers): { file: string; places
     ];
     return { file: lines.map(([, text]) => `${text}\n`).join(""), places: lines.map(([place]) => place!) };
 }
-
-/** At its field a mistake needs neither the line nor the key of the file. */
-export function shortMistake(error: string, place: string): string {
-    const text = error.replace(/^answers:\d+: /, "");
-    const key = place.replace(/\.\d+/, "");
-    return key !== "hosts" && text.startsWith(`${key} `) ? `This${text.slice(key.length)}` : text;
-}

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { post } from "../data/api";
 import { useLive } from "../data/live";
 import type { Package } from "../data/types";
-import { type Answers, firstAnswers, shortMistake, writeAnswers } from "../logic/answers";
+import { type Answers, firstAnswers, writeAnswers } from "../logic/answers";
 import { Heading, Note } from "../parts/basics";
 import { PackageView } from "../parts/package";
 import { type Mistake, MistakeAt, Questions } from "../parts/questions";
@@ -32,10 +32,10 @@ export function ConfigurePage() {
     async function submit(event: Event) {
         event.preventDefault();
         const { file, places } = writeAnswers(answers);
-        const answer = await post<Package & { line: number }>("configure", { file });
+        const answer = await post<Package & { line: number; reason: string }>("configure", { file });
         if (draft !== answers) return;
         const place = places[(answer.body.line ?? 0) - 1] ?? "";
-        setMistake(answer.isOk ? undefined : { place, text: shortMistake(answer.error, place) });
+        setMistake(answer.isOk ? undefined : { place, text: answer.body.reason ?? answer.error });
         setMade(answer.isOk ? (answer.body as Package) : undefined);
     }
 

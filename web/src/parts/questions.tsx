@@ -23,7 +23,7 @@ export function MistakeAt({ place, mistake }: { place: string; mistake?: Mistake
     if (mistake?.place !== place) return null;
     return (
         <p id="mistake" class="mistake" tabIndex={-1}>
-            {sentence(mistake.text.replace(/^(the|no) /, (word) => word[0]!.toUpperCase() + word.slice(1)))}
+            {sentence(mistake.text)}
         </p>
     );
 }
