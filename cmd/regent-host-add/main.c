@@ -6,6 +6,7 @@
  * the client leaves or does not read (the command continues). */
 #include <errno.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -59,6 +60,7 @@ static int run(const char *regent, const struct host_request *r, unsigned limit_
     const char *argv[] = {regent, "host", "add", r->host, "--cluster", r->cluster, r->is_dry ? "--dry-run" : NULL,
                           NULL};
     dprintf(STDOUT_FILENO, "regent host add %s --cluster %s%s\n", r->host, r->cluster, r->is_dry ? " --dry-run" : "");
+    MUST(setenv("REGENT_REPORT_PROGRESS", "1", 1) == 0);
     int code = subprocess_run(&(struct subprocess_options){.argv = argv, .on_output = tell, .has_own_group = true,
                                                            .limit_ms = limit_s * INT64_C(1000)}, e);
     if (code != -ETIMEDOUT) return code;

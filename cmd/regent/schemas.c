@@ -91,7 +91,8 @@ static const struct schema {
     {"package", "name files:file[] archive"},
     {"file", "name text"},
     {"host", "possible:boolean reason run:host_run"},
-    {"host_run?", "id user cluster host dry_run:boolean state exit_code:integer? output cut:boolean"},
+    {"host_run?", "id user cluster host dry_run:boolean state exit_code:integer? output cut:boolean "
+                  "steps_done:integer steps_total:integer"},
 };
 
 static int name_len(const char *word)

@@ -18,6 +18,8 @@ run_steps() {
     for STEP_AT in "${!STEPS[@]}"; do
         name=${STEPS[STEP_AT]}
         began=$SECONDS
+        # For the dashboard: manager/http/host_request.h.
+        [ -z "${REGENT_REPORT_PROGRESS:-}" ] || echo "@progress $STEP_AT ${#STEPS[@]}"
         printf '[%2d done, %2d left] %s\n' "$STEP_AT" $((${#STEPS[@]} - STEP_AT - 1)) "$name"
         "step_${name//-/_}"
         echo "    done, $((SECONDS - began)) s"

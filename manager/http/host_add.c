@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -81,6 +82,21 @@ static void make_room(struct host_add *h)
     h->is_cut = true;
 }
 
+/* Takes the line that has just ended out of the output, if it counts the steps. */
+static void take_progress(struct host_add *h)
+{
+    const char *before = memrchr(h->output, '\n', h->output_len - 1);
+    size_t start = before != NULL ? (size_t)(before + 1 - h->output) : 0;
+    char buffer[32];
+    struct text line = TEXT_ON(buffer);
+    unsigned done, total;
+    text_add_bytes(&line, h->output + start, h->output_len - start);
+    if (sscanf(buffer, "@progress %3u %3u", &done, &total) != 2) return;
+    h->steps_done = done;
+    h->steps_total = total;
+    h->output_len = start;
+}
+
 static void take_byte(struct host_add *h, unsigned char byte)
 {
     if (h->is_code_next) {
@@ -91,6 +107,7 @@ static void take_byte(struct host_add *h, unsigned char byte)
     } else {
         if (h->output_len == sizeof h->output) make_room(h);
         h->output[h->output_len++] = byte < 0x80 ? (char)byte : '?';
+        if (byte == '\n') take_progress(h);
     }
 }
 
@@ -110,11 +127,13 @@ struct mono host_add_run(struct host_add *h)
 static json_t *report_run(const struct host_add *h)
 {
     if (h->state == HOST_ADD_NONE) return json_null();
-    return json_pack("{s:o, s:s, s:s, s:s, s:b, s:s, s:o, s:s%, s:b}", "id", json_sprintf("%016" PRIx64, h->id),
+    return json_pack("{s:o, s:s, s:s, s:s, s:b, s:s, s:o, s:s%, s:b, s:i, s:i}",
+                     "id", json_sprintf("%016" PRIx64, h->id),
                      "user", h->user, "cluster", h->request.cluster, "host", h->request.host, "dry_run",
                      h->request.is_dry, "state", states[h->state], "exit_code",
                      h->state == HOST_ADD_ENDED ? json_integer(h->exit_code) : json_null(), "output", h->output,
-                     h->output_len, "cut", h->is_cut);
+                     h->output_len, "cut", h->is_cut, "steps_done", (int)h->steps_done, "steps_total",
+                     (int)h->steps_total);
 }
 
 /* It only looks at the file, for a connection would start a process of root. */

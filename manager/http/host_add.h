@@ -25,6 +25,7 @@ struct host_add {
     struct mono read_at, give_up_at;
     char output[HOST_OUTPUT_SIZE]; /* Its end, when it is longer. */
     size_t output_len;
+    unsigned steps_done, steps_total;
     bool is_cut, is_code_next;
     int exit_code;
 };

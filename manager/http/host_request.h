@@ -1,7 +1,8 @@
 /* What a manager and the service regent-host-add say to each other on its socket.
  *
  * The manager sends one line, "check CLUSTER HOST" or "add CLUSTER HOST". The service sends what the command prints, as
- * lines of ASCII, then a NUL and one byte with its exit code. */
+ * lines of ASCII, then a NUL and one byte with its exit code. A line "@progress DONE TOTAL" counts the steps, and is
+ * not shown. The command prints those when REGENT_REPORT_PROGRESS is set. */
 #ifndef REGENT_MANAGER_HTTP_HOST_REQUEST_H
 #define REGENT_MANAGER_HTTP_HOST_REQUEST_H
 

@@ -169,6 +169,9 @@ def test_host_is_added_once_and_outlasts_the_manager(scene):
     assert (status, said["code"]) == (409, "busy")
     assert first.lines('api.change user=admin command="host add" cluster="shop" host="db5=10.0.0.5"')
     wait_for("the command runs", 30, lambda: len(service.calls()) == 2)
+    run = wait_for("a step is done", 30,
+                   lambda: (now := api.ask(first, "/v1/host/progress")[1]["run"])["steps_done"] == 1 and now)
+    assert run["steps_total"] == 6 and run["output"].endswith("install\n")
     first.stop()
     assert add(second, "db6=10.0.0.6")[0] == 202
     run = ended(second)

@@ -19,6 +19,7 @@ stuck=*) sleep 60 & echo $! >host-add.child; wait ;;
 esac
 [ "$6" != --dry-run ] || { echo '    done, 1 s'; exit 0; }
 printf '    done, 1 s\n[ 1 done,  4 left] install\n'
+[ -z "$REGENT_REPORT_PROGRESS" ] || echo '@progress 1 6'
 until rm host-add.go 2>/dev/null; do sleep 0.1; done
 echo '    done, 20 s'
 echo ended >>host-add.calls

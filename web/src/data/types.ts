@@ -229,6 +229,9 @@ export interface HostRun {
     output: string;
     /** The beginning of the output is missing. */
     cut: boolean;
+    steps_done: number;
+    /** 0 before the first step. */
+    steps_total: number;
 }
 
 export interface HostProgress {

@@ -51,7 +51,6 @@ function RunView({ run }: { run: HostRun }) {
     }, [run.output]);
     const onScroll = ({ currentTarget: e }: { currentTarget: HTMLElement }) =>
         (isAtEnd.current = e.scrollHeight - e.scrollTop - e.clientHeight < 30);
-    const [, done, left] = [...run.output.matchAll(/^\[ *(\d+) done, +(\d+) left\]/gm)].at(-1) ?? [];
     const isRunning = run.state === "running";
     return (
         <>
@@ -60,8 +59,8 @@ function RunView({ run }: { run: HostRun }) {
                     {outcomeOf(run)} {hasSucceeded(run) && !run.dry_run && <NextStep run={run} />}
                 </Note>
             </div>
-            {isRunning && !run.dry_run && done && (
-                <progress aria-label="Steps" value={Number(done)} max={Number(done) + Number(left) + 1} />
+            {isRunning && !run.dry_run && run.steps_total > 0 && (
+                <progress aria-label="Steps" value={run.steps_done} max={run.steps_total} />
             )}
             {run.output !== "" && (
                 <pre ref={output} class="output" tabIndex={0} role="region" aria-label="Output" onScroll={onScroll}>
@@ -126,7 +125,7 @@ function useRun(query: Query<HostProgress>, first: HostRun | undefined) {
         setSending(true);
         const answer = await post<HostProgress>("host add", { ...paramsOf(wish), dry_run: key === undefined }, key);
         setSending(false);
-        setError(answer.error.replace(/^the /, "The "));
+        setError(answer.error);
         // After a refusal or a lost answer, the dry run still counts, and so does its key.
         if (answer.isOk || key === undefined) setRun(answer.body.run ?? undefined);
         announceChange();
