@@ -71,10 +71,10 @@ check_fit() {
         fail "it needs the Debian package of Regent: name the file with --deb (\`make deb\` builds it)"
 }
 
-test_ports() { on "$1" host_test_ports 2>"$WORK/$1.closed" || true; }
+test_ports() { on "$1" host_test_ports >"$WORK/$1.closed" || true; }
 end_port_test() {
     on "$1" host_end_port_test
-    [ ! -s "$WORK/$1.closed" ] || ! grep 'cannot connect' "$WORK/$1.closed" >&2
+    [ ! -s "$WORK/$1.closed" ] || fail "$(cat "$WORK/$1.closed")"
 }
 
 # The lock ends a minute after our last sign of life, if our end is not seen before.

@@ -163,6 +163,7 @@ can_connect() { # HOST PORT
         echo "it cannot connect to $1 at $(with_port "$(address_of "$1")" "$2"): check the address, and open the port"
 }
 
+# Prints a line for each port that cannot be reached.
 host_test_ports() {
     local other closed
     closed=$(
@@ -173,5 +174,5 @@ host_test_ports() {
         for other in "${MANAGERS[@]}"; do can_connect "$other" 7401 & done
         wait
     )
-    [ -z "$closed" ] || fail "$(sort <<<"$closed")"
+    [ -z "$closed" ] || sort <<<"$closed"
 }
