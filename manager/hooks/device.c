@@ -65,7 +65,7 @@ static void take_end(struct device_run *run)
     struct text result = TEXT_ON(run->result);
     guard_stop(&run->guard);
     run->says_off = p->child.exit_code == DEVICE_EXIT_OFF && text_equal(p->line, "Status: OFF");
-    text_addf(&result, "%.*s", (int)strcspn(p->result, ":"), p->result); /* Without its line. */
+    text_add_bytes(&result, p->result, p->status_len); /* Its line may have a password. */
     bool is_hint = strstr(p->line, "Please use '-h'") != NULL; /* It follows the error. */
     const char *line = is_hint ? p->line_before : p->line;
     if (line[0] != '\0' && run->device.program[0] != '\0') {

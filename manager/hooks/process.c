@@ -128,6 +128,7 @@ static void start(struct process *p, const struct words *words, const char *inpu
     if (rv == 0) return;
     bool is_script = rv == ENOEXEC || (rv == ENOENT && access(words->text, F_OK) == 0);
     TEXT_FORMAT(p->result, "cannot execute %s: %s", words->text, is_script ? NO_SCRIPT : strerror(rv));
+    p->status_len = strlen(p->result);
 }
 
 void process_start(struct process *p, const struct config_hook *hook, json_t *message)
@@ -160,6 +161,7 @@ bool process_poll(struct process *p)
     if (p->child.exit_code != SUBPROCESS_NO_EXIT) text_addf(&result, "exit code %d", p->child.exit_code);
     else if (p->child.is_late) text_addf(&result, "killed after its timeout of %s", limit);
     else text_addf(&result, "ended by signal %d", p->child.signal);
+    p->status_len = result.len;
     if (p->line[0] != '\0') text_addf(&result, ": %s", p->line);
     return true;
 }

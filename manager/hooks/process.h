@@ -23,6 +23,7 @@ struct process {
     char line[200], line_before[200]; /* The last ones of its output. */
     /* When it has ended. */
     char result[FSM_TEXT_SIZE + 128]; /* "exit code 1: its last line" */
+    size_t status_len;                /* Of its first part, which has nothing of the output. */
 };
 
 /* Starts it. When that fails, it has ended already. */
