@@ -47,9 +47,6 @@ export function sentence(text: string): string {
 
 export const capitalised = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** Short enough for a heading. */
-export const firstClause = (text: string) => text.replace(/[:;].*/, "");
-
 /** Without the domain, where all servers have the same one: "db1.eu.example.com" is "db1". */
 export function shortName(name: string, servers: { name: string }[]): string {
     const domainOf = (full: string) => /^[^.]+(\.[a-z].*\..*)$/i.exec(full)?.[1];

@@ -1,6 +1,6 @@
 // An incident in a few sentences: the fault, the repair, the data, and what is left. Each rests on an event.
 import type { LogEvent } from "../data/types";
-import { between, capitalised, duration, firstClause, moment, sentence } from "./format";
+import { between, capitalised, duration, moment, sentence } from "./format";
 import {
     alarmOf,
     field,
@@ -65,6 +65,14 @@ export function startOf(incident: Incident): number {
     return failedAt(incident.events[0]!);
 }
 
+const TITLES = new Map([
+    ["reign.degraded", "Too few replicas acknowledged writes"],
+    ["reign.unproven", "A lossless failover was not guaranteed"],
+    ["brake.set", "Automatic failover was suspended"],
+    ["brake.refused", "A failover was held back"],
+    ["hook.veto", "A hook vetoed a change"],
+]);
+
 export function titleOf(incident: Incident): string {
     const move = movesOf(incident).at(-1);
     const first = incident.events[0]!;
@@ -79,7 +87,7 @@ export function titleOf(incident: Incident): string {
     if (first.kind === "server.quarantined") return `${serverOf(first)} was quarantined`;
     if (first.kind === "alarm.raised") return `Alarm: ${alarmOf(first)}`;
     if (planOf(first)?.kind === "follow") return `${serverOf(first)} was connected again`;
-    return PLANS.get(planOf(first)?.kind ?? "") ?? firstClause(first.text);
+    return PLANS.get(planOf(first)?.kind ?? "") ?? TITLES.get(first.kind) ?? first.text;
 }
 
 /** The failure of a plan or job that nothing has made good: a later one of its kind, or the return of its server. */
