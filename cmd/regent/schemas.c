@@ -15,7 +15,8 @@ static const struct schema {
                 "maintenance:maintenance not_done:difference[]"},
     {"difference", "difference command"},
     {"dry_run", "dry_run:boolean result steps[] | epoch:integer candidates:candidate[] findings:finding[] "
-                "sql:statements[]"},
+                "sql:statements[] step_details:step_detail[]"},
+    {"step_detail", "code? label text"},
     {"candidate", "server rank:integer? reason"},
     {"finding", "level point cluster server why sql option"},
     {"statements", "server statements[] | cluster"},

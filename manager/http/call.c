@@ -2,6 +2,7 @@
 #include "manager/http/call.h"
 
 #include "lib/clock.h"
+#include "manager/http/steps.h"
 
 enum { JOB_MS = 120000 }; /* A proxy may end a request that takes longer. */
 
@@ -32,6 +33,7 @@ static void finish(struct call *c)
         json_t *warning = json_object_get(json_object_get(note, "json"), "warning");
         if (warning != NULL) MUST(json_object_set(c->body, "warning", warning) == 0);
     }
+    steps_add_details(c->body);
     if (p->code == CLIENT_OK) {
         c->status = is_accepted(c) && !p->order.dry_run ? HTTP_STATUS_ACCEPTED : HTTP_STATUS_OK;
     } else {

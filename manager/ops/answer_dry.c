@@ -4,6 +4,7 @@
 #include "manager/ops/answer_private.h"
 #include "manager/ops/maintenance.h"
 #include "manager/ops/trial.h"
+#include "plan/dry_run.h"
 #include "plan/preview.h"
 
 enum {
@@ -40,7 +41,7 @@ static bool try_restore(const struct trial *t, const struct client_request *r, s
         return false;
     }
     if (doubt[0] == '\0') text_addf(steps, "the backup %s can catch up with the master\n", job->backup);
-    else text_addf(steps, "WARNING: it is not known whether the backup %s can catch up: %s\n", job->backup, doubt);
+    else text_addf(steps, DRY_WARNING "it is not known whether the backup %s can catch up: %s\n", job->backup, doubt);
     return true;
 }
 

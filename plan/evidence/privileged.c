@@ -3,6 +3,7 @@
 
 #include "model/position.h"
 #include "model/traits.h"
+#include "plan/dry_run.h"
 #include "plan/evidence.h"
 
 void privileged_add_grant(const char *account, struct text *t)
@@ -28,12 +29,12 @@ bool privileged_describe(const struct view *view, const char *head, struct text 
 
 void privileged_add_warnings(const struct view *view, struct text *t)
 {
-    if (!privileged_describe(view, "WARNING: ", t)) return;
+    if (!privileged_describe(view, DRY_WARNING, t)) return;
     const struct view_watch *watch = &view->writers.watch;
     text_add(t, "\n");
     if (view->writers.privileged.names[0] == '\0') return;
-    text_add(t, "WARNING: Regent watches them for some seconds only. It misses a rarer write, and can miss a quick one "
-                "unless userstat is on");
+    text_add(t, DRY_WARNING "Regent watches them for some seconds only. It misses a rarer write, and can miss a "
+                            "quick one unless userstat is on");
     if (!watch->is_seen && watch->clients[0] != '\0') text_addf(t, ". At work, not seen to write: %s", watch->clients);
     text_add(t, "\n");
 }

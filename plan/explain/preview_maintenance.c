@@ -1,4 +1,5 @@
 /* The steps of a maintenance, for its dry run: preview.h. PURE. */
+#include "plan/dry_run.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
 #include "plan/explain/preview_duties.h"
@@ -81,11 +82,12 @@ void preview_maintenance_on(const struct plan_input *input, const struct fsm_cmd
         preview_add_successor(&w, server, t);
         add_followers(&w, server, t);
     }
-    if (c->may_degrade) text_add(t, "WARNING: too few replicas acknowledge meanwhile, so a failover may lose writes\n");
+    if (c->may_degrade)
+        text_add(t, DRY_WARNING "too few replicas acknowledge meanwhile, so a failover may lose writes\n");
     text_addf(t, "%s is in maintenance for ", name);
     add_time(c->for_s, t);
     if (temporary_count(w.cluster, input->view, server) > 0) {
-        text_add(t, "\nWARNING: ");
+        text_add(t, "\n" DRY_WARNING);
         temporary_describe(w.cluster, input->view, server, t);
         text_add(t, "\n");
     } else {
@@ -120,5 +122,5 @@ void preview_maintenance_off(const struct plan_input *input, const struct fsm_cm
         text_addf(t, "%s may acknowledge and be promoted again\n", name);
     }
     if (s != NULL && input->view != NULL && !evidence_reached(w.cluster, input->view, server))
-        text_addf(t, "WARNING: %s does not answer now, and is back only when it runs\n", name);
+        text_addf(t, DRY_WARNING "%s does not answer now, and is back only when it runs\n", name);
 }

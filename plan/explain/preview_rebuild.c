@@ -1,4 +1,5 @@
 /* The steps of a rebuild, for its dry run, and what its agent would refuse: preview.h. PURE. */
+#include "plan/dry_run.h"
 #include "plan/explain/preview_duties.h"
 #include "plan/jobs/jobs_private.h"
 #include "plan/preview.h"
@@ -66,13 +67,13 @@ static void add_copy(const struct work *w, const struct copy *c, const struct fs
     if (c->to->gauges.disk_bytes == 0) text_addf(t, "the free space of %s is not measured yet\n", job->server);
     else text_addf(t, "%s has %llu MB free\n", job->server, megabytes(c->to->gauges.free_bytes));
     if (!has_room(c, c->to->gauges.data_bytes))
-        text_add(t, "WARNING: unless its old logs make up the rest, the rebuild fails before anything is deleted\n");
+        text_add(t, DRY_WARNING "unless its old logs make up the rest, the rebuild fails before anything is deleted\n");
 }
 
 static void add_leave(const struct work *w, uint8_t server, struct text *t)
 {
     if (w->cluster->paused)
-        text_addf(t, "WARNING: %s is paused, and the rebuild waits here until it is resumed\n", w->cluster->name);
+        text_addf(t, DRY_WARNING "%s is paused, and the rebuild waits here until it is resumed\n", w->cluster->name);
     if (w->cluster->servers[server].state != SERVER_MEMBER) return;
     text_addf(t, "%s is quarantined, so it is not promoted meanwhile\n", work_name(w, server));
     preview_add_successor(w, server, t);
@@ -88,12 +89,12 @@ void preview_rebuild(const struct plan_input *input, const struct fsm_cmd_job *j
     bool has_old = !discards && !is_bare;
     if (discards) {
         add_leave(&w, c.server, t);
-        text_addf(t, "LOSS ACCEPTED: the old data of %s (%llu MB) is deleted first, and it is down until a copy has "
+        text_addf(t, DRY_LOSS_ACCEPTED "the old data of %s (%llu MB) is deleted first, and it is down until a copy has "
                      "succeeded\n", job->server, megabytes(c.to->gauges.data_bytes));
     }
     add_copy(&w, &c, job, t);
     if (temporary_count(w.cluster, input->view, FSM_SERVER_NONE) > 0) {
-        text_add(t, "WARNING: " TEMPORARY_COPY_WARNING "\n");
+        text_add(t, DRY_WARNING TEMPORARY_COPY_WARNING "\n");
     }
     if (!discards) add_leave(&w, c.server, t);
     text_addf(t, "%s starts on the copy, with server_id %u%s\n", job->server, job->server_id,

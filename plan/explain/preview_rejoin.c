@@ -1,4 +1,5 @@
 /* The steps of a rejoin, for its dry run: preview.h. PURE. */
+#include "plan/dry_run.h"
 #include "plan/due/returning.h"
 #include "plan/preview.h"
 
@@ -16,7 +17,7 @@ static void add_tail(const struct returning *r, const char *name, bool discards,
               n == 1 ? "transaction" : "transactions", name, n == 1 ? "is" : "are", (unsigned long long)r->saved->id);
     text_addf(t, "the saved rows are undone on %s, and leave its binary log\n", name);
     if (r->saved->tail.doubt[0] != '\0')
-        text_addf(t, "LOSS ACCEPTED: a client may have received OK for them: %s\n", r->saved->tail.doubt);
+        text_addf(t, DRY_LOSS_ACCEPTED "a client may have received OK for them: %s\n", r->saved->tail.doubt);
 }
 
 void preview_rejoin(const struct plan_input *input, const struct fsm_cmd_plan_begin *begin, struct text *t)
@@ -29,7 +30,7 @@ void preview_rejoin(const struct plan_input *input, const struct fsm_cmd_plan_be
     if (r.has_tail) add_tail(&r, name, begin->accept_loss, t);
     else text_addf(t, "%s has no transaction of its own, so nothing is undone\n", name);
     if (r.needs > (begin->accept_loss ? RETURNING_DISCARD : RETURNING_COMMAND)) {
-        text_addf(t, "WARNING: the rejoin ends there, because %s%s\n", r.obstacle, PHRASE_SHOWN(r.detail));
+        text_addf(t, DRY_WARNING "the rejoin ends there, because %s%s\n", r.obstacle, PHRASE_SHOWN(r.detail));
         return;
     }
     text_addf(t, "%s replicates from %s, and is a member again\n", name, work_name(&w, begin->to));

@@ -1,4 +1,5 @@
 /* What the removal of a server or a cluster would do: preview.h. PURE. */
+#include "plan/dry_run.h"
 #include "plan/preview.h"
 
 void preview_server_remove(const struct fsm_cluster *cluster, const struct fsm_cmd_server_change *c, struct text *t)
@@ -15,14 +16,15 @@ void preview_server_remove(const struct fsm_cluster *cluster, const struct fsm_c
     text_addf(t, "%s is deleted from %s: it is no longer watched, restarted, repointed or promoted\n", c->server,
               cluster->name);
     if ((c->leaving & FSM_LEAVE_GONE) != 0) {
-        text_add(t, "WARNING: it must never run again as it is: it could acknowledge or accept writes unnoticed\n");
+        text_add(t, DRY_WARNING "it must never run again as it is: it could acknowledge or accept writes unnoticed\n");
     } else {
         text_add(t, "it keeps its data, and replicates until you stop it\n");
     }
     if (left_n == 0) {
-        text_add(t, "WARNING: no replica is left, so no failover is possible\n");
+        text_add(t, DRY_WARNING "no replica is left, so no failover is possible\n");
     } else if (left_n == 1 && cluster->durability == DURABILITY_LOSSLESS) {
-        text_add(t, "WARNING: one replica is left, so no failover is possible: the new master would have no acker\n");
+        text_add(t, DRY_WARNING "one replica is left, so no failover is possible: the new master would "
+                                "have no acker\n");
     }
 }
 
@@ -30,5 +32,5 @@ void preview_cluster_remove(const struct fsm_cluster *cluster, struct text *t)
 {
     text_addf(t, "the managers forget %s and its plans: no failover happens, and no server is restarted\n",
               cluster->name);
-    text_add(t, "WARNING: a proxy that asks the managers for the master finds none: give it a fixed server first\n");
+    text_add(t, DRY_WARNING "a proxy that asks the managers for the master finds none: give it a fixed server first\n");
 }

@@ -10,6 +10,7 @@
 #include "model/advice.h"
 #include "model/position.h"
 #include "plan/doubt.h"
+#include "plan/dry_run.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/outside.h"
@@ -167,16 +168,18 @@ static void describe(const struct work *w, const struct adoption *a, struct text
     const char *from = work_name(w, c->master), *to = work_name(w, a->to);
     text_addf(dry, "%s: %s replaces %s, epoch %llu becomes %llu; its writes are not interrupted\n", c->name, to, from,
               (unsigned long long)c->epoch, (unsigned long long)c->epoch_used + 1);
-    if (adopt_is_demoted(w, a->to)) text_addf(dry, "close: %s is a replica of %s already\n", from, to);
-    else if (a->is_closed) text_addf(dry, "close: end all sessions of clients on %s, make it read-only\n", from);
-    else text_addf(dry, "close: %s cannot be reached, so it is not closed\n", from);
-    text_addf(dry, "revoke: stop the ackers that still follow %s\n", from);
-    if (a->doubt[0] != '\0') text_addf(dry, "LOSS ACCEPTED: %s\n", a->doubt);
-    else text_addf(dry, "proof: %s has all that %s acknowledged\n", to, from);
+    if (adopt_is_demoted(w, a->to)) text_addf(dry, DRY_STEP(close) "%s is a replica of %s already\n", from, to);
+    else if (a->is_closed)
+        text_addf(dry, DRY_STEP(close) "end all sessions of clients on %s, make it read-only\n", from);
+    else text_addf(dry, DRY_STEP(close) "%s cannot be reached, so it is not closed\n", from);
+    text_addf(dry, DRY_STEP(revoke) "stop the ackers that still follow %s\n", from);
+    if (a->doubt[0] != '\0') text_addf(dry, DRY_LOSS_ACCEPTED "%s\n", a->doubt);
+    else text_addf(dry, DRY_STEP(proof) "%s has all that %s acknowledged\n", to, from);
     for (uint8_t i = 0; i < c->servers_n; i++) {
-        if (fsm_set_has(a->left, i)) text_addf(dry, "quarantine: %s may have what %s lacks\n", work_name(w, i), to);
+        if (fsm_set_has(a->left, i))
+            text_addf(dry, DRY_STEP(quarantine) "%s may have what %s lacks\n", work_name(w, i), to);
     }
-    text_addf(dry, "repoint: %s drops its old channel, and runs the scheduled events\n", to);
+    text_addf(dry, DRY_STEP(repoint) "%s drops its old channel, and runs the scheduled events\n", to);
     text_addf(dry, "%s: the other servers follow %s%s\n", c->paused ? "after regent cluster resume" : "then", to,
               c->durability != DURABILITY_ASYNC ? "; until one acknowledges, its writes are not protected" : "");
 }

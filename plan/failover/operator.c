@@ -3,6 +3,7 @@
 
 #include "fsm/fencing.h"
 #include "lib/base/mark.h"
+#include "plan/dry_run.h"
 #include "plan/evidence.h"
 #include "plan/promoted.h"
 #include "plan/restarted.h"
@@ -25,7 +26,7 @@ struct failover_request {
 
 static enum fsm_code refuse(struct text *dry, enum fsm_code code)
 {
-    text_addf(dry, "\nrefused: %s\n", fsm_code_text(code));
+    text_addf(dry, "\n" DRY_REFUSED "%s\n", fsm_code_text(code));
     return code;
 }
 
@@ -108,7 +109,7 @@ static void describe_restarted(const struct work *w, struct text *dry)
         if (is_member && work_reads(w, i) && restarted_has_forgotten(w, i)) restarted |= FSM_BIT(i);
     }
     if (restarted == 0) return;
-    text_add(dry, "salvage: the relay logs of restarted servers are executed first, by ");
+    text_add(dry, DRY_STEP(salvage) "the relay logs of restarted servers are executed first, by ");
     work_names(dry, w->cluster, restarted);
     text_add(dry, "\n");
 }
@@ -124,38 +125,38 @@ static void describe(const struct work *w, const struct failover_request *reques
     verify_warn_of_promotion(w->cluster, request->to, dry);
     series_warn(w->cluster, w->in->view, request->to, dry);
     if (is_reached)
-        text_addf(dry, "close: end all sessions of clients on %s, make it read-only; uncommitted work is "
+        text_addf(dry, DRY_STEP(close) "end all sessions of clients on %s, make it read-only; uncommitted work is "
                        "rolled back, an ALTER TABLE that runs there, too\n", from);
-    else text_addf(dry, "close: %s cannot be reached, so it is not closed\n", from);
-    text_add(dry, "revoke: stop the receivers of ");
+    else text_addf(dry, DRY_STEP(close) "%s cannot be reached, so it is not closed\n", from);
+    text_add(dry, DRY_STEP(revoke) "stop the receivers of ");
     work_names(dry, w->cluster, choose_ackers(w->cluster));
     text_add(dry, " and of all other followers, read what they received\n");
     describe_restarted(w, dry);
     if (!is_reached && fsm_lease_phase(w->cluster) == LEASE_HELD) {
-        text_addf(dry, "lease: that of %s is not renewed, so its agent ends mysqld; where stopped ackers are not "
-                       "enough, the failover waits for its %u ms\n", from, w->cluster->lease.length_ms);
+        text_addf(dry, DRY_STEP(lease) "that of %s is not renewed, so its agent ends mysqld; where stopped ackers "
+                       "are not enough, the failover waits for its %u ms\n", from, w->cluster->lease.length_ms);
     }
     if (device_is_needed(w->cluster)) {
-        text_addf(dry, "device: %s POWERS OFF the host of %s, unless that server answers or its process has ended\n",
-                  w->cluster->servers[w->cluster->master].device, from);
+        text_addf(dry, DRY_STEP(device) "%s POWERS OFF the host of %s, unless that server answers or its process "
+                       "has ended\n", w->cluster->servers[w->cluster->master].device, from);
     }
-    if (!request->is_proven) text_addf(dry, "LOSS ACCEPTED: %s\n", request->missing);
-    text_addf(dry, "apply: %s executes all that was received; it fetches the rest from a server that has it\n",
+    if (!request->is_proven) text_addf(dry, DRY_LOSS_ACCEPTED "%s\n", request->missing);
+    text_addf(dry, DRY_STEP(apply) "%s executes all that was received; it fetches the rest from a server that has it\n",
               to);
-    text_addf(dry, "promote: %s stops replicating, still read-only\n", to);
+    text_addf(dry, DRY_STEP(promote) "%s stops replicating, still read-only\n", to);
     if (request->partners != 0) {
-        text_add(dry, "establish: ");
+        text_add(dry, DRY_STEP(establish));
         work_names(dry, w->cluster, fsm_set_one(request->acker) | request->partners);
         text_addf(dry, " follow %s and acknowledge; the reign row is written\n", to);
     } else if (request->acker != FSM_SERVER_NONE) {
-        text_addf(dry, "establish: %s follows %s and acknowledges; the reign row is written\n",
+        text_addf(dry, DRY_STEP(establish) "%s follows %s and acknowledges; the reign row is written\n",
                   work_name(w, request->acker), to);
     } else {
-        text_addf(dry, "establish: no replica can acknowledge for %s: the reign begins degraded\n", to);
+        text_addf(dry, DRY_STEP(establish) "no replica can acknowledge for %s: the reign begins degraded\n", to);
     }
-    text_addf(dry, "open: %s accepts writes\n", to);
-    text_addf(dry, "repoint: the other replicas follow %s, and so does %s if it has nothing that %s lacks\n", to, from,
-              to);
+    text_addf(dry, DRY_STEP(open) "%s accepts writes\n", to);
+    text_addf(dry, DRY_STEP(repoint) "the other replicas follow %s, and so does %s if it has nothing that %s lacks\n",
+              to, from, to);
 }
 
 static void fill(const struct work *w, const struct failover_request *request, struct fsm_command *command)

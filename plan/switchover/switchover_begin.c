@@ -5,6 +5,7 @@
 #include "fsm/kind.h"
 #include "model/advice.h"
 #include "model/position.h"
+#include "plan/dry_run.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
 #include "plan/outside.h"
@@ -213,28 +214,30 @@ static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, s
               (unsigned long long)b->epoch, (unsigned long long)w->cluster->epoch_used + 1);
     verify_warn_of_promotion(w->cluster, b->to, dry);
     series_warn(w->cluster, w->in->view, b->to, dry);
-    text_addf(dry, "verify: %s keeps up; look for long transactions, DDL and locks on %s; ", to, from);
+    text_addf(dry, DRY_STEP(verify) "%s keeps up; look for long transactions, DDL and locks on %s; ", to, from);
     if (b->kill_after_s > 0) text_addf(dry, "wait %u s for them, then end their sessions\n", b->kill_after_s);
     else text_add(dry, "list them and stop if there are any\n");
-    text_addf(dry, "prepare: %s and %s begin new binary log files", from, to);
+    text_addf(dry, DRY_STEP(prepare) "%s and %s begin new binary log files", from, to);
     if (b->acker != b->from) text_addf(dry, "; %s follows %s, ready to acknowledge", acker, to);
     text_addf(dry, "; running transactions get %d ms to end", SWITCHOVER_CLIENTS_MS);
-    if (switchover_has_proxy(w)) text_add(dry, "\nhold: new connections wait at the proxy; running requests end");
-    text_addf(dry, "\nfreeze: %s takes no write of any account; %s executes the rest\n", from, to);
-    text_addf(dry, "promote: the positions are equal; %s stops replicating. A failure up to here is undone\n", to);
-    text_addf(dry, "open: %s accepts writes", to);
+    if (switchover_has_proxy(w))
+        text_add(dry, "\n" DRY_STEP(hold) "new connections wait at the proxy; running requests end");
+    text_addf(dry, "\n" DRY_STEP(freeze) "%s takes no write of any account; %s executes the rest\n", from, to);
+    text_addf(dry, DRY_STEP(promote) "the positions are equal; %s stops replicating. A failure up to here is undone\n",
+              to);
+    text_addf(dry, DRY_STEP(open) "%s accepts writes", to);
     if (w->cluster->durability != DURABILITY_ASYNC) text_addf(dry, ", which %s acknowledges", acker);
     if (b->partners != 0) text_add(dry, " together with ");
     work_names(dry, w->cluster, b->partners);
-    text_addf(dry, "\nrepoint: all client sessions on %s are ended; scheduled events move; the replicas follow %s",
-              from, to);
+    text_addf(dry, "\n" DRY_STEP(repoint) "all client sessions on %s are ended; scheduled events move; the "
+                   "replicas follow %s", from, to);
     const char *log_updates = words_for(facts_of(w, b->from), WORD_LOG_REPLICA_UPDATES);
     if (facts_of(w, b->from)->log_replica_updates) text_addf(dry, ", and so does %s\n", from);
     else text_addf(dry, "; %s does after a restart with %s = 1\n", from, log_updates);
     privileged_add_warnings(w->in->view, dry);
     const struct view_events *events = &facts_of(w, b->from)->events;
     if (events->on_n > 0 && events->scheduler && !facts_of(w, b->to)->events.scheduler) {
-        text_addf(dry, "WARNING: the events will not run until you SET GLOBAL event_scheduler = ON on %s\n", to);
+        text_addf(dry, DRY_WARNING "the events will not run until you SET GLOBAL event_scheduler = ON on %s\n", to);
     }
 }
 

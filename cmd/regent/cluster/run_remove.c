@@ -14,6 +14,7 @@
 #include "lib/net/address.h"
 #include "manager/credentials.h"
 #include "mysql/flavour.h"
+#include "plan/dry_run.h"
 
 struct job {
     const struct cli *cli;
@@ -230,8 +231,8 @@ static enum client_code ask_first(const struct job *job)
     struct text t = TEXT_ON(steps);
     (void)TEXT_COPY(r.cluster, job->spec.name);
     if (job->obstacle.code != 0) {
-        text_addf(&t, "WARNING: this host cannot restore the settings of the servers, and prints the statements: %s\n",
-                  job->obstacle.text);
+        text_addf(&t, DRY_WARNING "this host cannot restore the settings of the servers, and prints the "
+                                  "statements: %s\n", job->obstacle.text);
     } else {
         text_add(&t, "each server gets the semi-sync settings that it had before; replication continues\n");
         if (job->cli->drop_schema) text_add(&t, "the schema regent is dropped on each server\n");

@@ -5,6 +5,7 @@
 #include "fsm/job.h"
 #include "manager/ops/procedure/stages.h"
 #include "manager/ops/report.h"
+#include "plan/dry_run.h"
 
 enum {
     AGENT_MS = 3000,  /* After an election the agents need a moment. */
@@ -177,9 +178,9 @@ static json_t *describe_stop(const struct look *l)
     struct text t = TEXT_ON(steps);
     text_addf(&t, "the agent of %s shuts mysqld down%s\n", l->p->order.server,
               l->p->end == END_OF_RESTART ? ", and starts it again" : ", until regent server start");
-    if (is_in_maintenance(l) && is_master(l)) text_add(&t, "WARNING: it stays master, so no server takes writes\n");
+    if (is_in_maintenance(l) && is_master(l)) text_add(&t, DRY_WARNING "it stays master, so no server takes writes\n");
     if (is_in_maintenance(l) && has_temporary_tables(l))
-        text_add(&t, "WARNING: it has open temporary tables, so this is refused without --anyway\n");
+        text_add(&t, DRY_WARNING "it has open temporary tables, so this is refused without --anyway\n");
     return json_pack("{s:b, s:s, s:o}", "dry_run", 1, "result", fsm_code_name(FSM_OK), "steps", report_lines(steps));
 }
 

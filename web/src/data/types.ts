@@ -204,8 +204,14 @@ export interface Action {
     needs?: string;
 }
 
+export interface StepDetail {
+    code: string | null;
+    label: string;
+    text: string;
+}
+
 export interface DryRun {
-    steps?: string[];
+    step_details?: StepDetail[];
     epoch?: number;
     candidates?: { server: string; rank: number | null; reason: string }[];
     sql?: { server: string; statements: string[] }[];

@@ -1,21 +1,15 @@
 // What a change would do, or why it is refused.
 import type { Answer } from "../data/api";
-import type { DryRun } from "../data/types";
+import type { DryRun, StepDetail } from "../data/types";
 import { count, sentence } from "../logic/format";
 import { Note, Table } from "./basics";
 
-function Step({ text }: { text: string }) {
-    if (/^(WARNING|LOSS ACCEPTED)/.test(text)) return <li class="bad">{text}</li>;
-    const [, name, rest] = /^([a-z_]+): (.*)/s.exec(text) ?? [];
+function Step({ code, label, text }: StepDetail) {
+    if (code === "warning" || code === "loss_accepted") return <li class="bad">{label + text}</li>;
     return (
         <li>
-            {name === undefined ? (
-                text
-            ) : (
-                <>
-                    <strong>{name}:</strong> {rest}
-                </>
-            )}
+            {label !== "" && <strong>{label}</strong>}
+            {text}
         </li>
     );
 }
@@ -42,7 +36,8 @@ function Details({ candidates, sql }: DryRun) {
 
 /** 'missing': the label of a field that has to be filled first. */
 export function DryRunView({ answer, missing }: { answer?: Answer<DryRun>; missing?: string }) {
-    const steps = answer?.body.steps?.filter((text) => !text.startsWith("refused: ")) ?? [];
+    const steps = answer?.body.step_details?.filter((step) => step.code !== "refused") ?? [];
+    const refusal = steps.map((step) => step.label + step.text).join("; ");
     return (
         <section class="dry-run">
             <h3>Dry run: nothing has changed yet</h3>
@@ -50,13 +45,13 @@ export function DryRunView({ answer, missing }: { answer?: Answer<DryRun>; missi
                 {answer === undefined && <p class="faint">{missing ? `Fill in "${missing}" to see it.` : "Asking…"}</p>}
                 {answer?.isOk === false && (
                     <Note tone="bad">
-                        <strong>Not possible.</strong> {sentence(steps.join("; ") || answer.error)}
+                        <strong>Not possible.</strong> {sentence(refusal || answer.error)}
                     </Note>
                 )}
                 {answer?.isOk && (
                     <ul class="steps">
-                        {steps.map((text, i) => (
-                            <Step key={i} text={text} />
+                        {steps.map((step, i) => (
+                            <Step key={i} {...step} />
                         ))}
                     </ul>
                 )}
