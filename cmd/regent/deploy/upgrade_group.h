@@ -6,7 +6,7 @@
 #include "cmd/regent/deploy/upgrade.h"
 #include "proto/client/ask.h"
 
-/* The reason of the maintenance that lifts a lease. By it a later run knows its own. */
+/* The reason of the maintenance that lifts a lease. By it a later run knows its own, so never reword it. */
 #define UPGRADE_REASON "regent upgrade"
 
 enum { UPGRADE_WINDOW_S = 2 * UPGRADE_INSTALL_LIMIT_S, UPGRADE_WHY_SIZE = 2048 };
