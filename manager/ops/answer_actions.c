@@ -1,6 +1,4 @@
 /* What an operator can do with a cluster now, and why not the rest. Each action is tried out: trial.h. No sockets. */
-#include <string.h>
-
 #include "manager/ops/answer_private.h"
 #include "manager/ops/trial.h"
 #include "plan/privileged.h"
@@ -59,19 +57,6 @@ static bool can_add(struct trial *t, struct client_request *r, struct client_ans
     return false;
 }
 
-/* The judges write "db1: it is the master", and end a list with a semicolon. */
-static void add_sentence(const char *reason, const char *server, struct text *t)
-{
-    static const char it[] = ": it ";
-    size_t len = strlen(server);
-    if (len > 0 && strncmp(reason, server, len) == 0 && strncmp(reason + len, it, strlen(it)) == 0) {
-        text_addf(t, "%s ", server);
-        reason += len + strlen(it);
-    }
-    len = strlen(reason);
-    text_addf(t, "%.*s", (int)(len > 0 && reason[len - 1] == ';' ? len - 1 : len), reason);
-}
-
 static bool is_possible_with_loss(struct trial *t, struct client_request *r)
 {
     struct client_answer a;
@@ -90,7 +75,7 @@ static json_t *judge(struct trial *t, const struct action *action, const char *s
     (void)TEXT_COPY(r.cluster, t->cluster->name);
     (void)TEXT_COPY(r.server, server != NULL ? server : "");
     bool is = r.op == CLIENT_SERVER_ADD ? can_add(t, &r, &a) : is_possible(t, &r, &a);
-    if (!is) add_sentence(answer_reason(&a), r.server, &reason);
+    if (!is) text_add(&reason, answer_reason(&a));
     if (is && action->idle != NULL && !trial_has_effect(t)) {
         text_addf(&reason, "%s %s", server != NULL ? server : r.cluster, action->idle);
         is = false;

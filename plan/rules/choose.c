@@ -128,9 +128,12 @@ const char *choose_problem_of_holder(const struct work *w, uint8_t server)
 
 void choose_add_problems(const struct work *w, uint8_t except, struct text *t)
 {
+    const char *separator = "";
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const char *problem = i != w->cluster->master && i != except ? choose_problem(w, i) : NULL;
-        if (problem != NULL) text_addf(t, " %s: %s;", work_name(w, i), problem);
+        if (problem == NULL) continue;
+        text_addf(t, "%s %s: %s", separator, work_name(w, i), problem);
+        separator = ";";
     }
 }
 

@@ -13,7 +13,7 @@ const char *choose_problem_of_named(const struct work *w, uint8_t server, bool a
 /* The same for a server that only supplies transactions, which are right whatever its tables hold. */
 const char *choose_problem_of_holder(const struct work *w, uint8_t server);
 
-/* Appends why each server but the master and 'except' cannot be promoted: " db2: it is writable;". */
+/* Appends why each server but the master and 'except' cannot be promoted: " db2: it is writable; db3: ...". */
 void choose_add_problems(const struct work *w, uint8_t except, struct text *t);
 
 /* The best server of 'among' to promote: 'prefer' when possible, else an acker before others, then the server that

@@ -164,9 +164,12 @@ static bool choose(const struct work *w, struct fsm_cmd_plan_begin *b, struct te
     if (b->to == FSM_SERVER_NONE) b->to = switchover_choose(w, ~(fsm_set)0);
     if (b->to == FSM_SERVER_NONE) {
         text_add(t, "no server can take over:");
+        const char *separator = "";
         for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
             const char *problem = i != w->cluster->master ? switchover_problem(w, i) : NULL;
-            if (problem != NULL) text_addf(t, " %s: %s;", work_name(w, i), problem);
+            if (problem == NULL) continue;
+            text_addf(t, "%s %s: %s", separator, work_name(w, i), problem);
+            separator = ";";
         }
         return false;
     }
