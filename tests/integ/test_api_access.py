@@ -1,5 +1,6 @@
 """Who gets into the ports of a manager, and who does not."""
 import contextlib
+import json
 import os
 import socket
 import time
@@ -73,7 +74,8 @@ def test_wrong_tokens_are_slowed_down(api):
 
     def status(connection):
         response = connection.getresponse()
-        response.read()
+        code = json.loads(response.read()).get("code")
+        assert code == {200: None, 401: "unauthorized", 429: "too_many_requests"}[response.status]
         return response.status
 
     manager = api.group.managers[0]
