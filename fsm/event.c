@@ -44,8 +44,7 @@ void fsm_say(struct fsm_apply *a, const struct phrase_use *use)
 void fsm_say_why(struct fsm_apply *a, const char *reason)
 {
     if (reason[0] != '\0') FSM_SAY(a, why);
-    if (a->state->version >= FSM_VERSION_CODES && !phrase_is_sentence(reason)) text_add(&a->event, "?");
-    text_add(&a->event, reason);
+    phrase_add_detail(&a->event, a->state->version, reason);
 }
 
 void fsm_say_evidence(struct fsm_apply *a, const char *evidence)

@@ -105,6 +105,14 @@ void phrase_add(struct text *t, uint32_t version, const struct phrase_use *use)
     else add_code(t, use);
 }
 
+/* A reader stops at the first byte that begins no phrase, so later separators do no harm. An older group must store
+ * what its older managers store. */
+void phrase_add_detail(struct text *t, uint32_t version, const char *detail)
+{
+    if (version >= FSM_VERSION_CODES && !phrase_is_sentence(detail)) text_add(t, "?");
+    text_add(t, detail);
+}
+
 bool phrase_is_sentence(const char *message)
 {
     return message[0] != BEGIN[0];

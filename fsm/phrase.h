@@ -57,6 +57,8 @@ const char *phrase_number(char buffer[21], uint64_t n);
 /* Appends a phrase as a group of that format version stores it. Other text in 't' is the detail, so it comes last. */
 void phrase_add(struct text *t, uint32_t version, const struct phrase_use *use);
 #define PHRASE_ADD(t, version, ...) phrase_add((t), (version), PHRASE_OF(__VA_ARGS__))
+/* Appends a detail whose first byte may come from a server or a user, so that it is not read as a phrase. */
+void phrase_add_detail(struct text *t, uint32_t version, const char *detail);
 
 /* The sentence of a message. */
 const char *phrase_show(const char *message, char buffer[PHRASE_SHOWN_SIZE]);

@@ -87,11 +87,14 @@ static enum fsm_code take_result(struct fsm_apply *a, struct fsm_cluster *cluste
     for (uint8_t i = 0; i < c->servers_n; i++) mark(cluster, c->servers[i].name, &c->servers[i].difference);
     FSM_TEXT_SET(cluster->verify.report, c->report);
     if (is_end && c->state == VERIFY_SAME && cluster->verify.table[0] == '\0') fsm_doubt_note_verified(cluster);
+    char buffer[FSM_TEXT_SIZE];
+    struct text result = TEXT_ON(buffer);
+    phrase_add_detail(&result, a->state->version, c->text);
     if (is_end) {
-        end(a, cluster, c->state, c->text);
+        end(a, cluster, c->state, buffer);
     } else {
         fsm_event_add(a, cluster, "verify.found");
-        text_add(&a->event, c->text);
+        text_add(&a->event, buffer);
     }
     return FSM_OK;
 }

@@ -41,7 +41,7 @@ void alarm_write(const struct alarm *a, uint32_t version, struct fsm_cmd_event *
     if (a->cluster[0] == '\0') PHRASE_ADD(&t, version, alarm, severity, cause, a->name);
     else if (a->name[0] == '\0') PHRASE_ADD(&t, version, alarm, severity, cause, a->cluster);
     else PHRASE_ADD(&t, version, alarm_in, severity, cause, a->cluster, a->name);
-    text_add(&t, a->text);
+    phrase_add_detail(&t, version, a->text);
     (void)TEXT_COPY(event->evidence, t.cut ? a->text : "");
 }
 

@@ -181,7 +181,7 @@ static void give_up(struct work *w, uint8_t server, const char *why)
     else WORK_SAY(w, &reason, link_not_dropped, work_name(w, server));
     bool is_of_verb = server < FSM_SERVERS_MAX && why == w->in->outcomes[server].error;
     if (is_of_verb) work_say_cause(w, server, &reason);
-    text_add(&reason, why);
+    phrase_add_detail(&reason, w->in->state->version, why);
 }
 
 static bool drains(const struct work *w, const struct fsm_channel *channel)

@@ -99,7 +99,9 @@ static bool have_spread(const struct work *w, const char *gtids)
 static void end_prepare(struct work *w, enum fsm_step next, const struct verb_own *own, const char *obstacle)
 {
     struct fsm_cmd_plan_step *step = work_advance(w, next);
-    TEXT_FORMAT(step->reason, "%s%s", own->statement, obstacle);
+    struct text reason = TEXT_ON(step->reason);
+    phrase_add_detail(&reason, w->in->state->version, own->statement);
+    text_add(&reason, obstacle);
     (void)TEXT_COPY(step->target, has_domains(w) ? own->after : own->gtids);
 }
 

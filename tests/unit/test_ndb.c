@@ -4,8 +4,10 @@
 
 #include "config/config.h"
 #include "fsm/kind.h"
+#include "fsm/version.h"
 #include "mysql/ndb/module.h"
 #include "plan/ndb/ndb.h"
+#include "plan/rules/kind.h"
 #include "tests/unit/proto_fixture.h"
 
 enum { CLUSTERS_N = 4 };
@@ -259,6 +261,26 @@ static void a_sink_is_replaced_only_when_the_data_nodes_have_dropped_it(void **s
     assert_int_equal(route("ab", "sink-gone", 0).to, 1);
 }
 
+static void the_error_of_a_route_makes_no_code(void **state)
+{
+    static struct plan_update update;
+    static struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    (void)state;
+    set_up_ring("ab", false);
+    struct ndb_choice choice = choose("ab");
+    begin(&choice);
+    assert_int_equal(step(STEP_REVOKE, STEP_REPOINT, 0), FSM_OK);
+    x->state->version = FSM_VERSION_CODES;
+    w.plan = fsm_plan_find(x->state, w.cluster->plan);
+    w.update = &update;
+    in.outcomes = outcomes;
+    outcomes[choice.to] = (struct verb_outcome){.kind = VERB_ROUTE, .token = w.plan->token, .step = STEP_REPOINT,
+                                                .state = VERB_STATE_FAILED, .error = "\036would_mix\035"};
+    plan_kind_route.step(&w);
+    assert_false(phrase_has(update.command.u.plan_end.reason, PHRASE_would_mix));
+    assert_string_equal(phrase_detail(OF_PLAN, update.command.u.plan_end.reason), "?\036would_mix\035");
+}
+
 static void each_source_is_tried_once_at_a_gap(void **state)
 {
     (void)state;
@@ -391,6 +413,7 @@ int main(void)
         TEST(the_reader_that_is_behind_fetches_once),
         TEST(the_state_refuses_a_second_route_and_other_plans),
         TEST(a_sink_is_replaced_only_when_the_data_nodes_have_dropped_it),
+        TEST(the_error_of_a_route_makes_no_code),
         TEST(each_source_is_tried_once_at_a_gap),
         TEST(a_mesh_with_forwarded_epochs_is_not_moved),
         TEST(the_check_refuses_forwarded_epochs_in_a_mesh),

@@ -7,7 +7,9 @@
 
 #include <cmocka.h>
 
+#include "fsm/phrase.h"
 #include "fsm/verify.h"
+#include "fsm/version.h"
 #include "plan/rules/choose.h"
 #include "plan/verify.h"
 #include "plan_world.h"
@@ -167,12 +169,27 @@ static void a_backup_that_differs_gives_way_to_a_replica_that_is_near(void **sta
     assert_int_equal(choose_candidate(&work, DB2, all), DB2);
 }
 
+/* It may begin with the name of a table, or the error of a server. */
+static void the_text_of_a_result_makes_no_code(void **state)
+{
+    (void)state;
+    static const enum fsm_verify_act acts[] = {VERIFY_ACT_FOUND, VERIFY_ACT_END};
+    w->state->version = FSM_VERSION_CODES;
+    assert_int_equal(ASK(.act = VERIFY_ACT_BEGIN), FSM_OK);
+    for (size_t i = 0; i < ARRAY_LEN(acts); i++) {
+        assert_int_equal(ASK(.act = acts[i], .state = VERIFY_SAME, CURRENT, .text = "\036errant\035"), FSM_OK);
+        assert_false(phrase_has(fsm_event_at(w->state, w->state->events_n - 1)->text, PHRASE_errant));
+    }
+    assert_string_equal(PHRASE_SHOWN(shop->verify.text), "?\036errant\035");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_result_counts_for_its_run_and_its_master_only),
+        TEST(the_text_of_a_result_makes_no_code),
         TEST(version_one_has_no_verifications),
         TEST(the_schedule_counts_from_the_last_run_over_all_tables),
         TEST(servers_that_are_left_out_or_not_repaired),
