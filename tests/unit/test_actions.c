@@ -340,7 +340,7 @@ static void actions_of_a_healthy_cluster(void **state)
     assert_action("cluster resume", "", "shop is not paused", "");
     assert_action("ack", "", "shop is not braked", "");
     assert_action("server add", "", "no new host waits", "");
-    assert_action("server rejoin", "db2", "db2 is not quarantined", "");
+    assert_action("server rejoin", "db2", "db2: it is not quarantined", "");
     assert_action("server rebuild", "db1", "db1: it is the master", "");
     assert_action("server cancel", "db3", "no job runs on db3", "");
     shop->paused = shop->is_braked = true;
