@@ -24,7 +24,7 @@ components:
     failure:
       type: object
       additionalProperties: true
-      required: [error]
+      required: [error, code]
       properties:
         error: {type: string}
         code: {type: string}
@@ -65,6 +65,14 @@ components:
         candidates: {type: array, items: {$ref: "#/components/schemas/candidate"}}
         findings: {type: array, items: {$ref: "#/components/schemas/finding"}}
         sql: {type: array, items: {$ref: "#/components/schemas/statements"}}
+        step_details: {type: array, items: {$ref: "#/components/schemas/step_detail"}}
+    step_detail:
+      type: object
+      required: [code, label, text]
+      properties:
+        code: {type: string, nullable: true}
+        label: {type: string}
+        text: {type: string}
     candidate:
       type: object
       required: [server, rank, reason]
@@ -638,7 +646,7 @@ components:
     host_run:
       type: object
       nullable: true
-      required: [id, user, cluster, host, dry_run, state, exit_code, output, cut]
+      required: [id, user, cluster, host, dry_run, state, exit_code, output, cut, steps_done, steps_total]
       properties:
         id: {type: string}
         user: {type: string}
@@ -649,6 +657,8 @@ components:
         exit_code: {type: integer, nullable: true}
         output: {type: string}
         cut: {type: boolean}
+        steps_done: {type: integer}
+        steps_total: {type: integer}
 paths:
   /v1/status:
     get:
