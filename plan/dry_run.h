@@ -1,5 +1,5 @@
 /* The labels with which a line of a dry run may begin. The API gives such a line the code of its label
- * (manager/http/steps.c), so write them only by these names. The rest of a line is free text. */
+ * (manager/ops/steps.c), so write them only by these names. The rest of a line is free text. */
 #ifndef REGENT_PLAN_DRY_RUN_H
 #define REGENT_PLAN_DRY_RUN_H
 

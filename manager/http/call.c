@@ -2,7 +2,7 @@
 #include "manager/http/call.h"
 
 #include "lib/clock.h"
-#include "manager/http/steps.h"
+#include "manager/ops/steps.h"
 
 enum { JOB_MS = 120000 }; /* A proxy may end a request that takes longer. */
 

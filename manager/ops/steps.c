@@ -1,5 +1,5 @@
-/* The codes of the steps of a dry run: steps.h. They are added here, so that those of an older leader have them too. */
-#include "manager/http/steps.h"
+/* The codes of the steps of a dry run: steps.h. The API adds them last, so also for an older leader. */
+#include "manager/ops/steps.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* The steps of a dry run with codes, for a client that shows a warning differently from the rest. */
-#ifndef REGENT_MANAGER_HTTP_STEPS_H
-#define REGENT_MANAGER_HTTP_STEPS_H
+#ifndef REGENT_MANAGER_OPS_STEPS_H
+#define REGENT_MANAGER_OPS_STEPS_H
 
 #include <jansson.h>
 
