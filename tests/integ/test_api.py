@@ -479,7 +479,7 @@ def test_maintenance_does_what_its_dry_run_says(scene):
     assert ask("on", "db2")[0] == 200 and group.status_now()["ackers"] == ["db3"]
     status, dry = ask("on", "db3", dry_run=True)
     assert status == 409 and "all commits would wait" in dry["error"], dry
-    assert ask("on", "db3") == (409, {"result": "unsafe", "error": dry["error"], "code": "unsafe"})
+    assert ask("on", "db3") == (409, {"result": "unsafe", "error": dry["error"], "code": "unsafe", "maintenance": None})
     reason = dry["error"].removeprefix("refused by a safety rule: ")
     wait_for("the list has the same reason", 10, lambda: action("maintenance on", "db3")["reason"] == reason)
     assert action("maintenance off", "db2")["possible"]
