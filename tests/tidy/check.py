@@ -15,6 +15,7 @@ import sys
 import tempfile
 
 import layers
+import links
 import messages
 import words
 
@@ -435,6 +436,7 @@ def check_tree(root, build=None):
         check_opening(path, text, found)
     check_libraft(root, found)
     words.check(root, found)
+    links.check(root, list(c_files(root)), found)
     messages.check_web(root, found)
     if build:
         check_symbols(build, found)
@@ -506,14 +508,14 @@ def run_on(files):
 
 def selftest():
     bad = 0
-    broken = {**BROKEN, **layers.BROKEN, **messages.BROKEN, **words.BROKEN}
+    broken = {**BROKEN, **layers.BROKEN, **links.BROKEN, **messages.BROKEN, **words.BROKEN}
     for rule, files in broken.items():
         lines = run_on(files)
         rules = {line.split(": ")[1] for line in lines}
         if rules != {rule.strip()}:
             bad += 1
             print(f"selftest: {rule.strip()}: found {lines or 'nothing'}")
-    lines = run_on({**CLEAN, **layers.CLEAN, **messages.CLEAN, **words.CLEAN})
+    lines = run_on({**CLEAN, **layers.CLEAN, **links.CLEAN, **messages.CLEAN, **words.CLEAN})
     if lines:
         bad += 1
         print(f"selftest: a clean tree: found {lines}")
