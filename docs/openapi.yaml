@@ -169,6 +169,24 @@ components:
         agent: {$ref: "#/components/schemas/agent"}
         codes: {type: array, items: {type: string}}
         fields: {type: object}
+    server_facts:
+      type: object
+      required: [cluster, server, answers, age_ms, facts]
+      properties:
+        cluster: {type: string}
+        server: {type: string}
+        answers: {type: boolean}
+        age_ms: {type: integer, nullable: true}
+        facts: {type: array, items: {$ref: "#/components/schemas/fact"}}
+    fact:
+      type: object
+      additionalProperties: true
+      required: [group, key, label, text]
+      properties:
+        group: {type: string}
+        key: {type: string}
+        label: {type: string}
+        text: {type: string}
     node:
       type: object
       required: [name, role, id, address]
@@ -1401,6 +1419,26 @@ paths:
           description: Done.
           content:
             application/json: {schema: {$ref: "#/components/schemas/receipt"}}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/server/show:
+    get:
+      operationId: server_show
+      x-role: viewer
+      summary: "show version, positions, threads, errors and settings"
+      parameters:
+        - name: cluster
+          in: query
+          required: true
+          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+        - name: server
+          in: query
+          required: true
+          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+      responses:
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/server_facts"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/server/trust:
     post:

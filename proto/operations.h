@@ -303,6 +303,11 @@ COMMAND(PLAIN, "server move", "CLUSTER SERVER ADDR", "give a server another addr
         .op = CLIENT_SERVER_CHANGE, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER, P_ADDRESS},
         .sets = {SET(act, SERVER_ACT_MOVE)})
 
+READ(SERVER_SHOW, 50, OP_SERVER, answer_server_show)
+COMMAND(SHOW(render_server), "server show", "CLUSTER SERVER", "show version, positions, threads, errors and settings",
+        "Of a server that is down, as it was last read. Disk and binary log need an agent.",
+        .op = CLIENT_SERVER_SHOW, .role = USER_VIEWER, .needs = {P_CLUSTER, P_SERVER}, .schema = "server_facts")
+
 CHANGE(SERVER_TRUST, 20, OP_SERVER | OP_NEEDS_MASTER | OP_NEEDS_READING, answer_trust, say_trusted)
 COMMAND(PLAIN, "server trust", "CLUSTER SERVER", "end the quarantine of a server, or a doubt",
         "You vouch that it has every row of its master and keeps all that comes: it may acknowledge again, and be "

@@ -30,6 +30,8 @@ static const struct schema {
                "durable:boolean? lag_ms:integer? gtid? read_only:boolean? version? source? receiver? applier? "
                "other_channels:other_channel[] acker:boolean semi_sync:boolean? | uuid delay_s:integer job:job "
                "agent:agent codes[] fields:object"},
+    {"server_facts", "cluster server answers:boolean age_ms:integer? facts:fact[]"},
+    {"fact", "group key label text ..."}, /* "value" is a text, a number or a boolean. */
     {"node", "name role id:integer address | health reason"},
     {"other_channel", "name source receiver applier"},
     {"brake", "name text"},

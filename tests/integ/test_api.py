@@ -433,6 +433,16 @@ def test_cluster_is_run_by_the_api(scene):
             named = {name.removesuffix("_bucket") for name in re.findall(r"regent_\w+", f.read())}
         assert named == families if path.endswith(".md") else named <= families, path
 
+    for server in (stage.cluster.master, stage.cluster.backup):
+        said = api.ask(follower, f"/v1/server/show?cluster=shop&server={server.name}", role="viewer")[1]
+        facts = {fact["key"]: fact["value"] for fact in said["facts"]}
+        assert said["answers"] and facts["connections"] >= 3 and facts["agent"] == "none"
+        assert abs(facts["uptime_s"] - int(server.status("Uptime"))) <= 5
+        for name in ("version", "server_id", "read_only", "log_bin"):
+            assert facts[name] == server.value(f"@@{name}"), name
+        assert facts.get("io_thread") == (None if server is stage.cluster.master else "running")
+    assert re.search(r"\nReplication\n(  .*\n)*  SQL thread +running", group.regent("server", "show", "shop", "db2")[1])
+
     def history(manager):
         said = api.ask(manager, "/v1/history?cluster=shop&server=db3")[1]
         return sum(n or 0 for n in said["commits"]), max(n or 0 for n in said["connections"])
