@@ -126,7 +126,13 @@ $(B)/gen/version: $(if $(filter $(VERSION),$(file <$(B)/gen/version)),,new_versi
 	@mkdir -p $(@D) && echo $(VERSION) >$@
 $(patsubst %.c,$(B)/obj/%.o,$(shell grep -l REGENT_VERSION $(SRCS) $(call sources,agent cmd))): $(B)/gen/version
 
-$(B)/obj/manager/http/pages.o: $(wildcard web/dist/*)
+# For the dashboard, which shows it: each page behind a form feed and its path.
+$(B)/gen/manual.txt: $(sort $(wildcard docs/*.md $(patsubst %,docs/%/*.md,start operate reference)))
+	@mkdir -p $(@D)
+	$(call short,GEN)for page in $(^:docs/%=%); do printf '\f%s\n' $$page; cat docs/$$page; done >$@
+
+$(B)/obj/manager/http/pages.o: $(wildcard web/dist/*) $(B)/gen/manual.txt
+$(B)/obj/manager/http/pages.o: private CPPFLAGS += -Wa,-I$(B)/gen
 $(B)/obj/deploy/configure/script.o: $(wildcard deploy/script/*)
 
 $(LIB): $(OBJS)

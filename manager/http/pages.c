@@ -8,15 +8,16 @@
 
 #include "lib/base/text.h"
 
-/* X(name, path of the URL, file in web/dist, type) */
+/* X(name, path of the URL, file, type). The Makefile makes manual.txt. */
 #define FILES(X)                                                                                                      \
-    X(page_html, "/", "index.html", "text/html; charset=utf-8")                                                       \
-    X(page_script, "/app.js", "app.js", "text/javascript; charset=utf-8")                                             \
-    X(page_style, "/app.css", "app.css", "text/css; charset=utf-8")                                                   \
-    X(page_icon, "/icon.svg", "icon.svg", "image/svg+xml")
+    X(page_html, "/", "web/dist/index.html", "text/html; charset=utf-8")                                              \
+    X(page_script, "/app.js", "web/dist/app.js", "text/javascript; charset=utf-8")                                    \
+    X(page_style, "/app.css", "web/dist/app.css", "text/css; charset=utf-8")                                          \
+    X(page_icon, "/icon.svg", "web/dist/icon.svg", "image/svg+xml")                                                   \
+    X(page_manual, "/manual.txt", "manual.txt", "text/plain; charset=utf-8")
 
 #define X(name, path, file, type)                                                                                     \
-    __asm__(".pushsection .rodata\n" #name ": .incbin \"web/dist/" file "\"\n" #name "_end:\n.popsection");           \
+    __asm__(".pushsection .rodata\n" #name ": .incbin \"" file "\"\n" #name "_end:\n.popsection");                    \
     __attribute__((visibility("hidden"))) extern const char name[], name##_end[];
 FILES(X)
 #undef X

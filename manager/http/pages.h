@@ -4,7 +4,7 @@
 
 #include "manager/http/http.h"
 
-enum { PAGES_N = 4 };
+enum { PAGES_N = 5 };
 
 /* Each file is compressed when it is first asked for. All zero at the start. */
 struct pages {

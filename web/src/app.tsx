@@ -15,6 +15,7 @@ import { HostsPage } from "./pages/hosts";
 import { IncidentPage, IncidentsPage } from "./pages/incidents";
 import { LoginPage } from "./pages/login";
 import { ManagersPage } from "./pages/managers";
+import { ManualPage } from "./pages/manual";
 import { ScalePage } from "./pages/scale";
 import { Missing, Note } from "./parts/basics";
 import { Dialogues } from "./parts/dialogue";
@@ -28,6 +29,7 @@ const PAGES = [
     ["scale", "Scale"],
     ["managers", "Managers"],
     ["configure", "New Cluster"],
+    ["manual", "Manual"],
 ] as const;
 
 function readPath(): string[] {
@@ -49,7 +51,8 @@ function usePath(): string[] {
     return path;
 }
 
-function Page({ path: [page, name, server] }: { path: string[] }) {
+function Page({ path }: { path: string[] }) {
+    const [page, name, server] = path;
     if (page === "clusters") return name ? <ClusterPage key={name} name={name} chosen={server} /> : <ClustersPage />;
     if (page === "incidents") return name ? <IncidentPage id={Number(name)} /> : <IncidentsPage />;
     if (page === "events") return <EventsPage />;
@@ -57,6 +60,7 @@ function Page({ path: [page, name, server] }: { path: string[] }) {
     if (page === "scale") return <ScalePage />;
     if (page === "managers") return <ManagersPage />;
     if (page === "configure") return <ConfigurePage />;
+    if (page === "manual") return <ManualPage path={path.slice(1)} />;
     return <Missing>There is no such page.</Missing>;
 }
 
