@@ -5,7 +5,7 @@
 #   make CC=clang   with clang
 #   make V=1        print the commands, not one short line a file
 #   make B=DIR      build into DIR
-#   make install    PREFIX=/usr/local DESTDIR=; make uninstall (docs/install.md)
+#   make install    PREFIX=/usr/local DESTDIR=; make uninstall (docs/start/install.md)
 #   make check      all tests that need no server, and the linters: for use after each small step
 #   make test       also the tests on real servers; `make test-full` also their variants, other builds, a benchmark
 #   make test-versions [MYSQL_VERSIONS="8.0.33 8.4.2"]   all tests of MySQL on each of these (needs micromamba)
@@ -17,8 +17,8 @@
 #   make soak, jepsen-mutant                        faults on real servers (jepsen/jepsen.mk)
 #   make model      the protocol, searched exhaustively within bounds (tests/model/README.md)
 #   make demo       the main job, live (README.md); make bench-failover [SCENARIO=...] [RUNS=n]
-#   make demo-ring, bench-ring, test-channels       channels between clusters (docs/channels.md)
-#   make demo-ring FLAVOUR=ndb, bench-ndb, test-ndb  the same for NDB; they need NDB_HOME (docs/ndb.md)
+#   make demo-ring, bench-ring, test-channels       channels between clusters (docs/operate/channels.md)
+#   make demo-ring FLAVOUR=ndb, bench-ndb, test-ndb  the same for NDB; they need NDB_HOME (docs/operate/ndb.md)
 #   make demo-haproxy, bench-api                    a writer behind HAProxy; the cost of streams and checks
 #   make demo-deploy                                five bare hosts become a verified cluster (deploy/demo.mk)
 #   make web, bench-web                             the dashboard (web/web.mk)

@@ -136,5 +136,6 @@ unsigned config_line_of(const struct yaml_file *file, const char *section, const
 }
 
 const struct schema_type config_type_probe = {.kind = SCHEMA_DURATION, .min_ms = 20, .max_ms = 60000};
-/* Not below 1 s: followers hear a heartbeat each 250 ms, and silence is judged by four of them (docs/design.md). */
+/* Not below 1 s: followers hear a heartbeat each 250 ms, and silence is judged by four of them
+ * (docs/internals/design.md). */
 const struct schema_type config_type_timeout = {.kind = SCHEMA_DURATION, .min_ms = 1000, .max_ms = 600000};

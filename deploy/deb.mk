@@ -1,4 +1,4 @@
-# make deb: the Debian package, in build/deb (debian/, docs/install.md).
+# make deb: the Debian package, in build/deb (debian/, docs/start/install.md).
 
 .PHONY: deb
 

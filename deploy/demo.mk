@@ -1,5 +1,5 @@
 # make demo-deploy [SUITE=trixie] [FLAVOUR=mysql [TREE=DIR]] [DEB=FILE]: five bare hosts of this machine become a
-# verified cluster (deploy/demo/deploy, docs/deploy.md). It needs root.
+# verified cluster (deploy/demo/deploy, docs/start/deploy.md). It needs root.
 
 .PHONY: demo-deploy
 

@@ -1,4 +1,5 @@
-# The service by which the dashboard adds a host (docs/dashboard.md). A small program of its own, since it runs as root.
+# The service by which the dashboard adds a host (docs/operate/dashboard.md). A small program of its own, since it
+# runs as root.
 
 HOST_ADD_OBJS := $(B)/obj/cmd/regent-host-add/main.o
 

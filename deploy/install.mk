@@ -1,4 +1,4 @@
-# make install [PREFIX=/usr/local] [DESTDIR=], make uninstall: what users and packages get (docs/install.md).
+# make install [PREFIX=/usr/local] [DESTDIR=], make uninstall: what users and packages get (docs/start/install.md).
 # Single directories can be set as GNU names them: sbindir, mandir, ...
 
 PREFIX ?= /usr/local
@@ -18,7 +18,7 @@ override demodir = $(abspath $(bindir)/../libexec/regent)
 PAGES := $(B)/regent.1 $(B)/regentd.8 $(B)/regentd.yaml.5 $(B)/regent-cluster.yaml.5 docs/regent-jepsen.1 \
     docs/regent-notify.1 docs/regent-agent.8 $(B)/regent-agent.yaml.5
 UNITS := $(B)/regentd.service $(B)/regent-agent.service $(B)/regent-host-add.socket $(B)/regent-host-add@.service
-# Links to regent, which acts by the name that it is called by (docs/scripts.md).
+# Links to regent, which acts by the name that it is called by (docs/reference/scripts.md).
 OLD_SCRIPTS := $(addsuffix .sh,status repl-status start-repl stop-repl failover-repl start-mysqld stop-mysqld \
     start-slave stop-slave)
 COMPLETIONS := $(B)/regent.bash $(B)/regent.zsh
@@ -26,7 +26,7 @@ EXAMPLES := $(wildcard docs/*.example)
 CONNECTIONS := $(filter-out %_test.yml, \
     $(wildcard $(patsubst %,deploy/%/*,haproxy proxysql mysqlrouter prometheus grafana)))
 # The demo makes its accounts by the page. It has a copy, for documentation may be compressed or left out.
-DEMO_FILES := $(wildcard deploy/demo/*.py) $(B)/tests/tools/writer docs/accounts.md
+DEMO_FILES := $(wildcard deploy/demo/*.py) $(B)/tests/tools/writer docs/reference/accounts.md
 HARNESS_SCRIPTS := jepsen/run jepsen/lab/host jepsen/stage/fetch-mysql jepsen/stage/build-ndb
 HARNESS_FILES := $(HARNESS_SCRIPTS) deploy/regentd.service.in deploy/regent-agent.service.in \
     deploy/script/ssh.sh jepsen/lab/remote_look.sh $(wildcard deploy/haproxy/*) \
@@ -38,16 +38,16 @@ HARNESS_FILES := $(HARNESS_SCRIPTS) deploy/regentd.service.in deploy/regent-agen
 $(B)/regentd.8: $(B)/regentd
 	$(call short,MAN)$< --man >$@
 
-$(B)/regentd.yaml.5: deploy/config-page $(B)/gen/version docs/config.md docs/regentd.yaml.example
+$(B)/regentd.yaml.5: deploy/config-page $(B)/gen/version docs/reference/config.md docs/regentd.yaml.example
 	@mkdir -p $(@D)
 	$(call short,MAN)$< regentd.yaml regentd.yaml 'configuration of a manager of Regent' $(VERSION) $(lastword $^) >$@
 
-$(B)/regent-cluster.yaml.5: deploy/config-page $(B)/gen/version docs/config.md docs/cluster.yaml.example
+$(B)/regent-cluster.yaml.5: deploy/config-page $(B)/gen/version docs/reference/config.md docs/cluster.yaml.example
 	@mkdir -p $(@D)
 	$(call short,MAN)$< regent-cluster.yaml 'Cluster files' 'declaration of a cluster for Regent' $(VERSION) \
 	    $(lastword $^) >$@
 
-$(B)/regent-agent.yaml.5: deploy/config-page $(B)/gen/version docs/config.md docs/agent.yaml.example
+$(B)/regent-agent.yaml.5: deploy/config-page $(B)/gen/version docs/reference/config.md docs/agent.yaml.example
 	@mkdir -p $(@D)
 	$(call short,MAN)$< regent-agent.yaml agent.yaml 'configuration of an agent of Regent' $(VERSION) $(lastword $^) >$@
 
@@ -71,7 +71,7 @@ INSTALLED = $(B)/regent:$(bindir)/regent $(B)/regentd:$(sbindir)/regentd \
     $(foreach f,$(HARNESS_FILES),$(f):$(demodir)/$(f)) \
     $(foreach e,$(EXAMPLES),$(e):$(docdir)/examples/$(notdir $(e:.example=))) \
     $(foreach c,$(CONNECTIONS),$(c):$(docdir)/examples/$(c:deploy/%=%)) \
-    $(foreach d,$(wildcard docs/*.md) docs/openapi.yaml,$(d):$(docdir)/$(notdir $(d)))
+    $(foreach d,$(wildcard docs/*.md docs/*/*.md) docs/openapi.yaml,$(d):$(docdir)/$(d:docs/%=%))
 PROGRAMS := $(B)/regent $(B)/regentd $(B)/regent-agent $(B)/regent-notify $(B)/tests/tools/writer $(B)/stall.so \
     $(B)/regent-host-add $(HARNESS_SCRIPTS)
 

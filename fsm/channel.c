@@ -64,7 +64,7 @@ static enum fsm_code check_end(const struct fsm_state *state, const char *name, 
         return REFUSE(why, FSM_NOT_FOUND, "there is no cluster \"%s\": regent cluster add first", name);
     if (cluster >= state->clusters + FSM_RING_PLACES) {
         return REFUSE(why, FSM_FULL, "only the first %d clusters of a group can have channels, and %s is a later one: "
-                      "see docs/limits.md", FSM_RING_PLACES, name);
+                      "see docs/reference/limits.md", FSM_RING_PLACES, name);
     }
     if (fsm_cluster_is_managed(cluster)) return FSM_OK;
     return REFUSE(why, FSM_INVALID, "%s is not enrolled yet: see regent status", name);

@@ -1,4 +1,5 @@
-/* Channels between clusters: finders, and the rules for their declaration. PURE. Rules R1 to R4: docs/design.md. */
+/* Channels between clusters: finders, and the rules for their declaration. PURE. Rules R1 to R4:
+ * docs/internals/design.md. */
 #ifndef REGENT_FSM_CHANNEL_H
 #define REGENT_FSM_CHANNEL_H
 

@@ -1,6 +1,6 @@
 /* The end of REVOKE: checks that every listed reign is fenced, and the choice of the candidate. PURE.
  *
- * This check makes a failover safe, or refuses it. A3, A4, A8, F1, F2: docs/design.md. */
+ * This check makes a failover safe, or refuses it. A3, A4, A8, F1, F2: docs/internals/design.md. */
 #include "lib/base/mutant.h"
 #include "fsm/fencing.h"
 #include "fsm/kinds/kind_parts.h"

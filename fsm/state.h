@@ -1,7 +1,7 @@
 /* The replicated state: what the managers agree on.
  *
  * PURE: open structs of fixed size, no pointers, so that state can be copied, compared and snapshotted.
- * Only fsm_apply() (fsm/apply.h) changes it. Words, and rules A1-A9, F1-F5, S1-S6: docs/design.md. */
+ * Only fsm_apply() (fsm/apply.h) changes it. Words, and rules A1-A9, F1-F5, S1-S6: docs/internals/design.md. */
 #ifndef REGENT_FSM_STATE_H
 #define REGENT_FSM_STATE_H
 
@@ -114,7 +114,7 @@ enum {
 
 #define FSM_PLAN_STATES(X) X(RUNNING, running) X(FINISHED, finished) X(FAILED, failed) X(ABORTED, aborted)
 
-/* The fence layer that a promotion rests on (docs/design.md). */
+/* The fence layer that a promotion rests on (docs/internals/design.md). */
 #define FSM_FENCES(X)                                                                                                  \
     X(F1_ACKS_REVOKED, acks-revoked) /* F1 */                                                                         \
     X(F2_CLOSED, closed)             /* F2: it is read-only without clients, or its process is gone */                \

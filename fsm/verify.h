@@ -1,4 +1,4 @@
-/* Verifications: comparisons of the replicas' data with the master's (docs/verify.md). PURE. Since version 2.
+/* Verifications: comparisons of the replicas' data with the master's (docs/operate/verify.md). PURE. Since version 2.
  *
  * The state holds the running or the last one of each cluster, and for each server whether its data is known to differ.
  * The work is the leader's (manager/verifier.h). */

@@ -1,1 +1,1 @@
-"""The failure harness: docs/harness.md."""
+"""The failure harness: docs/internals/harness.md."""

@@ -1,4 +1,4 @@
-# The failure harness (docs/harness.md).
+# The failure harness (docs/internals/harness.md).
 #
 #   make soak [CYCLES=100] [SEED=n] [FLAVOUR=mysql]        single faults, even over the roles
 #   make jepsen-mutant [MUTANT=name] [TIME=10m] [SEED=n]   a run with a rule taken out; it must fail

@@ -5,7 +5,8 @@
  * - A program is killed after the device's time limit: UNKNOWN. It fails, or the host stays on: FAILED.
  * - `off` fails because the host is off already, as some devices have it: DONE when `status` says so in words.
  * - The manager no longer leads, or the plan has left its step: the program is killed. The manager dies or is frozen:
- *   manager/hooks/guard.h kills it. A device takes no token, so what was sent to it still acts (docs/fencing.md).
+ *   manager/hooks/guard.h kills it. A device takes no token, so what was sent to it still acts
+ *   (docs/operate/fencing.md).
  * Loop thread only. */
 #ifndef REGENT_MANAGER_DEVICES_H
 #define REGENT_MANAGER_DEVICES_H

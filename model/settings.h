@@ -1,7 +1,7 @@
 /* The settings of a database server that Regent writes or judges, each with its reason. PURE.
  *
  * The configurator's option file, the agent's, the enrolment and `regent cluster check` take them from this table.
- * docs/servers.md has the longer reasons. */
+ * docs/reference/servers.md has the longer reasons. */
 #ifndef REGENT_MODEL_SETTINGS_H
 #define REGENT_MODEL_SETTINGS_H
 

@@ -180,7 +180,7 @@ struct verb_own {
 };
 
 /* The result of the last verb asked of a server under a plan step. FAILED: it had no effect, or a known effect other
- * than the intended one. UNKNOWN: the session was lost; the state must be re-read (docs/design.md). */
+ * than the intended one. UNKNOWN: the session was lost; the state must be re-read (docs/internals/design.md). */
 struct verb_outcome {
     enum verb_kind kind; /* VERB_none: nothing asked yet. */
     uint64_t token;

@@ -2,7 +2,7 @@
  *
  * PURE data. Filled by manager/observe.c from probes, the readings of verbs and the reports of other managers. It is
  * the only source of facts about servers for plan/rules/diagnose.c and the kinds of plans. Observations are never
- * replicated; decisions are (docs/design.md). */
+ * replicated; decisions are (docs/internals/design.md). */
 #ifndef REGENT_MODEL_VIEW_H
 #define REGENT_MODEL_VIEW_H
 

@@ -1,4 +1,5 @@
-/* The accounts that Regent needs on the servers of a cluster (docs/accounts.md). PURE: writes text, reads results. */
+/* The accounts that Regent needs on the servers of a cluster (docs/reference/accounts.md). PURE: writes text, reads
+ * results. */
 #ifndef REGENT_MYSQL_ACCOUNTS_H
 #define REGENT_MYSQL_ACCOUNTS_H
 

@@ -9,7 +9,7 @@
 /* --- ring_report.c --- */
 
 struct channel_report {
-    const char *state;  /* A static word: docs/channels.md. */
+    const char *state;  /* A static word: docs/operate/channels.md. */
     bool is_well;
     const char *source; /* The server that it reads; "": none. Borrowed from the state. */
     const char *sink;   /* The server that reads. Likewise. */

@@ -1,4 +1,4 @@
-/* Diagnosis: from evidence to verdict. PURE. The table of docs/design.md, one row a rule, one test a row. */
+/* Diagnosis: from evidence to verdict. PURE. The table of docs/internals/design.md, one row a rule, one test a row. */
 #ifndef REGENT_PLAN_DIAGNOSE_H
 #define REGENT_PLAN_DIAGNOSE_H
 

@@ -27,7 +27,7 @@ struct plan_input {
     int64_t lease_ms;                    /* How long it has known the present token and phase of the lease. */
     uint64_t uncounted_ms;               /* How long this manager has known the present cluster->counted. */
     struct wall wall;                    /* For the commands' time. */
-    bool may_act; /* False in a round of clock doubt (docs/design.md): diagnose, do not act. */
+    bool may_act; /* False in a round of clock doubt (docs/internals/design.md): diagnose, do not act. */
     uint64_t random[FSM_SERVERS_MAX][2]; /* Fresh random numbers, for identities. */
 };
 

@@ -1,5 +1,5 @@
-/* The leader's decisions about verifications (docs/verify.md): when one is due, which servers take part, and whether a
- * replica that differs may be changed. PURE. */
+/* The leader's decisions about verifications (docs/operate/verify.md): when one is due, which servers take part, and
+ * whether a replica that differs may be changed. PURE. */
 #ifndef REGENT_PLAN_VERIFY_H
 #define REGENT_PLAN_VERIFY_H
 

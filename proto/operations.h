@@ -52,7 +52,8 @@ COMMAND(SHOW(render_actions), "actions", "CLUSTER", "list what can be done now, 
 
 READ(ALARM_LIST, 41, 0, answer_alarms)
 COMMAND(SHOW(render_alarms), "alarm list", "", "list the open alarms",
-        "An alarm is raised when its cause has lasted for 10 s, and is resolved when that is over. See docs/hooks.md.",
+        "An alarm is raised when its cause has lasted for 10 s, and is resolved when that is over. See "
+        "docs/operate/hooks.md.",
         .op = CLIENT_ALARM_LIST, .role = USER_VIEWER, .schema = "alarms")
 
 READ(HISTORY, 42, OP_SERVER, answer_history)
@@ -101,7 +102,8 @@ TRIAL(MAINTENANCE_ON, 30, OP_ONE_NAME | OP_NEEDS_MASTER | OP_NEEDS_READING,
       answer_maintenance, answer_maintenance_applied, describe_maintenance_on)
 COMMAND(RUN(run_maintenance_on), "maintenance on", "[CLUSTER] NAME", "take a server, or a whole cluster, to work on it",
         "Needs --reason. NAME is a cluster or a server. An acker is replaced first, a master is switched over. With "
-        "exit code 0 the server may be stopped. Repeat the command to prolong the time. See docs/maintenance.md.",
+        "exit code 0 the server may be stopped. Repeat the command to prolong the time. See "
+        "docs/operate/maintenance.md.",
         .op = CLIENT_MAINTENANCE_ON, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_REASON},
         .takes = {P_SERVER, P_DRY_RUN, P_KILL_AFTER, P_ANYWAY, P_FOR, P_IN_PLACE}, .sets = {SET(for_s, 3600)},
         .end = END_OF_PREPARATION)
@@ -126,7 +128,7 @@ COMMAND(PLAIN, "note", "[CLUSTER] TEXT", "write a note into the events of a clus
 
 READ(LIMITS, 48, 0, answer_limits)
 COMMAND(SHOW(render_limits), "limits show", "", "show the limits of the group, and how much of each is used",
-        "LOWEST and CEILING are the values between which each can be set now. See docs/limits.md.",
+        "LOWEST and CEILING are the values between which each can be set now. See docs/reference/limits.md.",
         .op = CLIENT_LIMITS, .role = USER_VIEWER, .schema = "limits")
 
 CHANGE(LIMITS_SET, 49, 0, answer_limits_set, answer_limits_applied)
@@ -243,7 +245,7 @@ COMMAND(RUN(run_cluster_remove), "cluster remove", "CLUSTER", "stop managing a c
 COMMAND(RUN(run_pki_init), "pki init", "[NAME]", "make a CA for the certificates of a group",
         "The pki commands need no manager. The directory gets ca.crt, ca.key, an empty crl.pem and an index; what is "
         "issued lies beside them as NAME.crt and NAME.key. Moving the CA's key offline, rotation, revocation and the "
-        "use of another CA are described in docs/tls.md.",
+        "use of another CA are described in docs/operate/tls.md.",
         .takes = {P_DIR, P_DAYS})
 COMMAND(RUN(run_pki_issue), "pki issue", "ROLE NAME", "issue a key and a certificate",
         "ROLE is manager, agent or operator. Refused (exit code 5) when the name or the id has a current certificate.",
@@ -263,7 +265,8 @@ COMMAND(RUN(run_pki_show), "pki show", "", "list what was issued, with the days 
 COMMAND(PLAIN, "whoami", NULL, "show the user, its role, and the manager that answers", "",
         .role = USER_VIEWER, .schema = "user")
 COMMAND(RUN(run_api_token), "api token", "NAME ROLE", "make a token for a user of the HTTP API",
-        "ROLE is viewer, operator or admin. Prints the token, and the line for the file of users. See docs/api.md.")
+        "ROLE is viewer, operator or admin. Prints the token, and the line for the file of users. See "
+        "docs/reference/api.md.")
 
 COMMAND(RUN(run_log_dump), "log dump", "DIR", "print the log of a stopped manager, one line an entry",
         "DIR is its data_dir; no manager may run on it. The snapshot that its state begins with comes first, the node "
@@ -271,7 +274,7 @@ COMMAND(RUN(run_log_dump), "log dump", "DIR", "print the log of a stopped manage
 COMMAND(RUN(run_log_check), "log check", "DIR [DIR ...]", "check that the logs of stopped managers agree",
         "Compares the entries that the directories share, and the states that follow from them. The last line is "
         "'logs agree: N entries, digest X' (exit code 0) or 'differ at index N' (exit code 1) after what differs. See "
-        "docs/log.md.",
+        "docs/internals/log.md.",
         .args_max = 7)
 
 CHANGE(CLUSTER_PAUSE, 17, OP_CLUSTER | OP_PLAIN | OP_LEADS_OUT, answer_pause, say_paused)
@@ -325,7 +328,7 @@ COMMAND(RUN(run_server_rejoin), "server rejoin", "CLUSTER SERVER", "make a forme
 TRIAL(SERVER_ADD, 44, OP_CLUSTER | OP_NEEDS_MASTER | OP_NEEDS_READING, answer_add, say_server_changed, describe_add)
 COMMAND(PLAIN, "server add", "CLUSTER SERVER ADDR", "make a replica of a host with an agent",
         "The host needs only the agent and the server's package. It gets a copy of a donor, and follows the master. "
-        "Refused (exit code 5) without --anyway when it has databases. See docs/agent.md.",
+        "Refused (exit code 5) without --anyway when it has databases. See docs/operate/agent.md.",
         .op = CLIENT_SERVER_ADD, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER, P_ADDRESS},
         .takes = {P_WAIT, P_DRY_RUN, P_ANYWAY, P_FROM, P_DUMP, P_DISCARD_DATA},
         .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_ADDITION, .schema = "job")
@@ -372,7 +375,7 @@ COMMAND(RUN(run_server_rebuild), "backup restore", "CLUSTER SERVER NAME", "rebui
         .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_JOB, .schema = "job")
 
 COMMAND(RUN(run_repl_status), "repl-status", "", "old script: each replica with files, offsets and lag",
-        "This and the next commands also run under their names with .sh. See docs/scripts.md.",
+        "This and the next commands also run under their names with .sh. See docs/reference/scripts.md.",
         .takes = {P_ALL_HOSTS, P_IN_CLUSTER})
 COMMAND(RUN(run_start_repl), "start-repl", "", "old script: let -s HOST replicate from -m HOST again", "",
         .takes = {P_MASTER, P_SLAVE, P_IN_CLUSTER})
@@ -391,7 +394,7 @@ COMMAND(RUN(run_stop_slave), "stop-slave", "", "old script: as stop-mysqld, but 
 
 READ(CHANNEL_LIST, 34, 0, answer_channel_list)
 COMMAND(SHOW(render_ring), "ring status", "", "draw the channels between clusters, with the lag of each",
-        "With --json as channel list. See docs/channels.md.",
+        "With --json as channel list. See docs/operate/channels.md.",
         .op = CLIENT_CHANNEL_LIST)
 
 CHANGE(CHANNEL_SET, 35, OP_NEEDS_READING | OP_DRY_RUN, answer_channel, say_channels_set)
@@ -401,7 +404,7 @@ COMMAND(RUN(run_channel_check), "channel check", "[FILE]", "check the servers fo
         .op = CLIENT_CHANNEL_SET, .takes = {P_CHANNEL_FILE, P_CREDENTIALS, P_CREATE_INDEX})
 COMMAND(RUN(run_channel_seed), "channel seed", "CLUSTER", "fill an empty NDB cluster from another one",
         "Takes a backup of the cluster --from, finds its files below --dir, and restores them with ndb_restore; a "
-        "channel then continues there. --credentials names an administrator of both. See docs/ndb.md.",
+        "channel then continues there. --credentials names an administrator of both. See docs/operate/ndb.md.",
         .takes = {P_DIR, P_CREDENTIALS, P_FROM, P_NDB_BACKUP})
 COMMAND(RUN(run_channel_change), "channel add", "FILE", "declare channels between clusters by their file",
         "Does what `channel check` does first, and waits until the channels run. --anyway links clusters that share "
@@ -440,7 +443,8 @@ COMMAND(RUN(run_channel_change), "channel return", "CLUSTER", "take a lost clust
 CHANGE(VERIFY, 45, OP_CLUSTER | OP_NEEDS_MASTER, answer_verify, say_verifying)
 COMMAND(PLAIN, "verify", "CLUSTER", "compare the data of the replicas with the master's",
         "Names the rows that differ, while the cluster works. Exit code 1 when differences remain, 4 when none was "
-        "found but something was left out. The leader continues when the command is interrupted. See docs/verify.md.",
+        "found but something was left out. The leader continues when the command is interrupted. See "
+        "docs/operate/verify.md.",
         .op = CLIENT_VERIFY, .role = USER_OPERATOR, .needs = {P_CLUSTER}, .takes = {P_TABLE, P_REPAIR},
         .end = END_OF_VERIFICATION)
 
@@ -471,14 +475,15 @@ COMMAND(RUN(run_state_import), "state import", "FILE", "declare the clusters of 
 COMMAND(RUN(run_recover), "recover", "", "make a new group when the majority is lost for ever",
         "On the host of the one manager that is left, while it does not run: regent recover --data-dir DIR "
         "--survivor. It asks for the id of the old group, keeps a copy of the directory, and gives the group a new "
-        "id; the old managers and the new group refuse each other. All clusters come up paused. Read docs/recover.md "
+        "id; the old managers and the new group refuse each other. All clusters come up paused. Read "
+        "docs/operate/recover.md "
         "first.",
         .takes = {P_DATA_DIR, P_SURVIVOR})
 
 /* It changes nothing, but is not for viewers: packing takes milliseconds of the manager's loop. */
 COMMAND(RUN(run_configure), "configure", "[ANSWERS]", "write the deployment package of a new cluster",
         "Asks for the hosts, the size of the database, memory, workload, flavour and version, or reads them from the "
-        "file ANSWERS. The package is a new directory, CLUSTER-deployment, without secrets. See docs/deploy.md.",
+        "file ANSWERS. The package is a new directory, CLUSTER-deployment, without secrets. See docs/start/deploy.md.",
         .role = USER_OPERATOR, .needs = {P_ANSWERS}, .takes = {P_DIR, P_MAIL, P_MAIL_FROM, P_MAIL_SERVER},
         .schema = "package")
 
@@ -491,7 +496,8 @@ COMMAND(RUN(run_verify_deployment), "verify-deployment", "CLUSTER", "test that a
         "a failover. Run it as root on the host of a manager. Exit code 1 when a test fails.")
 
 COMMAND(RUN(run_host_add), "host add", "[NAME=]HOST", "install the server and the agent on a new host",
-        "Over SSH, like on the hosts that the cluster has. server add then makes a replica of it. See docs/deploy.md.",
+        "Over SSH, like on the hosts that the cluster has. server add then makes a replica of it. See "
+        "docs/start/deploy.md.",
         .role = USER_ADMIN, .needs = {P_CLUSTER, P_NEW_HOST}, .takes = {P_DRY_RUN, P_DIR, P_IN_CLUSTER, P_DEB, P_SSH},
         .end = END_OF_ADDITION, .schema = "host")
 COMMAND(PLAIN, "host progress", NULL, "show what the last `host add` of this manager has printed", "",
@@ -499,7 +505,7 @@ COMMAND(PLAIN, "host progress", NULL, "show what the last `host add` of this man
 
 COMMAND(RUN(run_upgrade), "upgrade", "FILE", "take all managers and agents to a new package, over SSH",
         "One host after the other, the leader last of the managers. It checks the group and the clusters after each, "
-        "and stops at the first doubt; repeat the command to continue. See docs/upgrade.md.",
+        "and stops at the first doubt; repeat the command to continue. See docs/operate/upgrade.md.",
         .takes = {P_DRY_RUN, P_SSH})
 
 COMMAND(RUN(run_demo), "demo", "[FAULT | stop DIR]", "show a failover, live",

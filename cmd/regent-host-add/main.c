@@ -1,4 +1,4 @@
-/* regent-host-add REGENT LOCK SECONDS: the service behind regent-host-add.socket (docs/dashboard.md).
+/* regent-host-add REGENT LOCK SECONDS: the service behind regent-host-add.socket (docs/operate/dashboard.md).
  *
  * It runs as root, with a connection as its stdin, so it trusts nothing in the request (manager/http/host_request.h),
  * and runs only `REGENT host add`. All output goes to the journal, too. Failure modes: the request is wrong or late

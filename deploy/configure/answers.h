@@ -1,4 +1,4 @@
-/* The answers file: the few facts from which a deployment package is made (docs/deploy.md). */
+/* The answers file: the few facts from which a deployment package is made (docs/start/deploy.md). */
 #ifndef REGENT_DEPLOY_CONFIGURE_ANSWERS_H
 #define REGENT_DEPLOY_CONFIGURE_ANSWERS_H
 

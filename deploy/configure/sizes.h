@@ -1,4 +1,4 @@
-/* The sizes of a server, from its memory, its data and its workload. docs/deploy.md states the rules. */
+/* The sizes of a server, from its memory, its data and its workload. docs/start/deploy.md states the rules. */
 #ifndef REGENT_DEPLOY_CONFIGURE_SIZES_H
 #define REGENT_DEPLOY_CONFIGURE_SIZES_H
 

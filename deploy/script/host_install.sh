@@ -57,7 +57,7 @@ install_packages() {
         fail "the host must reach a mirror of Debian, and Regent's package must be made for its release"
 }
 
-# docs/servers.md says why.
+# docs/reference/servers.md says why.
 print_unit_lines() {
     cat <<END
 [Service]

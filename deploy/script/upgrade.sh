@@ -46,7 +46,7 @@ simulate() {
     servers='(Inst|Conf) (mariadb|mysql|percona|galera)|Inst (libc6|libssl[0-9][^ ]*) \['
     touched=$(echo "$said" | grep -E "^($servers)" | cut -d' ' -f2 | sort -u | xargs)
     [ -z "$touched" ] || refuse "apt would also change $touched, which may restart the database server:" \
-        'do that first, with the server in maintenance (docs/maintenance.md)'
+        'do that first, with the server in maintenance (docs/operate/maintenance.md)'
 }
 
 state_of() { # UNIT
@@ -58,7 +58,7 @@ state_of() { # UNIT
 
 step_inspect() {
     command -v apt-get >/dev/null && [ -d /run/systemd/system ] ||
-        refuse 'it has no apt or no systemd: upgrade by hand (docs/upgrade.md)'
+        refuse 'it has no apt or no systemd: upgrade by hand (docs/operate/upgrade.md)'
     dir=$(mktemp -d)
     trap 'rm -rf "$dir"' EXIT
     receive "$dir/regent.deb"
@@ -68,12 +68,12 @@ step_inspect() {
     needed=$(dpkg --print-architecture) built=$(offered Architecture)
     [ "$built" = "$needed" ] || refuse "the package is for $built, and the host needs one for $needed"
     case $(installed db:Status-Status) in '' | not-installed | config-files)
-        refuse 'Regent is not installed from a package there: upgrade this group by hand (docs/upgrade.md)' ;;
+        refuse 'Regent is not installed from a package there: upgrade this group by hand (docs/operate/upgrade.md)' ;;
     esac
     old=$(installed Version) new=$(offered Version)
     dpkg --compare-versions "$new" ge "$old" ||
         refuse "it has regent $old, and the package is older, $new: an older program may not read the data of the" \
-            'group. Take a newer package, or read "Going back" in docs/upgrade.md'
+            'group. Take a newer package, or read "Going back" in docs/operate/upgrade.md'
     same=1 unfinished=0
     has_package || { same=0 && simulate; }
     [ ! -e $CACHE/unfinished.deb ] || unfinished=1

@@ -139,7 +139,7 @@ class HostsLab(base.Lab):
         wait_for("the managers form a group", 30, lambda: "version.raised" in self.regent("--json", "events")[1], 0.1)
 
     def start_agent(self, host: WholeHost) -> None:
-        """As docs/agent.md says."""
+        """As docs/operate/agent.md says."""
         unit = Path(ROOT, "deploy", f"{AGENT_UNIT}.in").read_text().replace("@sbindir@", "/usr/sbin")
         members = json.dumps([{"name": name, "address": address} for name, address in self._addresses.items()])
         tls = self._put_certificates(host, "agent")

@@ -21,12 +21,12 @@ GRANT SELECT, INSERT ON shop.* TO {writer}@'%'
 """
 
 
-ACCOUNTS = os.path.join(ROOT, "docs", "accounts.md")
+ACCOUNTS = os.path.join(ROOT, "docs", "reference/accounts.md")
 WRITER = "tests/tools/writer"  # In the build directory. The installed demo has both files elsewhere.
 
 
 def documented_accounts(secrets_of, manual=ACCOUNTS, flavour="mariadb"):
-    """The statements of docs/accounts.md, with passwords: what the manual says is what the tests run under.
+    """The statements of docs/reference/accounts.md, with passwords: what the manual says is what the tests run under.
     'secrets_of': name of an account -> its password."""
     with open(manual) as f:
         section = re.split(r"\n## (?:MySQL|NDB)\n", f.read())[("mariadb", "mysql", "ndb").index(flavour)]
@@ -35,7 +35,7 @@ def documented_accounts(secrets_of, manual=ACCOUNTS, flavour="mariadb"):
     for name, password in secrets_of.items():
         made = [s for s in statements if s.startswith(f"CREATE USER '{name}'@'%' IDENTIFIED ") and " BY '...'" in s]
         if len(made) != 1:
-            raise Failure(f"docs/accounts.md does not create '{name}' as the tests expect")
+            raise Failure(f"docs/reference/accounts.md does not create '{name}' as the tests expect")
         statements[statements.index(made[0])] = made[0].replace("'...'", f"'{password}'")
     return statements
 

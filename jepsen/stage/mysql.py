@@ -19,7 +19,7 @@ OLDER_VERSION, OLDER_FLAVOUR = "8.0.33", "mysql-8.0"  # The main tests run on it
 OPTION_GROUP = "mysqld"
 ENVIRONMENT = {"MALLOC_ARENA_MAX": "2",  # Else each of its forty threads keeps memory of its own.
                "FAKETIME_FORCE_MONOTONIC_FIX": "0"}  # Else its timed waits spin under the harness's false clocks.
-STOP_SIGNAL = signal.SIGKILL  # As docs/servers.md demands.
+STOP_SIGNAL = signal.SIGKILL  # As docs/reference/servers.md demands.
 BY_GTID = "master_auto_position=1, get_master_public_key=1, master_retry_count=86400"
 BY_FILE = "master_auto_position=0, get_master_public_key=1"
 POSITION = "@@global.gtid_executed"

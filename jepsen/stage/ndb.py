@@ -1,4 +1,4 @@
-"""MySQL NDB clusters of one management node, one data node and two SQL nodes, prepared as docs/ndb.md says.
+"""MySQL NDB clusters of one management node, one data node and two SQL nodes, prepared as docs/operate/ndb.md says.
 
 NDB_HOME names the installation: a directory with bin/ndb_mgm, or a tar archive of one. build-ndb makes one.
 """

@@ -1,5 +1,5 @@
-"""Clusters that replicate to each other, prepared as docs/channels.md says, with a writer for each; and the questions
-that tests ask of their servers."""
+"""Clusters that replicate to each other, prepared as docs/operate/channels.md says, with a writer for each; and the
+questions that tests ask of their servers."""
 import datetime
 import json
 import threading

@@ -7,7 +7,7 @@
 #ifndef REGENT_MUTANT_H
 #define REGENT_MUTANT_H
 
-/* Name, the property that must catch it (docs/design.md), what is broken. */
+/* Name, the property that must catch it (docs/internals/design.md), what is broken. */
 #define MUTANTS(X)                                                                                                     \
     X(open_unapplied, "S2", "APPLY and PROMOTE do not wait for what was received (A4)")                                \
     X(choose_executed, "S2", "what counts is what a server executed, not what it received (A4)")                       \

@@ -82,7 +82,7 @@ static int read_ca_key(struct pki *p, struct err *e)
     if (stat(path, &st) == 0 && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
         return err_set(e, -EACCES,
                        "%s: others may read or write the key of the CA (mode %04o): chmod 600 it, and if they were "
-                       "strangers make a new CA (docs/tls.md)",
+                       "strangers make a new CA (docs/operate/tls.md)",
                        path, (unsigned)st.st_mode & 07777);
     BIO *bio = tls__open_pem(path, PEM_MAX, e);
     if (bio == NULL)

@@ -269,7 +269,8 @@ void causes_of_group(const struct causes *causes, const struct answer_world *w)
     const char *rule = fsm_group_invariant(w->state);
     if (rule != NULL) {
         found(&s, ALARM_MANAGER, w->node->name, "by a fault of Regent the state of the group breaks the invariant "
-              "\"%s\"; the clusters are managed as before: keep a copy of a data directory (docs/limits.md, \"A "
+              "\"%s\"; the clusters are managed as before: keep a copy of a data directory (docs/reference/limits.md, "
+              "\"A "
               "broken invariant\")", rule);
     }
     for (const struct fsm_member *m = w->state->members; m < w->state->members + w->state->members_n; m++) {

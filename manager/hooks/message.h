@@ -1,4 +1,4 @@
-/* What a hook is told: one flat JSON object (docs/hooks.md). Each function returns a new one. */
+/* What a hook is told: one flat JSON object (docs/operate/hooks.md). Each function returns a new one. */
 #ifndef REGENT_MANAGER_HOOKS_MESSAGE_H
 #define REGENT_MANAGER_HOOKS_MESSAGE_H
 

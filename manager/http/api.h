@@ -1,4 +1,4 @@
-/* The ports of a manager for other programs: the HTTP API, the dashboard, metrics, and checks (docs/api.md).
+/* The ports of a manager for other programs: the HTTP API, the dashboard, metrics, and checks (docs/reference/api.md).
  *
  * api.c has the ports and their clients, dispatch.c answers a request. Failure modes: too many clients (the one
  * that was idle for longest is closed); a changed file of users or certificates is wrong (logged; the old one stays).

@@ -1,5 +1,5 @@
 /* `host add` in the API. It needs root's SSH key, so the manager only asks the service regent-host-add on its own host,
- * and keeps what the last run has printed (docs/dashboard.md).
+ * and keeps what the last run has printed (docs/operate/dashboard.md).
  *
  * Failure modes: the socket is off, or a run is under way (refused); the service ends without a result (the outcome is
  * unknown); the manager ends (the service continues). Nothing here waits. Loop thread only. */

@@ -727,7 +727,8 @@ bool answer_is_not_for_ndb(const struct answer_world *w, const struct client_req
     bool is_not = client_op_is(r->op, OP_NEEDS_MASTER) || (r->op == CLIENT_SERVER_CHANGE && r->act != SERVER_ACT_MOVE);
     if (!is_not || cluster == NULL || cluster->flavour != FLAVOUR_NDB) return false;
     say(a, CLIENT_FAILED, "%s is an NDB cluster, and this command is for clusters with a master: Regent watches its "
-                          "nodes and moves its channels; see docs/ndb.md and `regent ring status`", cluster->name);
+                          "nodes and moves its channels; see docs/operate/ndb.md and `regent ring status`",
+                          cluster->name);
     return true;
 }
 

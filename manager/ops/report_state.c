@@ -217,7 +217,7 @@ static const char *health_of_staying(const struct report_cluster *c, uint8_t ser
         text_add(text, PHRASE_SHOWN(s->reason));
         add_returning(c, server, text);
         add_saving(s, text);
-        text_add(text, " (how it returns: docs/limits.md, \"Return a quarantined server\")");
+        text_add(text, " (how it returns: docs/reference/limits.md, \"Return a quarantined server\")");
         return "quarantined";
     }
     if (s->maintenance || (server == c->cluster->master && fsm_is_in_place(c->cluster))) return "maintenance";

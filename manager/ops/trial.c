@@ -168,7 +168,7 @@ static bool try_add(struct trial *t, const struct client_request *r, struct clie
     if (host == NULL && answer_awaits_new_agent(r, a)) return false;
     if (host == NULL && t->input.led_ms >= ANSWER_GREETED_MS) {
         say(a, CLIENT_REFUSED, "no agent reports for %s: on its host, start regent-agent with `cluster: %s` and "
-                               "`server: %s` (docs/agent.md)", r->server, r->cluster, r->server);
+                               "`server: %s` (docs/operate/agent.md)", r->server, r->cluster, r->server);
         return false;
     }
     t->input.hosts[fsm_server_find(&t->copy->clusters[t->input.cluster], r->server)] = host;

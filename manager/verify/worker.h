@@ -1,4 +1,4 @@
-/* The worker of a verification: a child process of the leader that compares and repairs (docs/verify.md).
+/* The worker of a verification: a child process of the leader that compares and repairs (docs/operate/verify.md).
  *
  * It is regentd itself, started with WORKER_ARGUMENT. It may block and take memory, and the leader ends all its
  * sessions at once by killing it. Both write one JSON object a line, over the worker's standard input:

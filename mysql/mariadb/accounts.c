@@ -1,4 +1,4 @@
-/* The least privileges of Regent's accounts on MariaDB, as docs/accounts.md explains them. PURE. */
+/* The least privileges of Regent's accounts on MariaDB, as docs/reference/accounts.md explains them. PURE. */
 #include "mysql/accounts.h"
 #include "mysql/mariadb/mariadb.h"
 

@@ -99,7 +99,7 @@ static void change_source(struct script *s, const char *name, const char *user, 
     text_add_sql(&s->sql, user);
     text_add(&s->sql, ", MASTER_PASSWORD=");
     text_add_sql(&s->sql, password);
-    /* The diagnosis judges by missing heartbeats (docs/design.md), so they are frequent. */
+    /* The diagnosis judges by missing heartbeats (docs/internals/design.md), so they are frequent. */
     text_addf(&s->sql, ", MASTER_USE_GTID=%s, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1;\n", position);
 }
 

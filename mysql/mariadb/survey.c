@@ -15,7 +15,7 @@ void survey_mariadb_write(const struct view_facts *facts, struct text *sql)
 
 const char survey_mariadb_tables[] = SURVEY_ASK_TABLES("SET STATEMENT max_statement_time = 3 FOR SELECT");
 
-/* The privileges that docs/accounts.md grants to each account. */
+/* The privileges that docs/reference/accounts.md grants to each account. */
 static const char *const needed[SURVEY_ACCOUNTS_N] = {
     [SURVEY_PROBE] = "SELECT 'SLAVE MONITOR' AS p UNION SELECT 'BINLOG MONITOR' UNION SELECT 'PROCESS'",
     [SURVEY_CONTROL] = ENROL_MARIADB_PRIVILEGES,

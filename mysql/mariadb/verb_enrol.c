@@ -70,7 +70,7 @@ static void add_first_guard(struct script *s)
 
 /* A3: checks what the server does by itself after a restart. The origin of a value shows whether it comes from the
  * option files. A value that was set at run time hides theirs, so this finds the common mistakes, not all
- * (docs/servers.md). */
+ * (docs/reference/servers.md). */
 static void add_boot_check(struct script *s, const char *variable, const char *value, enum script_guard code)
 {
     char condition[FSM_TEXT_SIZE];

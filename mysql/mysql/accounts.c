@@ -1,5 +1,5 @@
-/* The least privileges of Regent's accounts on MySQL, as docs/accounts.md explains them, and the question which of them
- * an account lacks. PURE. */
+/* The least privileges of Regent's accounts on MySQL, as docs/reference/accounts.md explains them, and the question
+ * which of them an account lacks. PURE. */
 #include "mysql/accounts.h"
 #include "mysql/mysql/module.h"
 #include "mysql/survey_sql.h"

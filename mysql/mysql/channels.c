@@ -147,7 +147,7 @@ enum verb_next my_adjust(struct script *s)
 
     if (s->facts->channels_n != 1 || s->facts->outside_n > 0) {
         return script_fail(s, "it has several channels, so set auto-position and a heartbeat period of 0.25 yourself "
-                              "(docs/servers.md)");
+                              "(docs/reference/servers.md)");
     }
     if ((s->run->stage & STAGE_GIVEN_UP) != 0) return script_refused(s, GUARD_APPLIES);
     if ((s->run->stage & STAGE_CHANGED) != 0) {

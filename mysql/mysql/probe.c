@@ -347,7 +347,7 @@ static void explain(const struct db_result *result, const struct view_facts *fac
 
     if (length >= FSM_GTID_SIZE && facts->executed[0] == '\0') {
         text_addf(error, "its gtid_executed has %zu characters, and Regent reads at most %d, with %d intervals: see"
-                         " docs/limits.md", length, LONGTEXT_MAX, GTID_INTERVALS_MAX);
+                         " docs/reference/limits.md", length, LONGTEXT_MAX, GTID_INTERVALS_MAX);
     } else {
         text_add(error, "the answer to the probe does not have the expected shape");
     }

@@ -65,18 +65,18 @@ static enum verb_next judge_and_install(struct script *s)
                               "Galera, which decide by themselves who may write: declare only servers without them");
     }
     if (db_read(&in, 0, "enrol_missing") != NULL) {
-        return script_fail(s, "%s lacks %s: grant it directly, not by a role (docs/accounts.md)",
+        return script_fail(s, "%s lacks %s: grant it directly, not by a role (docs/reference/accounts.md)",
                            db_text(&in, 0, "enrol_account"), db_text(&in, 0, "enrol_missing"));
     }
     if (db_read_u32(&in, 0, "boots_acker") == 1) {
         return script_fail(s, "not enrolled: it would acknowledge by itself after a restart: remove %s from its option "
-                              "file, or RESET PERSIST it, and set it at run time (docs/servers.md)",
+                              "file, or RESET PERSIST it, and set it at run time (docs/reference/servers.md)",
                            words_for(s->facts, WORD_REPLICA_ENABLED));
     }
     s->run->outcome.boots_open = db_read_u32(&in, 0, "boots_open") == 1;
     if (s->run->outcome.boots_open && !s->run->verb.takes_as_it_runs) {
         return script_fail(s, "not enrolled: it boots open: put super_read_only=1 and %s into its option file, and "
-                              "restart it (docs/servers.md)", words_for(s->facts, WORD_SKIP_REPLICA_START));
+                              "restart it (docs/reference/servers.md)", words_for(s->facts, WORD_SKIP_REPLICA_START));
     }
     return my_install(s);
 }

@@ -17,7 +17,7 @@ static bool supports(const char *version, struct text *error)
     return false;
 }
 
-/* As docs/accounts.md explains them. */
+/* As docs/reference/accounts.md explains them. */
 static void write_grants(const struct account *account, enum survey_account kind, struct text *sql)
 {
     static const struct accounts_grant grants[] = {

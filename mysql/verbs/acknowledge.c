@@ -38,7 +38,8 @@ enum verb_next script_acknowledge(struct script *s)
     if (script_once(s, STAGE_LOOKED)) run->mark[MARK_YES_TX] = facts->yes_tx;
     if (facts->wait_sessions == 0 || facts->yes_tx != run->mark[MARK_YES_TX]) return script_done(s);
     if (run->aside_error[0] != '\0') {
-        return script_fail(s, "%s: allow the replication account to log in from the managers, too (docs/accounts.md)",
+        return script_fail(s, "%s: allow the replication account to log in from the managers, too "
+                              "(docs/reference/accounts.md)",
                            run->aside_error);
     }
     if (script_waited_ms(s) < LOOK_MS) return script_poll(s, "a commit to be acknowledged");

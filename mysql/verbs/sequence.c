@@ -170,10 +170,10 @@ enum verb_next script_refused(struct script *s, unsigned code)
     case GUARD_BOOTS_ACKER:
         return script_fail(s, "not enrolled: it would acknowledge by itself after a restart: remove "
                               "rpl_semi_sync_slave_enabled from its option file and set it at run time "
-                              "(docs/servers.md)");
+                              "(docs/reference/servers.md)");
     case GUARD_BOOTS_OPEN:
         return script_fail(s, "not enrolled: it boots open: put read_only=1 and skip-slave-start into its option file, "
-                              "restart it, then SET GLOBAL read_only=0 on the master only (docs/servers.md)");
+                              "restart it, then SET GLOBAL read_only=0 on the master only (docs/reference/servers.md)");
     case GUARD_GALERA:
         return script_fail(s, "not enrolled: it is a node of Galera (wsrep_on), which decides by itself who may write: "
                               "declare only servers without it");
@@ -186,7 +186,7 @@ enum verb_next script_refused(struct script *s, unsigned code)
         return script_fail(s, "the transactions that only it has cannot be undone: %s", s->result->error);
     case GUARD_GRANTS:
         if (s->run->verb.kind == VERB_UNDO) return script_fail_replay(s);
-        return script_fail(s, "%s: grant it directly, not by a role (docs/accounts.md)", s->result->error);
+        return script_fail(s, "%s: grant it directly, not by a role (docs/reference/accounts.md)", s->result->error);
     }
     return script_fail(s, "error %u: %s", s->result->code, s->result->error);
 }

@@ -76,7 +76,8 @@ enum verb_next script_fail_replay(struct script *s)
 
     s->run->outcome.refused = true;
     return script_fail(s, "%s: on that server, SET sql_log_bin = 0%s and GRANT %s ON *.* to this account "
-                          "(docs/accounts.md)", s->result->error, lift, is_mariadb ? "BINLOG REPLAY" : "BINLOG_ADMIN");
+                          "(docs/reference/accounts.md)", s->result->error, lift, is_mariadb ? "BINLOG REPLAY" :
+                          "BINLOG_ADMIN");
 }
 
 /* --- REJOIN --- */

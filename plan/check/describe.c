@@ -332,7 +332,7 @@ static void describe_durable(const struct subject *t, struct check_finding *f)
 static void describe_acknowledges(const struct subject *t, struct check_finding *f)
 {
     if (t->problem == NULL) return;
-    /* Its start is enough. A second one right after that can deadlock MariaDB's master (docs/limits.md). */
+    /* Its start is enough. A second one right after that can deadlock MariaDB's master (docs/reference/limits.md). */
     if (t->f->replica_enabled && t->ch != NULL && t->ch->io == VIEW_IO_NO) {
         put(f->is, "ON, but not in force until its receiver is started");
         return;
@@ -436,7 +436,8 @@ static const struct shown {
                       .why = "a master has written something itself"},
     [ADMIT_LOG_UPDATES] = {.setting = SETTING_LOG_UPDATES, .is_not = "OFF", .describe = describe_log_updates},
     [ADMIT_SOURCE] = {.point = "source", .describe = describe_source,
-                      .why = "only a replica of this master has its rows: make it one (docs/servers.md), or remove it "
+                      .why = "only a replica of this master has its rows: make it one (docs/reference/servers.md), or "
+                             "remove it "
                              "from the cluster file"},
     [ADMIT_CHANNELS] = {.point = "channels", .should = "one, from the master", .describe = describe_channels,
                         .only_problems = true, .why = "Regent repoints one channel: drop the others"},

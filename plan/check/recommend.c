@@ -103,9 +103,10 @@ void recommend_boot(const struct checked *c, uint8_t server)
 static const struct {
     const char *point, *why;
 } accounts[SURVEY_ACCOUNTS_N] = {
-    [SURVEY_PROBE] = {"probe account", "the managers read the servers with it (docs/accounts.md)"},
-    [SURVEY_CONTROL] = {"control account", "the managers change the servers with it (docs/accounts.md)"},
-    [SURVEY_REPLICATION] = {"replication account", "replicas log in to a new master with it (docs/accounts.md)"},
+    [SURVEY_PROBE] = {"probe account", "the managers read the servers with it (docs/reference/accounts.md)"},
+    [SURVEY_CONTROL] = {"control account", "the managers change the servers with it (docs/reference/accounts.md)"},
+    [SURVEY_REPLICATION] = {"replication account", "replicas log in to a new master with it "
+                            "(docs/reference/accounts.md)"},
 };
 
 /* A closed server may have been replaced, and a statement there would be a transaction of its own. */
@@ -129,7 +130,8 @@ static void refuse_password(const struct checked *c, const struct survey_login *
 {
     struct check_finding f = {.server = c->master, .level = CHECK_YOU, .hinders = true, .is = "too long",
                               .point = "password of the replication account",
-                              .why = "no replica could be repointed with it (docs/accounts.md, \"New passwords\")"};
+                              .why = "no replica could be repointed with it (docs/reference/accounts.md, \"New "
+                                     "passwords\")"};
     TEXT_FORMAT(f.should, "at most %u bytes", login->password_len_max);
     c->each(c->arg, &f);
 }
@@ -170,7 +172,7 @@ static void judge_password(const struct checked *c, const char *account, struct 
     f = (struct check_finding){.server = c->master, .level = CHECK_YOU, .point = "authentication plugin",
                                .should = "caching_sha2_password",
                                .why = "MySQL 8.4 locks it out by default, and 9 always. Change it before an upgrade "
-                                      "(docs/accounts.md, \"Accounts that will not last\")"};
+                                      "(docs/reference/accounts.md, \"Accounts that will not last\")"};
     is = TEXT_ON(f.is);
     text_addf(&is, "mysql_native_password for %s", account);
     if (password.is_native) c->each(c->arg, &f);

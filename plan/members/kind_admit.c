@@ -48,7 +48,8 @@ static const char *find_problem(const struct work *w, uint8_t server)
     if (problem == NULL) problem = twin_problem(w, server, f);
     if (problem == NULL) problem = filter_problem(w, server);
     if (problem == NULL && catches_up(w, server, f)) {
-        return "it lags, and Regent gives its channel GTID and heartbeats only when it has caught up (docs/servers.md "
+        return "it lags, and Regent gives its channel GTID and heartbeats only when it has caught up "
+               "(docs/reference/servers.md "
                "has the statements, for a delayed replica)";
     }
     if (problem == NULL && proof_may_acknowledge(w, f, w->cluster->master)) {

@@ -217,7 +217,8 @@ static void stop_at_gap(struct choosing *c)
     const struct fsm_cluster *from = cluster_at(c, c->cluster);
     if (ndb_is_echo(c->link)) {
         text_addf(&c->problem, "another cluster has read %s of %s, whose log therefore has its own epochs twice, and "
-                               "no other SQL node can send: start one that was not read, or replace %s (docs/ndb.md)",
+                               "no other SQL node can send: start one that was not read, or replace %s "
+                               "(docs/operate/ndb.md)",
                   from->servers[c->source].name, from->name, c->w->cluster->name);
         return;
     }
@@ -231,7 +232,8 @@ static void stop_at_gap(struct choosing *c)
     text_addf(&c->problem, "no SQL node of %s that answers has logged what came after epoch ", from->name);
     ndb_add_epoch(&c->problem, c->choice->link.route.has);
     text_addf(&c->problem, ": each was down for a time, %s the shortest. Start one that ran then, or replace %s "
-                           "(docs/ndb.md). If nothing was written there or passed on in that time, or that may be "
+                           "(docs/operate/ndb.md). If nothing was written there or passed on in that time, or that may "
+                           "be "
                            "lost, run on %s: SET GLOBAL sql_replica_skip_counter = 1; START REPLICA",
               from->servers[c->source].name, c->w->cluster->name, work_name(c->w, c->sink));
 }

@@ -8,7 +8,7 @@ static const char *judge_link(const struct work *w, const struct fsm_channel *ch
     const char *sink = work_name(w, ndb_sink(w->cluster, channel));
     if (link->sql_errno != 0) {
         text_addf(t, "its applier has stopped with error %u (%s); Regent skips nothing: remove the cause "
-                     "(docs/ndb.md), then START REPLICA on %s", link->sql_errno, link->error, sink);
+                     "(docs/operate/ndb.md), then START REPLICA on %s", link->sql_errno, link->error, sink);
         return "broken";
     }
     if (link->io == VIEW_IO_CONNECTING) text_add(t, "its receiver is not connected yet");
@@ -39,7 +39,7 @@ static const char *judge_change(const struct work *w, const struct fsm_channel *
     if (!phrase_has(last->reason, PHRASE_would_mix)) {
         text_addf(t, "%s; Regent retries with each pair of SQL nodes", PHRASE_SHOWN(last->reason));
         if (phrase_has(last->reason, PHRASE_log_too_short)) {
-            text_addf(t, ". If none has that epoch, %s cannot get what it lacks: replace it (docs/ndb.md)",
+            text_addf(t, ". If none has that epoch, %s cannot get what it lacks: replace it (docs/operate/ndb.md)",
                       w->cluster->name);
         }
         return "broken";

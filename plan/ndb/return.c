@@ -108,7 +108,7 @@ static enum fsm_code check_servers(const struct work *w, struct text *t)
     uint64_t now = ndb_epoch(w, w->in->cluster);
     if (now == 0 || (now >> 32) + CHECKPOINTS_MAX >= find_sent(w) >> 32) return FSM_OK;
     return REFUSE(t, FSM_UNSAFE, "%s counts its epochs from the beginning, so its data nodes have lost their data: "
-                                 "seed it as a new cluster (docs/ndb.md)", name);
+                                 "seed it as a new cluster (docs/operate/ndb.md)", name);
 }
 
 enum fsm_code ndb_operator_return(const struct work *w, enum fsm_policy policy, struct fsm_command *command,
@@ -119,7 +119,7 @@ enum fsm_code ndb_operator_return(const struct work *w, enum fsm_policy policy, 
     if (code != FSM_OK) return code;
     if (policy == POLICY_DISCARD) {
         return REFUSE(t, FSM_INVALID, "Regent undoes no rows in NDB: use --policy merge, or seed %s as a new cluster "
-                                      "(docs/ndb.md)", name);
+                                      "(docs/operate/ndb.md)", name);
     }
     bool has_unsent = ndb_logged(w, w->in->cluster) > find_sent(w), has_gap = has_restarted(w);
     if (policy == POLICY_HOLD && (has_unsent || has_gap)) text_addf(t, "%s is held out of its ring.\n", name);
@@ -130,7 +130,7 @@ enum fsm_code ndb_operator_return(const struct work *w, enum fsm_policy policy, 
     }
     if (policy == POLICY_HOLD && (has_unsent || has_gap)) {
         return REFUSE(t, FSM_UNSAFE, "To take it back as it is: regent channel return %s --policy merge. For equal "
-                                     "data, seed it as a new cluster (docs/ndb.md).\n", name);
+                                     "data, seed it as a new cluster (docs/operate/ndb.md).\n", name);
     }
     text_addf(t, "%s fetches what it has missed\nits readers return to it\n", name);
     (void)TEXT_COPY(ring_move(w, ABSENCE_CATCHING_UP, command)->evidence, t->base);

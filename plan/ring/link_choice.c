@@ -214,7 +214,8 @@ static bool keeps_last_copy(struct choosing *c)
     if (start_discards && link->io == VIEW_IO_NO) {
         text_add(&c->problem, "do not start it, which would discard that log; save the log with mariadb-binlog, then");
     } else {
-        text_addf(&c->problem, "remove the cause (docs/channels.md, \"Conflicts\") and start the applier of '%s'; do "
+        text_addf(&c->problem, "remove the cause (docs/operate/channels.md, \"Conflicts\") and start the applier of "
+                               "'%s'; do "
                                "not stop its receiver. To give those updates up:", link->name);
     }
     text_addf(&c->problem, " regent channel heal %s --accept-loss", find_lost(c));

@@ -232,11 +232,11 @@ static void check_history(struct checking *c, const struct fsm_cluster *from, co
     if (fork != NULL) {
         REPORT(c, RING_REFUSAL, "history",
                "%s and %s have both written in GTID domain %u, so their positions cannot be "
-               "compared: make one a copy of the other (docs/channels.md)",
+               "compared: make one a copy of the other (docs/operate/channels.md)",
                c->w->cluster->name, from->name, fork->domain);
     } else if (position_intersect(from->flavour, has, source->binlog) && has[0] == '\0') {
         REPORT(c, RING_DOUBT, "history", "%s shares no transaction with %s, and would execute its whole binary log, "
-               "accounts included: make one a copy of the other (docs/channels.md), or add --anyway",
+               "accounts included: make one a copy of the other (docs/operate/channels.md), or add --anyway",
                c->w->cluster->name, from->name);
     }
 }

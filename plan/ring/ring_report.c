@@ -32,7 +32,7 @@ static const char *judge_link(const struct work *w, const struct view_channel *l
 {
     if (link->sql_errno != 0) {
         text_addf(t, "its applier has stopped with error %u (%s); Regent skips no transaction: remove the cause "
-                     "(docs/channels.md, \"Conflicts\"), then ", link->sql_errno, link->error);
+                     "(docs/operate/channels.md, \"Conflicts\"), then ", link->sql_errno, link->error);
         add_start(w, link, t);
         return "broken";
     }

@@ -1,4 +1,4 @@
-/* Diagnosis: the table of docs/design.md as code, one function a row. PURE.
+/* Diagnosis: the table of docs/internals/design.md as code, one function a row. PURE.
  *
  * Happy path: count what the managers saw of the master, ask each follower's receiver, take the first row that
  * matches. Failure modes: too few managers, stale or contradicting evidence; each ends in a row that does not act. A

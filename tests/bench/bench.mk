@@ -1,4 +1,5 @@
-# Benchmarks (docs/performance.md). Each prints its figures on stdout. No figure makes it fail: tests/bench/verdict.py.
+# Benchmarks (docs/internals/performance.md). Each prints its figures on stdout. No figure makes it fail:
+# tests/bench/verdict.py.
 #
 #   make bench [N=2000] [RUNS=20] [IDLE_SECONDS=60] [WHAT="commit election idle hangup"]      bench-group, then bench-bad-peers
 #   make bench-stress [SECONDS=600] [CPUS=4]          no election while stress-ng takes all CPUs

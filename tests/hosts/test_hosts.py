@@ -1,4 +1,4 @@
-"""The package on three whole hosts with systemd, handled as docs/install.md says: `make test-hosts`.
+"""The package on three whole hosts with systemd, handled as docs/start/install.md says: `make test-hosts`.
 
 The tests share one group, and each leaves it whole. That it decides and remembers is shown with join tokens, which are
 entries of its log that need no database server. A power cut ends all processes of a host at once; what the kernel had

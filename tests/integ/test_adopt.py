@@ -1,4 +1,4 @@
-"""From a cluster with the servers' defaults to a protected one, and back, by the commands of docs/adopt.md."""
+"""From a cluster with the servers' defaults to a protected one, and back, by the commands of docs/start/adopt.md."""
 import json
 import os
 import re
@@ -12,7 +12,7 @@ from jepsen.stage.cluster import TABLES, Writer
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import ROOT, wait_for
 
-PAGE = Path(ROOT, "docs", "adopt.md").read_text(encoding="utf-8")
+PAGE = Path(ROOT, "docs", "start/adopt.md").read_text(encoding="utf-8")
 CHANGED = "SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'rpl_semi%' OR Variable_name = 'slave_net_timeout'"
 OPTIONS = dict(zip(("mariadb", "mysql"), re.findall(r"(?:^ {8}\w+ = 1\n)+", PAGE, re.M)))
 

@@ -1,4 +1,4 @@
-"""What applications see behind a real HAProxy (docs/applications.md)."""
+"""What applications see behind a real HAProxy (docs/operate/applications.md)."""
 import concurrent.futures
 import contextlib
 import functools
@@ -16,7 +16,7 @@ from jepsen.nemesis.faults import Stage
 from jepsen.stage.outside import Api, Haproxy
 from jepsen.stage.scene import wait_for
 
-PAGE = pathlib.Path(__file__).parents[2] / "docs/applications.md"
+PAGE = pathlib.Path(__file__).parents[2] / "docs/operate/applications.md"
 REFUSED = {1290, 1317}
 ENDED = {1053, 1927, 2006, 2013}
 HOLD_S = 5

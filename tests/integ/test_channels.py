@@ -1,4 +1,4 @@
-"""Channels between three clusters of real servers, each with a master, a backup and a writer: docs/channels.md.
+"""Channels between three clusters of real servers, each with a master, a backup and a writer: docs/operate/channels.md.
 
 `make test` runs the first two tests on MariaDB; `make test-channels` runs all on both.
 """
@@ -368,7 +368,7 @@ def test_check_names_each_fault_with_the_line_that_repairs_it(scene):
         on_link(ring, channel, "START")
     status = ring.wait_states({"east-west": "broken", "west-east": "broken"})
     assert ring.group.status_now("west")["state"] == "degraded"
-    for cluster, channel in ((east, "west-east"), (west, "east-west")):  # As docs/channels.md says.
+    for cluster, channel in ((east, "west-east"), (west, "east-west")):  # As docs/operate/channels.md says.
         cluster.master.sql("SET GLOBAL slave_exec_mode = 'IDEMPOTENT'")
         cluster.master.type(re.search(r"1062.*then (START .*) on", status[channel]["problem"], re.S)[1])
     wait_for("none is behind", 20, lambda: {c.get("behind", 0) for c in ring.status().values()} == {0})

@@ -12,7 +12,7 @@ from jepsen.stage import mysql
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.scene import ROOT, binary, wait_for
 
-PAGE = Path(ROOT, "docs", "servers.md").read_text(encoding="utf-8")
+PAGE = Path(ROOT, "docs", "reference/servers.md").read_text(encoding="utf-8")
 START_IT_AGAIN = 3707  # CLONE is complete, and no supervisor restarts the server.
 
 

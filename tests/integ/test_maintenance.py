@@ -34,7 +34,7 @@ def maintenance(stage, *arguments, code=0):
 def test_kernel_updates_as_documented(stage):
     """The page's commands are run as they stand; a restart of the server takes the place of each reboot."""
     db1, db2, db3 = stage.cluster.servers
-    with open(os.path.join(ROOT, "docs", "maintenance.md")) as page:
+    with open(os.path.join(ROOT, "docs", "operate/maintenance.md")) as page:
         commands = [shlex.split(line) for line in re.findall(r"^    \$ (.*)", page.read(), re.M)]
     assert [words[1] for words in commands if words[0] != "regent"] == ["db3", "db2", "db1"]
     for program, *arguments in commands:

@@ -1,4 +1,4 @@
-"""Channels between real NDB clusters of one management node, one data node and two SQL nodes: docs/ndb.md.
+"""Channels between real NDB clusters of one management node, one data node and two SQL nodes: docs/operate/ndb.md.
 
 `make test` runs the tests that are marked ndb; `make test-ndb` runs all.
 """

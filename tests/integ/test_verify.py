@@ -19,7 +19,7 @@ from jepsen.stage.scene import ROOT, Scene, wait_for
 
 pytestmark = [pytest.mark.only_in_full, pytest.mark.xdist_group("verify")]  # One worker runs them, on the same servers.
 
-with open(os.path.join(ROOT, "docs", "verify.md")) as manual:
+with open(os.path.join(ROOT, "docs", "operate/verify.md")) as manual:
     TO_READ, TO_REPAIR, TO_LOCK = re.findall(r"^    (GRANT .*);$", manual.read(), re.M)
 
 

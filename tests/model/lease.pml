@@ -1,4 +1,4 @@
-/* The lease of a master's agent in failsafe (docs/design.md, F3): two managers, the master's host, two ackers' agents.
+/* The lease of a master's agent in failsafe (design.md, F3): two managers, the master's host, two ackers' agents.
  *
  * What stands for what
  * - Time is a tick of the leader's clock. The master's kernel may be slower by DRIFT ticks while a leader waits. Any

@@ -1,4 +1,4 @@
-/* One replication cluster, two managers, three servers: the rules of docs/design.md that a failover rests on.
+/* One replication cluster, two managers, three servers: the rules of docs/internals/design.md that a failover rests on.
  *
  * Faults have no budget. At any moment, as often as it likes and all together: a server crashes (FAULT_CRASH), a
  * manager crashes (FAULT_MCRASH), a manager stands still within a verb until after it was deposed (FAULT_MPAUSE), a

@@ -1,5 +1,5 @@
-/* The checkers: properties that must always be true (docs/design.md), checked after every event, and properties that
- * must be true at the end.
+/* The checkers: properties that must always be true (docs/internals/design.md), checked after every event, and
+ * properties that must be true at the end.
  *
  * Cheap and incremental: only state that an event can have changed is checked. Each violation is reported by
  * world_break(), the rule's number first. */

@@ -17,7 +17,7 @@ struct row {
 };
 
 /* An operator's change on a master, after which a commit may be answered with OK that no acker has. S2 does not cover
- * such commits (docs/design.md), but the managers must notice the change: they withdraw the proof. */
+ * such commits (docs/internals/design.md), but the managers must notice the change: they withdraw the proof. */
 struct meddling {
     bool is_on;
     bool is_source;  /* Semi-sync is off; else 'stranger' acknowledges. */

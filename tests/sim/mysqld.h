@@ -28,8 +28,8 @@ struct mysqld;
 /* On MySQL each server writes in a domain of its own, whose number is the end of its UUID. */
 enum { MYSQLD_DOMAINS_MAX = 6, MYSQLD_WRITE_IDS_MIN = 1 };
 
-/* The settings of its option file, and the behaviour of its host. mysqld_options() returns those that docs/servers.md
- * recommends. */
+/* The settings of its option file, and the behaviour of its host. mysqld_options() returns those that
+ * docs/reference/servers.md recommends. */
 struct mysqld_options {
     enum fsm_flavour flavour;
     const char *version;      /* Static. */

@@ -244,7 +244,7 @@ enum outcome perform_call(struct session *s, enum call call, unsigned n)
     return next(s);
 }
 
-/* The privileges of docs/accounts.md that the account lacks: NULL, or a list. */
+/* The privileges of docs/reference/accounts.md that the account lacks: NULL, or a list. */
 __attribute__((noinline)) /* Its large frame is not for every operation. */
 static void perform_privileges(struct session *s, unsigned n, uint32_t first)
 {

@@ -8,7 +8,7 @@ import os
 import re
 
 FOLDERS = ("agent", "cmd", "config", "fsm", "lib", "manager", "model", "mysql", "plan", "proto", "raft", "tests/sim")
-PAGES = ("README.md", "CONTRIBUTING.md", "docs/*.md", "tests/sim/*.md", "raft/*.md")
+PAGES = ("README.md", "CONTRIBUTING.md", "docs/*.md", "docs/*/*.md", "tests/sim/*.md", "raft/*.md")
 
 # Word: what to write instead.
 WORDS = {

@@ -40,7 +40,7 @@ static void assert_search(struct alarms *a, unsigned open_n, unsigned waiting_n)
     assert_int_equal(alarms_waiting(a, &empty), waiting_n);
 }
 
-/* The numbers are those of docs/hooks.md and docs/limits.md. */
+/* The numbers are those of docs/operate/hooks.md and docs/reference/limits.md. */
 static void those_without_room_are_counted(void **state)
 {
     (void)state;

@@ -1,4 +1,4 @@
-/* The table of docs/design.md: one test a row of plan/diagnose.h, and the borders between the rows. */
+/* The table of docs/internals/design.md: one test a row of plan/diagnose.h, and the borders between the rows. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

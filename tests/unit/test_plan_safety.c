@@ -137,7 +137,7 @@ static void test_no_false_failover(void **state)
     world_free(w);
 }
 
-/* A round of clock doubt observes and does not act (docs/design.md). */
+/* A round of clock doubt observes and does not act (docs/internals/design.md). */
 static void test_doubtful_clock_does_not_act(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
-/* Locks of backup jobs and reports on real MariaDB servers, under the grants of docs/accounts.md: the session that
- * holds one is found among others, and ended only where and when it may be (mysql/verbs/locks.c). */
+/* Locks of backup jobs and reports on real MariaDB servers, under the grants of docs/reference/accounts.md: the
+ * session that holds one is found among others, and ended only where and when it may be (mysql/verbs/locks.c). */
 #include "tests/unit/verb_rig.h"
 
 enum { OTHERS = 4 };

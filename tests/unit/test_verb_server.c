@@ -1,5 +1,5 @@
-/* Every verb against real MariaDB servers, under exactly the grants of docs/accounts.md; effects are looked up on the
- * servers, as root, never in the verb's own outcome alone. */
+/* Every verb against real MariaDB servers, under exactly the grants of docs/reference/accounts.md; effects are looked
+ * up on the servers, as root, never in the verb's own outcome alone. */
 #include "tests/unit/verb_rig.h"
 
 static void test_enrol(void **state)

@@ -67,7 +67,7 @@ static struct {
     void (*alter)(char *sql); /* If set, it may change each request of a verb. */
 } rig;
 
-/* The grants of docs/accounts.md, word for word. */
+/* The grants of docs/reference/accounts.md, word for word. */
 static const char *const rig_accounts[] = {
     "CREATE USER 'regent'@'%' IDENTIFIED BY 'probe-secret'",
     "GRANT SLAVE MONITOR ON *.* TO 'regent'@'%'",

@@ -18,7 +18,7 @@
 #include "manager/ops/report.h"
 #include "model/traits.h"
 
-/* The suffix of the group's name, and the purpose of the account (docs/accounts.md). */
+/* The suffix of the group's name, and the purpose of the account (docs/reference/accounts.md). */
 static const struct kind {
     const char *suffix, *use;
     bool is_required; /* Else the first account replaces it. */

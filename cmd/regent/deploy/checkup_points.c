@@ -277,7 +277,7 @@ static void judge_refusal(struct point *p, const struct checkup_server *s)
              words_for(s->facts, WORD_READ_ONLY));
     } else if (!s->refuses) {
         fail(p, s->name, "read_only is on, but was not why it refused a write (%s): compare the probe and replication "
-                         "accounts with docs/accounts.md", s->write_error);
+                         "accounts with docs/reference/accounts.md", s->write_error);
     }
 }
 
@@ -325,7 +325,7 @@ static void judge_versions(struct point *p)
         const char *version = s->facts->version;
         text_addf(&p->text, "%s%s %.*s", p->text.len == 0 ? "" : ", ", s->name, (int)strcspn(version, "-"), version);
         if (s->facts->untested && !p->c->spec.untested_version) {
-            fail(p, s->name, "Regent was never run with %s: see --untested-version in docs/adopt.md", version);
+            fail(p, s->name, "Regent was never run with %s: see --untested-version in docs/start/adopt.md", version);
         } else if (m != NULL && series_of(s->facts) < series_of(m)) {
             fail(p, s->name, "%s may not understand what its master, %s, sends: upgrade it", version, m->version);
         }

@@ -1,4 +1,4 @@
-/* regent upgrade: takes managers and agents to a new package, one host after the other (docs/upgrade.md).
+/* regent upgrade: takes managers and agents to a new package, one host after the other (docs/operate/upgrade.md).
  *
  * It keeps no state of its own: the hosts say what they have, so a repeated command continues. Failure modes: a check
  * before the first change fails (exit code 5); a doubt after it (exit code 1, and no further host is touched). */
@@ -100,7 +100,7 @@ static enum client_code stop(struct upgrade *u, const struct upgrade_host *at)
     print_addresses(stderr, "\n  in doubt:    ", at, at + is_in_doubt);
     print_addresses(stderr, "\n  not touched: ", at + is_in_doubt, end);
     fputs("\nRepair that, then repeat the command, with this package or a corrected one: it continues. The way back is "
-          "in docs/upgrade.md.\n", stderr);
+          "in docs/operate/upgrade.md.\n", stderr);
     if (is_in_doubt && at->manager[0] != '\0') {
         fprintf(stderr, "Until `regent member list` shows %s without lag, stop no other manager: the group may need "
                 "all of them.\n", at->manager);

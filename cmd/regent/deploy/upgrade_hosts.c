@@ -18,7 +18,7 @@ static int join(struct upgrade_host *to, const struct upgrade_host *from, struct
     bool are_managers = to->manager[0] != '\0' && from->manager[0] != '\0';
     if (are_managers || (to->server[0] != '\0' && from->server[0] != '\0')) {
         return err_set(e, -EINVAL, "the %s %s and %s are both on %s, and the package restarts only one: upgrade this "
-                       "group by hand (docs/upgrade.md)", are_managers ? "managers" : "agents of",
+                       "group by hand (docs/operate/upgrade.md)", are_managers ? "managers" : "agents of",
                        are_managers ? to->manager : to->server, are_managers ? from->manager : from->server,
                        to->address);
     }
@@ -93,7 +93,8 @@ static int check_unit(const struct upgrade_host *host, bool is_manager, struct e
                        "`systemctl status %s` there", unit, host->address, list, unit);
     }
     return err_set(e, -EINVAL, "%s runs a %s that the group does not have at this host, so its restart could not be "
-                   "checked: see `regent %s list`, or upgrade by hand (docs/upgrade.md)", host->address, unit, list);
+                   "checked: see `regent %s list`, or upgrade by hand (docs/operate/upgrade.md)", host->address, unit,
+                   list);
 }
 
 int upgrade_match_hosts(struct upgrade_hosts *hosts, struct err *e)

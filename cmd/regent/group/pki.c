@@ -68,7 +68,7 @@ static void tell_issued(const struct cli *cli, const struct pki_entry *entry, co
 static void tell_cut(const struct pki_entry *entry, int64_t wanted_s)
 {
     if (entry->not_after_s < wanted_s)
-        fputs("regent: it ends with the CA, earlier than requested: create a new CA (docs/tls.md)\n", stderr);
+        fputs("regent: it ends with the CA, earlier than requested: create a new CA (docs/operate/tls.md)\n", stderr);
 }
 
 static int issue(struct pki *p, const struct cli *cli, struct pki_subject *s, struct err *e)

@@ -110,7 +110,7 @@ static void warn(const struct pki *p, int64_t now_s)
     }
     if (days_left(about.not_after_s, now_s) < CA_WARN_DAYS)
         fprintf(stderr, "regent: the CA ends in %" PRId64 " days, and so does all that it issues: create a new one "
-                        "(docs/tls.md)\n", days_left(about.not_after_s, now_s));
+                        "(docs/operate/tls.md)\n", days_left(about.not_after_s, now_s));
     if (about.crl_until_s < now_s)
         fputs("regent: crl.pem is missing or old: renew or revoke any certificate, then copy it to the managers\n",
               stderr);
