@@ -7,19 +7,14 @@
 #include "fsm/brake.h"
 #include "fsm/fencing.h"
 #include "fsm/kind.h"
-#include "fsm/phrase_old.h"
 #include "lib/clock.h"
 #include "lib/json.h"
 #include "lib/longtext.h"
 #include "manager/ops/maintenance.h"
+#include "manager/ops/report_private.h"
 #include "plan/foresee.h"
 #include "plan/privileged.h"
 #include "plan/temporary.h"
-
-static void push(json_t *array, json_t *value)
-{
-    MUST(json_array_append_new(array, value) == 0);
-}
 
 /* Texts of servers, and texts cut to their field's size, may be invalid UTF-8: then all
  * bytes outside of ASCII are replaced, so that no report fails. */
@@ -37,52 +32,10 @@ json_t *report_string(const char *s)
     return value;
 }
 
-static void put_string(json_t *object, const char *key, const char *value)
-{
-    set_at(object, key, report_string(value));
-}
-
 void report_add_failure(json_t *object, enum client_refusal refusal, const char *text)
 {
     put_string(object, "error", text);
     put_string(object, "code", client_refusal_name(refusal));
-}
-
-/* null instead of an empty text. */
-static void put_name(json_t *object, const char *key, const char *value)
-{
-    set_at(object, key, value == NULL || value[0] == '\0' ? json_null() : report_string(value));
-}
-
-/* Adds those of a message to "codes" and "fields". Of two fields with one name the first stays. */
-static void add_codes(json_t *out, const char *kind, const char *message)
-{
-    struct phrase_reader r;
-    char name[FSM_NAME_SIZE];
-    if (json_object_get(out, "codes") == NULL) {
-        set_at(out, "codes", json_array());
-        set_at(out, "fields", json_object());
-    }
-    json_t *codes = json_object_get(out, "codes"), *fields = json_object_get(out, "fields");
-    for (phrase_read(&r, kind, message); phrase_next(&r);) {
-        if (r.use.code == PHRASE_why) continue;
-        MUST(json_array_append_new(codes, json_string(phrase_rows[r.use.code].code)) == 0);
-        for (unsigned i = 0; phrase_field_name(r.use.code, i, name)[0] != '\0' && r.use.values[i] != NULL; i++) {
-            if (json_object_get(fields, name) == NULL) put_string(fields, name, r.use.values[i]);
-        }
-    }
-}
-
-/* The whole of a long position (lib/longtext.h); its name when the text is no longer stored. */
-static void put_position(json_t *object, const char *key, const char *field)
-{
-    const char *whole = longtext_get(field);
-    put_string(object, key, whole != NULL ? whole : field);
-}
-
-static void put_number(json_t *object, const char *key, uint64_t value)
-{
-    set_at(object, key, json_integer((json_int_t)value));
 }
 
 json_t *report_time(struct wall t)
@@ -91,20 +44,6 @@ json_t *report_time(struct wall t)
     if (t.us == 0) return json_null();
     clock_print(t, text);
     return json_string(text);
-}
-
-/* NULL for FSM_SERVER_NONE. */
-static const char *server_name(const struct fsm_cluster *c, uint8_t server)
-{
-    return server < c->servers_n ? c->servers[server].name : NULL;
-}
-
-static json_t *names_of_set(const struct fsm_cluster *c, fsm_set set)
-{
-    json_t *names = json_array();
-    for (uint8_t i = 0; i < c->servers_n; i++)
-        if (fsm_set_has(set, i)) push(names, report_string(c->servers[i].name));
-    return names;
 }
 
 json_t *report_lines(const char *text)
@@ -320,7 +259,7 @@ static json_t *status_server(const struct report_cluster *c, uint8_t i)
     put_string(out, "identity", s->identity);
     put_string(out, "health", health);
     put_string(out, "reason", buffer);
-    if (s->state == SERVER_QUARANTINED) add_codes(out, OF_QUARANTINE, s->reason);
+    if (s->state == SERVER_QUARANTINED) report_add_codes(out, OF_QUARANTINE, s->reason);
     set_at(out, "maintenance", maintenance(c, i, &s->window));
     set_at(out, "differs", json_boolean(s->difference.is_found));
     set_at(out, "doubt", report_doubt(s));
@@ -418,7 +357,7 @@ json_t *report_status(const struct report_node *node, const struct report_cluste
     return out;
 }
 
-/* ---- explain, events ---- */
+/* ---- explain ---- */
 
 json_t *report_explain(const struct report_cluster *c, const char *next)
 {
@@ -455,28 +394,6 @@ json_t *report_explain(const struct report_cluster *c, const char *next)
     return out;
 }
 
-json_t *report_event(const struct fsm_event *event)
-{
-    char buffer[FSM_TEXT_SIZE];
-    struct text rest = TEXT_ON(buffer);
-    json_t *out = json_object();
-    put_number(out, "index", event->index);
-    set_at(out, "time", report_time(event->time));
-    put_name(out, "cluster", event->cluster);
-    put_number(out, "epoch", event->epoch);
-    put_string(out, "kind", event->kind);
-    put_name(out, "by", event->by);
-    put_string(out, "text", PHRASE_SHOWN(event->text));
-    put_string(out, "evidence", PHRASE_SHOWN(event->evidence));
-    const char *summary = phrase_summary(event->kind, event->text, (char[PHRASE_SHOWN_SIZE]){""});
-    if (strncmp(event->kind, "plan.", strlen("plan.")) == 0) put_string(out, "summary", summary);
-    add_codes(out, event->kind, event->text);
-    add_codes(out, OF_EVIDENCE, event->evidence);
-    phrase_old_complete(event, &rest);
-    add_codes(out, event->kind, buffer);
-    return out;
-}
-
 /* ---- salvages ---- */
 
 static const char *salvage_state(const struct fsm_salvage *s)
@@ -508,125 +425,6 @@ json_t *report_salvage(const struct fsm_salvage *s, bool whole)
     }
     set_at(out, "pieces", pieces);
     return out;
-}
-
-/* ---- plans ---- */
-
-/* The steps that the plan went through, in their order, with how long each took (the last of a running plan: null). */
-static json_t *plan_steps(const struct fsm_plan *plan)
-{
-    json_t *steps = json_array();
-    json_t *last = NULL;
-    struct wall last_at = {0};
-    const struct fsm_kind *kind = fsm_kind_of(plan);
-    for (unsigned i = 0; i <= kind->steps_n; i++) {
-        enum fsm_step s = i < kind->steps_n ? kind->steps[i].step : STEP_DONE;
-        struct wall at = plan->step_at[s];
-        if (at.us == 0 || (s == STEP_UNDO && plan->step != STEP_UNDO)) continue; /* A second attempt followed. */
-        if (last != NULL) set_at(last, "took_ms", json_integer((at.us - last_at.us) / 1000));
-        last = json_object();
-        last_at = at;
-        put_string(last, "step", fsm_step_name(s));
-        set_at(last, "at", report_time(at));
-        set_at(last, "took_ms", json_null());
-        push(steps, last);
-    }
-    if (last != NULL && plan->ended.us != 0)
-        set_at(last, "took_ms", json_integer((plan->ended.us - last_at.us) / 1000));
-    return steps;
-}
-
-static json_t *plan_found(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
-{
-    json_t *found = json_array();
-    for (uint8_t i = 0; i < cluster->servers_n; i++) {
-        if (!plan->found[i].set) continue;
-        json_t *one = json_object();
-        put_string(one, "server", cluster->servers[i].name);
-        put_position(one, "received", plan->found[i].received);
-        put_position(one, "executed", plan->found[i].executed);
-        push(found, one);
-    }
-    return found;
-}
-
-/* The last known position of the replaced master; "": it was not read, because its ackers proved everything. */
-static const char *last_seen(const struct fsm_plan *plan)
-{
-    bool is_replaced = fsm_plan_moves_master(plan) && plan->from != plan->to && plan->from < FSM_SERVERS_MAX;
-    return is_replaced && plan->found[plan->from].set ? plan->found[plan->from].received : "";
-}
-
-/* At most one step of a switchover has evidence: the sessions that stopped it, or the servers that it left behind. */
-static const char *step_evidence(const struct fsm_state *state, const struct fsm_plan *plan)
-{
-    for (uint64_t n = fsm_events_from(state, plan->token % FSM_TOKEN_STEP); n < state->events_n; n++) {
-        const struct fsm_event *e = fsm_event_at(state, n);
-        bool is_step = text_equal(e->kind, "plan.step") || text_equal(e->kind, "plan.done");
-        if (!is_step || e->evidence[0] == '\0') continue;
-        if (text_equal(EVENT_FIELD(e, "token"), PHRASE_NUMBER(plan->token))) return e->evidence;
-    }
-    return "";
-}
-
-json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, bool whole)
-{
-    MUST(plan->cluster < FSM_CLUSTERS_MAX);
-    const struct fsm_cluster *cluster = &state->clusters[plan->cluster];
-    json_t *out = json_object();
-    put_number(out, "token", plan->token);
-    put_string(out, "cluster", cluster->name);
-    put_string(out, "kind", fsm_plan_kind_name(plan->kind));
-    put_string(out, "state", fsm_plan_state_name(plan->state));
-    put_string(out, "step", fsm_step_name(plan->step));
-    put_name(out, "from", server_name(cluster, plan->from));
-    put_name(out, "to", server_name(cluster, plan->to));
-    put_number(out, "epoch", plan->epoch);
-    put_string(out, "verdict", plan->verdict);
-    set_at(out, "started", report_time(plan->started));
-    set_at(out, "ended", report_time(plan->ended));
-    int64_t took_ms = (plan->ended.us - plan->started.us) / 1000;
-    set_at(out, "took_ms", plan->ended.us != 0 ? json_integer(took_ms) : json_null());
-    put_string(out, "reason", PHRASE_SHOWN(plan->reason));
-    if (plan->reason[0] != '\0') add_codes(out, OF_PLAN, plan->reason);
-    if (!whole) return out;
-    put_name(out, "acker", server_name(cluster, plan->acker));
-    if (plan->partners != 0) set_at(out, "ackers", names_of_set(cluster, fsm_plan_ackers(plan)));
-    put_name(out, "holder", server_name(cluster, plan->holder));
-    put_name(out, "fence", plan->fence != fsm_fence_none ? fsm_fence_name(plan->fence) : NULL);
-    set_at(out, "accept_loss", json_boolean(plan->accept_loss));
-    set_at(out, "by_operator", json_boolean(plan->by_operator));
-    set_at(out, "revoked", names_of_set(cluster, plan->revoked));
-    put_position(out, "target", plan->target);
-    put_position(out, "last_seen", last_seen(plan));
-    set_at(out, "found", plan_found(cluster, plan));
-    set_at(out, "steps", plan_steps(plan));
-    if (plan->kind != PLAN_SWITCHOVER) return out;
-    set_at(out, "undone", json_boolean(phrase_has(plan->reason, PHRASE_stays_master)));
-    set_at(out, "details", report_lines(step_evidence(state, plan)));
-    return out;
-}
-
-/* The plan with the greatest token below 'below' (0: no bound), of one cluster slot or of all (FSM_CLUSTERS_MAX). */
-static const struct fsm_plan *plan_before(const struct fsm_state *state, uint64_t below, unsigned slot)
-{
-    const struct fsm_plan *best = NULL;
-    for (unsigned i = 0; i < fsm_plans_end(state); i++) {
-        const struct fsm_plan *p = &state->plans[i];
-        if (p->token == 0 || (below != 0 && p->token >= below)) continue;
-        if (slot != FSM_CLUSTERS_MAX && p->cluster != slot) continue;
-        if (best == NULL || p->token > best->token) best = p;
-    }
-    return best;
-}
-
-json_t *report_plans(const struct fsm_state *state, const struct fsm_cluster *cluster)
-{
-    unsigned slot = cluster != NULL ? fsm_cluster_index(state, cluster) : FSM_CLUSTERS_MAX;
-    json_t *plans = json_array();
-    const struct fsm_plan *p = plan_before(state, 0, slot);
-    for (; p != NULL; p = plan_before(state, p->token, slot)) push(plans, report_plan(state, p, false));
-    return json_pack("{s:o}", "plans", plans);
 }
 
 /* ---- declarations ---- */
