@@ -6,6 +6,7 @@
 #   make V=1        print the commands, not one short line a file
 #   make B=DIR      build into DIR
 #   make install    PREFIX=/usr/local DESTDIR=; make uninstall (docs/start/install.md)
+#   make docs       write the generated pages again (docs/docs.mk)
 #   make check      all tests that need no server, and the linters: for use after each small step
 #   make test       also the tests on real servers; `make test-full` also their variants, other builds, a benchmark
 #   make test-versions [MYSQL_VERSIONS="8.0.33 8.4.2"]   all tests of MySQL on each of these (needs micromamba)
@@ -260,7 +261,7 @@ bench-failover: deps
 	    $(PYTHON) tests/bench/failover.py
 
 # Targets of the larger parts lie beside them.
-include $(wildcard deploy/*.mk tests/*/*.mk jepsen/*.mk web/*.mk)
+include $(wildcard deploy/*.mk docs/*.mk tests/*/*.mk jepsen/*.mk web/*.mk)
 
 clean:
 	rm -rf build
