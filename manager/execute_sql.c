@@ -101,7 +101,7 @@ static void end(struct sql_party *s)
 static void fail(struct sql_party *s, enum verb_state state, const char *error)
 {
     s->run->outcome.state = state;
-    TEXT_COPY(s->run->outcome.error, error);
+    TEXT_COPY_MARKED(s->run->outcome.error, error);
     end(s);
 }
 

@@ -191,7 +191,7 @@ static void note_unknown(struct observe *o, struct observe_server *s, const char
     struct view_observation *mine = &cl->view.managers[cl->view.self].servers[s->server];
     mine->outcome = VIEW_NONE;
     mine->refused_n = 0;
-    TEXT_COPY(mine->error, why);
+    TEXT_COPY_MARKED(mine->error, why);
     s->failing_since = s->refused_first = MONO_NEVER;
     cl->pushable = true;
     observe_end_rest(o, s->cluster);
@@ -266,7 +266,7 @@ static void note_attempt(struct observe *o, struct observe_server *s, enum view_
 
     mine->outcome = outcome;
     s->knows_plugins = facts != NULL;
-    TEXT_COPY(mine->error, error);
+    TEXT_COPY_MARKED(mine->error, error);
     s->ended_at = now;
     s->hung_up_at = outcome == VIEW_LOST ? now : MONO_NEVER;
     mine->took_ms = took_ms(s, now);

@@ -87,7 +87,7 @@ static void read_errors(struct db_reader *in, uint32_t r, struct view_channel *c
     const char *receiver_error = db_text(in, r, "Last_IO_Error");
     channel->sql_errno = db_read_u32(in, r, "Last_SQL_Errno");
     const char *applier_error = db_text(in, r, "Last_SQL_Error");
-    (void)TEXT_COPY(channel->error, channel->sql_errno != 0 ? applier_error : receiver_error);
+    TEXT_COPY_MARKED(channel->error, channel->sql_errno != 0 ? applier_error : receiver_error);
 }
 
 static void read_filters(struct db_reader *in, const struct filter *filter, uint32_t r, struct text *filters)

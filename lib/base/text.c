@@ -86,6 +86,22 @@ bool text_copy(char *to, size_t size, const char *s)
     return fits;
 }
 
+void text_mark_cut(struct text *t)
+{
+    static const char mark[] = "...";
+
+    if (!t->cut || t->len < strlen(mark)) return;
+    size_t at = t->len - strlen(mark);
+    while (at > 0 && (t->base[at] & 0xc0) == 0x80) at--; /* Half a character of UTF-8 would be left. */
+    memcpy(t->base + at, mark, sizeof(mark));
+    t->len = at + strlen(mark);
+}
+
+void text_copy_marked(char *to, size_t size, const char *s)
+{
+    if (!text_copy(to, size, s)) text_mark_cut(&(struct text){.base = to, .size = size, .len = size - 1, .cut = true});
+}
+
 bool text_equal(const char *a, const char *b)
 {
     return strcmp(a, b) == 0;

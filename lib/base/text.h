@@ -43,6 +43,13 @@ bool text_copy(char *to, size_t size, const char *s);
 
 #define TEXT_COPY(array, s) text_copy((array), sizeof(array), (s))
 
+/* For texts that people read: one that was cut ends in "...". Call it after the last addition. */
+void text_mark_cut(struct text *t);
+/* As text_copy(), with that mark. */
+void text_copy_marked(char *to, size_t size, const char *s);
+
+#define TEXT_COPY_MARKED(array, s) text_copy_marked((array), sizeof(array), (s))
+
 /* Replaces the content of 'array' by printf-formatted text, which is cut if it does not fit. */
 #define TEXT_FORMAT(array, ...) text_addf(&(struct text){.base = (array), .size = sizeof(array)}, __VA_ARGS__)
 

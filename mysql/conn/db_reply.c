@@ -123,5 +123,5 @@ void db_result_fail(struct db_result *result, unsigned code, const char *text)
     result->code = code;
     result->status = is_broken ? DB_LOST : DB_ERROR;
     result->session_lost = is_broken || ends_session(code);
-    (void)TEXT_COPY(result->error, text);
+    TEXT_COPY_MARKED(result->error, text);
 }

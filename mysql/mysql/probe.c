@@ -277,7 +277,7 @@ static void read_worker_error(const struct db_result *result, struct view_channe
         uint32_t number = db_read_u32(&in, r, "worker_errno");
         if (channel->sql_errno == EARLIER_WORKER_FAILED && number != 0) channel->sql_errno = number;
         bool is_same = number == channel->sql_errno;
-        if (is_same && begins(error, "Worker ") && cause != NULL) (void)TEXT_COPY(channel->error, cause + 2);
+        if (is_same && begins(error, "Worker ") && cause != NULL) TEXT_COPY_MARKED(channel->error, cause + 2);
     }
 }
 
