@@ -476,7 +476,7 @@ COMMAND(RUN(run_recover), "recover", "", "make a new group when the majority is 
         "On the host of the one manager that is left, while it does not run: regent recover --data-dir DIR "
         "--survivor. It asks for the id of the old group, keeps a copy of the directory, and gives the group a new "
         "id; the old managers and the new group refuse each other. All clusters come up paused. Read "
-        "docs/operate/recover.md "
+        "docs/operate/managers.md "
         "first.",
         .takes = {P_DATA_DIR, P_SURVIVOR})
 

@@ -56,7 +56,7 @@ check_tree() { # HOST
 # A host that was set up again must not get its old place back as if nothing had happened.
 check_history() { # HOST
     if is_among "$1" "${MANAGERS[@]}" && any_has group-started && ! has "$1" bootstrapped; then
-        refuse "its manager has no data, and the group has run: it must join, by regent member replace (members.md)"
+        refuse "its manager has no data, and the group has run: it must join, by regent member replace (managers.md)"
     fi
     if is_among "$1" "${SERVERS[@]}" && any_has enrolled && ! has "$1" initialised; then
         refuse "it has no server, and the cluster has run: use regent host add $1=$(address_of "$1")"

@@ -1,5 +1,5 @@
 /* `regent recover`: a new group out of one survivor, offline. See raft_node_recover(), fsm/recover.c,
- * docs/operate/recover.md.
+ * docs/operate/managers.md.
  *
  * First describes the effect and the members concerned; continues when the operator types the id of the old group.
  * Failure modes: the manager runs, the directory is another user's, the log is damaged, another id was typed: nothing
@@ -78,7 +78,7 @@ enum client_code run_recover(const struct cli *cli)
     struct err e = {0};
     if (cli->data_dir == NULL || !cli->survivor) {
         return refuse(CLIENT_USAGE, "recover wants --data-dir DIR and --survivor: a manager's own backup, disk or "
-                      "host is better where there is one; see docs/operate/recover.md");
+                      "host is better where there is one; see docs/operate/managers.md");
     }
     if (file_check_owner(cli->data_dir, &e) != 0) return refuse(CLIENT_FAILED, "%s", e.text);
     if (!log_dir_open(&d, cli->data_dir)) return CLIENT_FAILED;
