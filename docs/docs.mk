@@ -1,6 +1,10 @@
 # `make docs` writes the pages that are made from tables. They are committed, and tests check that they are current.
 
-.PHONY: docs docs-openapi
+.PHONY: docs docs-openapi docs-commands
+
+docs: docs-commands
+docs-commands: $(B)/regent
+	$< help markdown >docs/reference/commands.md
 
 docs: docs-openapi
 docs-openapi: $(B)/regent

@@ -682,7 +682,7 @@ paths:
     get:
       operationId: status
       x-role: viewer
-      summary: "show every cluster: state, master, servers, problems"
+      summary: "show state, servers, and what to do"
       parameters:
         - name: cluster
           in: query
@@ -723,7 +723,7 @@ paths:
     get:
       operationId: explain
       x-role: viewer
-      summary: "show the verdict on the master, why, and what would change it"
+      summary: "show why Regent acts, or does not"
       parameters:
         - name: cluster
           in: query
@@ -755,7 +755,7 @@ paths:
     get:
       operationId: alarm_list
       x-role: viewer
-      summary: "list the open alarms"
+      summary: "list the current alarms"
       responses:
         "200":
           description: Done.
@@ -786,7 +786,7 @@ paths:
     post:
       operationId: switchover
       x-role: operator
-      summary: "hand over from a working master to a replica"
+      summary: "move the master to a replica, as planned"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true
@@ -818,7 +818,7 @@ paths:
     post:
       operationId: failover
       x-role: operator
-      summary: "replace the master now"
+      summary: "replace a master that has failed"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true
@@ -834,7 +834,38 @@ paths:
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 to: {type: string, minLength: 1, maxLength: 63, description: "promote this server instead of the one that the plan would choose"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                accept_loss: {type: boolean, description: "continue without a proof that no acknowledged write is lost; the possible loss is reported"}
+                accept_loss: {type: boolean, description: "continue although acknowledged writes may be lost; the possible loss is reported"}
+      responses:
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/plan"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/accept-promotion:
+    post:
+      operationId: accept-promotion
+      x-role: operator
+      summary: "take a server that you promoted by hand as master"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                epoch: {type: integer, format: int64, minimum: 0, description: "refuse unless the cluster still has this epoch, which the dry run has named"}
+                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                accept_loss: {type: boolean, description: "continue although acknowledged writes may be lost; the possible loss is reported"}
       responses:
         "200":
           description: Done.
@@ -865,7 +896,7 @@ paths:
                 epoch: {type: integer, format: int64, minimum: 0, description: "refuse unless the cluster still has this epoch, which the dry run has named"}
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                accept_loss: {type: boolean, description: "continue without a proof that no acknowledged write is lost; the possible loss is reported"}
+                accept_loss: {type: boolean, description: "continue although acknowledged writes may be lost; the possible loss is reported"}
       responses:
         "200":
           description: Done.
@@ -880,7 +911,7 @@ paths:
     get:
       operationId: plan_list
       x-role: viewer
-      summary: "list the plans, youngest first"
+      summary: "list failovers, switchovers and repairs, newest first"
       parameters:
         - name: cluster
           in: query
@@ -912,7 +943,7 @@ paths:
     post:
       operationId: plan_abort
       x-role: operator
-      summary: "end a running plan before the new master is established"
+      summary: "end a running plan"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true
@@ -934,7 +965,7 @@ paths:
     post:
       operationId: maintenance_on
       x-role: operator
-      summary: "take a server, or a whole cluster, to work on it"
+      summary: "take a server or a cluster to work on it"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true
@@ -963,7 +994,7 @@ paths:
     post:
       operationId: maintenance_off
       x-role: operator
-      summary: "give a server, or a whole cluster, back to Regent"
+      summary: "give a server or a cluster back to Regent"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true
@@ -985,6 +1016,28 @@ paths:
             application/json: {schema: {anyOf: [{$ref: "#/components/schemas/receipt"}, {$ref: "#/components/schemas/dry_run"}]}}
         "202":
           description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/brake/release:
+    post:
+      operationId: brake_release
+      x-role: operator
+      summary: "release the brake after three failovers in 30 minutes"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+      responses:
+        "200":
+          description: Done.
           content:
             application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
@@ -1083,7 +1136,7 @@ paths:
     post:
       operationId: member_promote
       x-role: admin
-      summary: "make a standby a voter"
+      summary: "make a non-voter a voter"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true
@@ -1109,7 +1162,7 @@ paths:
     post:
       operationId: member_demote
       x-role: admin
-      summary: "make a voter a standby: it keeps the log, without a vote"
+      summary: "make a voter a non-voter, which keeps the log"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true
@@ -1278,7 +1331,7 @@ paths:
     post:
       operationId: cluster_pause
       x-role: operator
-      summary: "begin no plan automatically until it is resumed"
+      summary: "switch automatic failovers and repairs off"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true
@@ -1300,7 +1353,7 @@ paths:
     post:
       operationId: cluster_resume
       x-role: operator
-      summary: "begin plans automatically again"
+      summary: "switch automatic failovers and repairs on again"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true
@@ -1318,11 +1371,35 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/receipt"}}
         default: {$ref: "#/components/responses/failure"}
+  /v1/server/register:
+    post:
+      operationId: server_register
+      x-role: admin
+      summary: "manage a replica that you have set up or rebuilt"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                address: {type: string, minLength: 1, description: "HOST:PORT"}
+      responses:
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
+        default: {$ref: "#/components/responses/failure"}
   /v1/server/enrol:
     post:
       operationId: server_enrol
       x-role: admin
-      summary: "take a new or a rebuilt server"
+      summary: "manage a replica that you have set up or rebuilt"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true
@@ -1361,7 +1438,7 @@ paths:
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 gone: {type: boolean, description: "you state that the server does not run, and will never run again as it is"}
-                anyway: {type: boolean, description: "remove it although Regent advises against that"}
+                anyway: {type: boolean, description: "remove it although no semi-sync replica would be left"}
       responses:
         "200":
           description: Done.
@@ -1424,7 +1501,7 @@ paths:
     get:
       operationId: server_show
       x-role: viewer
-      summary: "show version, positions, threads, errors and settings"
+      summary: "show positions, threads, errors, settings"
       parameters:
         - name: cluster
           in: query
@@ -1482,7 +1559,7 @@ paths:
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                discard: {type: boolean, description: "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the old data first, where both do not fit"}
+                discard: {type: boolean, description: "undo its unreplicated transactions although a client may have received OK for them"}
       responses:
         "200":
           description: Done.
@@ -1497,7 +1574,7 @@ paths:
     post:
       operationId: server_add
       x-role: admin
-      summary: "make a replica of a host with an agent"
+      summary: "make a new replica by a copy, on a host with an agent"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true
@@ -1514,7 +1591,7 @@ paths:
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
-                from: {type: string, minLength: 1, maxLength: 63, description: "the donor of the copy, instead of the leader's choice; for seed: the source cluster"}
+                from: {type: string, minLength: 1, maxLength: 63, description: "the server to copy from, instead of Regent's choice"}
                 dump: {type: boolean, description: "copy by a dump, although the files would fit"}
                 discard: {type: boolean, description: "delete the old data first, where both do not fit"}
       responses:
@@ -1547,7 +1624,7 @@ paths:
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
-                from: {type: string, minLength: 1, maxLength: 63, description: "the donor of the copy, instead of the leader's choice; for seed: the source cluster"}
+                from: {type: string, minLength: 1, maxLength: 63, description: "the server to copy from, instead of Regent's choice"}
                 dump: {type: boolean, description: "copy by a dump, although the files would fit"}
                 discard: {type: boolean, description: "delete the old data first, where both do not fit"}
       responses:
@@ -1609,6 +1686,32 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/job"}}
         default: {$ref: "#/components/responses/failure"}
+  /v1/server/restart:
+    post:
+      operationId: server_restart
+      x-role: operator
+      summary: "stop mysqld, and start it"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
+                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+      responses:
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/job"}, {$ref: "#/components/schemas/dry_run"}]}}
+        default: {$ref: "#/components/responses/failure"}
   /v1/server/cancel:
     post:
       operationId: server_cancel
@@ -1652,7 +1755,7 @@ paths:
     post:
       operationId: backup_take
       x-role: operator
-      summary: "back up a replica that is no acker"
+      summary: "back up a replica, other than a semi-sync replica"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true
@@ -1820,7 +1923,7 @@ paths:
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                accept_loss: {type: boolean, description: "continue without a proof that no acknowledged write is lost; the possible loss is reported"}
+                accept_loss: {type: boolean, description: "continue although acknowledged writes may be lost; the possible loss is reported"}
                 anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
       responses:
         "200":
@@ -1914,7 +2017,7 @@ paths:
     get:
       operationId: salvage_list
       x-role: viewer
-      summary: "list the saved transactions of former masters"
+      summary: "list the saved unreplicated transactions of old masters"
       parameters:
         - name: cluster
           in: query

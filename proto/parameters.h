@@ -4,7 +4,8 @@
  * OPTION(id, type, field of struct cli, name, its value in the help, text, more of struct parameter)
  *
  * INTO() names the field of the request. The order is that of the arguments on a command line, and of the help. A file
- * overwrites its whole struct, so it comes before the options. */
+ * overwrites its whole struct, so it comes before the options. A command to which an option means something else has
+ * its own text for it; where the text here is NULL, each has. */
 #ifndef PARAMETER
 #define PARAMETER(...)
 #endif
@@ -37,6 +38,8 @@ PARAMETER(EVENTS, LIMIT, "events", "how many events are kept", INTO(limits.value
 PARAMETER(PLANS, LIMIT, "plans", "how many plans are kept for each 64 clusters", INTO(limits.values[LIMIT_PLANS]))
 
 /* Options. The API has those with a key. */
+OPTION(CHECK, FLAG, check, "check", NULL,
+       "as a monitoring plugin: one line, and exit code 0 (OK), 1 (WARNING), 2 (CRITICAL) or 3 (UNKNOWN)")
 OPTION(FOLLOW, FLAG, follow, "follow", NULL, "keep printing events as they happen, until Ctrl-C")
 OPTION(LAST, NUMBER, last, "last", "N", "only the last N events", .most = UINT64_MAX)
 OPTION(TO, NAME, to, "to", "SERVER", "promote this server instead of the one that the plan would choose",
@@ -47,28 +50,26 @@ OPTION(KILL_AFTER, TIME, kill_after_s, "kill-after", "TIME",
        "wait so long for long transactions, DDL and locks, then end their sessions",
        .key = "kill_after", INTO(kill_after_s))
 OPTION(ACCEPT_LOSS, FLAG, accept_loss, "accept-loss", NULL,
-       "continue without a proof that no acknowledged write is lost; the possible loss is reported",
+       "continue although acknowledged writes may be lost; the possible loss is reported",
        .key = "accept_loss", INTO(accept_loss))
 OPTION(DISCARD, FLAG, discard, "discard", NULL,
-       "rejoin: undo its saved transactions although a client may have received OK for them; for a copy: delete the "
-       "old data first, where both do not fit", .key = "discard", INTO(accept_loss))
+       "undo its unreplicated transactions although a client may have received OK for them",
+       .key = "discard", INTO(accept_loss))
 OPTION(REBUILD, FLAG, rebuild, "rebuild", NULL,
-       "print the steps of a rebuild, and quarantine the server until they are done")
+       "without an agent: print the steps of a rebuild, and quarantine the server until they are done")
 OPTION(POLICY, POLICY, policy, "policy", "NAME",
        "for transactions that a cluster had not sent: hold (the default), merge or discard",
        .key = "policy", INTO(policy))
 OPTION(YES, FLAG, yes, "yes", NULL, "do not ask for confirmation")
-OPTION(DIR, TEXT, dir, "dir", "DIR",
-       "a new directory for init (regent-group), configure, demo; that of the CA (/etc/regent/pki), of NDB's backups")
+OPTION(DIR, TEXT, dir, "dir", "DIR", NULL)
 OPTION(KEEP, FLAG, keep, "keep", NULL, "leave the demo running, to try commands on it")
 OPTION(FLAVOUR, TEXT, flavour, "flavour", "NAME",
        "the servers of the demo: mariadb (the default), mysql, or for the ring ndb")
-OPTION(HOST, HOSTS, hosts, "host", "HOST",
-       "host name or address for the certificate; repeat it, or separate several with commas; -h of the old scripts")
+OPTION(HOST, HOSTS, hosts, "host", "HOST", "or -h: the server, by its name or its host")
 OPTION(ID, NUMBER, id, "id", "N", "Raft id of the manager; by default the next one that this CA has not used",
        .most = INT64_MAX)
-OPTION(DAYS, NUMBER, days, "days", "N", "how long it is valid; default 397 days, for a CA 3650", .most = 36500)
-OPTION(TTL, TIME, ttl_s, "ttl", "TIME", "how long the token can be used: 90s, 30m, 1h (the default) to 30d")
+OPTION(DAYS, NUMBER, days, "days", "N", "how long a certificate is valid; by default 397 days", .most = 36500)
+OPTION(TTL, TIME, ttl_s, "ttl", "TIME", "how long the join token can be used: 90s, 30m, 1h (the default) to 30d")
 OPTION(DATA_DIR, TEXT, data_dir, "data-dir", "DIR", "data directory of a manager that does not run")
 OPTION(SURVIVOR, FLAG, survivor, "survivor", NULL,
        "make a new group from this manager; the rest of the old group is lost for ever")
@@ -94,25 +95,22 @@ OPTION(ONE_SERIES, FLAG, one_series, "one-series", NULL,
 OPTION(APPLY, FLAG, apply, "apply", NULL,
        "run the statements on the master, as an administrator whose login is asked for")
 OPTION(WRITE, TEXT, write, "write", "FILE", "write the cluster file there, unless it exists")
-OPTION(FROM, NAME, from, "from", "NAME",
-       "the donor of the copy, instead of the leader's choice; for seed: the source cluster",
+OPTION(FROM, NAME, from, "from", "NAME", "the server to copy from, instead of Regent's choice",
        .key = "from", INTO(job.peer))
 OPTION(NDB_BACKUP, NUMBER, backup, "backup", "N", "restore this backup of NDB, and take no new one", .most = UINT32_MAX)
 OPTION(CREATE_INDEX, FLAG, create_index, "create-index", NULL,
        "NDB: create the index on ndb_binlog_index, and show what it saves")
 OPTION(DUMP, FLAG, dump, "dump", NULL, "copy by a dump, although the files would fit",
        .key = "dump", INTO(job.flags), .bit = JOB_BY_DUMP)
-OPTION(NAME, TEXT, name, "name", "NAME", "of the backup; by default the time in UTC")
+OPTION(NAME, TEXT, name, "name", "NAME", "the name of the backup; by default the time in UTC")
 OPTION(TABLE, TEXT, table, "table", "TABLE", "only this table: DATABASE.TABLE, or TABLE for that of each database",
        .key = "table", INTO(text))
 OPTION(REPAIR, FLAG, repair, "repair", NULL,
        "give the replicas the master's rows where theirs differ, whatever the policy", .key = "repair", INTO(repairs))
-OPTION(ALL_HOSTS, FLAG, all, "all", NULL,
-       "-a of the old scripts; for status: ping each host, and list the servers as up or down")
-OPTION(MASTER, TEXT, master, "master", "HOST", "-m of the old scripts: the master or the backup")
-OPTION(SLAVE, TEXT, slave, "slave", "HOST", "-s of the old scripts: the server that replicates from it")
-OPTION(IN_CLUSTER, TEXT, cluster, "cluster", "NAME",
-       "the cluster of a new host; for old scripts, where two have a server of one name")
+OPTION(ALL_HOSTS, FLAG, all, "all", NULL, NULL)
+OPTION(MASTER, TEXT, master, "master", "HOST", "or -m: the master or the backup master")
+OPTION(SLAVE, TEXT, slave, "slave", "HOST", "or -s: the server that replicates from it")
+OPTION(IN_CLUSTER, TEXT, cluster, "cluster", "NAME", "the cluster, where two have a server of one name")
 OPTION(MAIL, TEXT, mail, "mail", "ADDRESS", "also send the package there, as an attachment; several with commas")
 OPTION(MAIL_FROM, TEXT, mail_from, "mail-from", "ADDRESS", "the sender of that mail; by default its first receiver")
 OPTION(MAIL_SERVER, TEXT, mail_server, "mail-server", "URL",
@@ -121,13 +119,14 @@ OPTION(DEB, TEXT, deb, "deb", "FILE", "the Debian package of Regent to install o
 OPTION(SSH, TEXT, ssh, "ssh", "COMMAND",
        "how to log in to a host, like 'ssh -l admin -i KEY'; a user other than root needs sudo")
 OPTION(CONNECT, TEXT, connect, "connect", "ADDR",
-       "manager to talk to: HOST:PORT, or the path of its socket; several with commas; any member finds the leader",
+       "manager to talk to: HOST:PORT, or the path of its socket; several with commas; each finds the leader",
        .is_global = true)
 OPTION(TLS_DIR, TEXT, tls_dir, "tls-dir", "DIR",
        "certificates to connect with (ca.crt, operator.crt, operator.key); '' for none: plaintext, this machine only",
        .is_global = true)
 OPTION(JSON, FLAG, json, "json", NULL, "print JSON, whose shape is stable, instead of text", .is_global = true)
 OPTION(HELP, FLAG, help, "help", NULL, "print help, of one command when one is named", .is_global = true)
+OPTION(VERSION, FLAG, version, "version", NULL, "print the version of this program and exit", .is_global = true)
 OPTION(MAN, FLAG, man, "man", NULL, "print the manual page (roff) and exit", .is_global = true)
 OPTION(OPENAPI, FLAG, openapi, "openapi", NULL, "print the description of the HTTP API (OpenAPI, as YAML) and exit",
        .is_global = true)
@@ -138,7 +137,7 @@ OPTION(COMPLETION, TEXT, completion, "completion", "SHELL", "print the completio
 PARAMETER(NEW_BACKUP, NAME, "backup", "the name of the backup", INTO(job.backup), .option = P_NAME)
 PARAMETER(DISCARD_DATA, FLAG, "discard", "delete the old data first, where both do not fit",
           INTO(job.flags), .bit = JOB_DISCARDS, .option = P_DISCARD)
-PARAMETER(LEAVE_ANYWAY, FLAG, "anyway", "remove it although Regent advises against that",
+PARAMETER(LEAVE_ANYWAY, FLAG, "anyway", "remove it although no semi-sync replica would be left",
           INTO(leaving), .bit = FSM_LEAVE_ANYWAY, .option = P_ANYWAY)
 PARAMETER(UNCHECKED, FLAG, NULL, "declare a cluster without a check of its servers", .option = P_ANYWAY)
 

@@ -18,7 +18,7 @@ struct cli {
     const char *args[7];
     unsigned args_n;
     const char *given[PARAMS_N]; /* The options as they were typed; a flag is "true". */
-    bool help, man, openapi;
+    bool help, man, openapi, version, check;
     const char *connect; /* --connect, else REGENT_CONNECT, else CONNECT_DEFAULT */
     const char *tls_dir; /* --tls-dir, else REGENT_TLS_DIR, else TLS_DIR_DEFAULT if it is there, else "" */
     const char *completion; /* A shell; NULL: not asked for. */
@@ -59,24 +59,9 @@ typedef void show_fn(const struct style *s, json_t *answer);
 #include "proto/operations.h"
 command_fn run_host_status; /* status --all */
 
-/* help.c. True when 'command' takes that option; NULL: when every command does. */
-bool takes_option(const struct command *command, enum param option);
-/* True when it takes any of its own. */
-bool takes_options(const struct command *command);
-/* The second word of a command whose first one is that of 'words'; else NULL. */
-const char *second_word(const struct command *command, const char *words);
-void print_help(FILE *out);
-/* Lists the commands that begin with 'word'. False when there are none. */
-bool print_family_help(FILE *out, const char *word);
-void print_command_help(FILE *out, const struct command *command);
-void print_man(FILE *out);
 /* openapi.c */
 void print_openapi(FILE *out);
 /* schemas.c */
 void print_schemas(FILE *out);
-/* completion.c: false when 'shell' is not supported. */
-bool print_completion(FILE *out, const char *shell);
-/* The command that is most similar to 'word', if it is similar enough; else NULL. */
-const char *nearest_command(const char *word);
 
 #endif

@@ -199,7 +199,11 @@ enum client_code follow(const struct cli *cli, enum command_end end, const struc
     if (!start_asker(cli, &k)) return CLIENT_USAGE;
     run(&k, &p, &s);
     asker_fini(&k);
-    if (p.code != CLIENT_OK) show_failure(&p);
+    if (p.code != CLIENT_OK) {
+        show_failure(&p);
+        /* A verification that finds differences has no other text than its result. */
+        outcome_keep(p.refusal, p.text[0] != '\0' ? p.text : field(json_object_get(p.result, "verification"), "text"));
+    }
     if (result != NULL) *result = json_incref(p.result);
     procedure_fini(&p);
     return p.code;

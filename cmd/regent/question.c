@@ -19,7 +19,7 @@ bool question_confirm(const char *verb, const char *name, const char *risk)
     char answer[16];
     fprintf(stderr, "%s %s now%s? [y/N] ", verb, name, risk);
     if (fgets(answer, sizeof answer, stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y')) return true;
-    fputs("regent: nothing was done\n", stderr);
+    complain("nothing was done");
     return false;
 }
 

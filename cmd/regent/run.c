@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <pwd.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -15,17 +14,6 @@
 #include "lib/clock.h"
 #include "manager/ops/report.h"
 
-enum client_code refuse(enum client_code code, const char *format, ...)
-{
-    va_list args;
-    fputs("regent: ", stderr);
-    va_start(args, format);
-    vfprintf(stderr, format, args);
-    va_end(args);
-    fputc('\n', stderr);
-    return code;
-}
-
 enum client_code exit_code_of(int rv, const struct err *e)
 {
     if (rv == 0) return CLIENT_OK;
@@ -34,7 +22,10 @@ enum client_code exit_code_of(int rv, const struct err *e)
 
 enum client_code print_failure(const struct client_answer *a)
 {
-    if (a->code != CLIENT_OK && a->text[0] != '\0') fprintf(stderr, "regent: %s\n", a->text);
+    if (a->code != CLIENT_OK && a->text[0] != '\0') {
+        complain("%s", a->text);
+        outcome_keep(client_refusal_of(a), a->text);
+    }
     return a->code == CLIENT_REDIRECT || a->code == CLIENT_MORE ? CLIENT_FAILED : a->code;
 }
 
@@ -45,8 +36,8 @@ json_t *answer_json(const struct client_answer *a)
     enum client_refusal refusal = client_refusal_of(a);
     if (json_is_object(json) && refusal != REFUSAL_none) report_add_failure(json, refusal, a->text);
     if (json_is_object(json)) return json;
-    fprintf(stderr, "regent: the manager's answer cannot be read: %s\n",
-            a->json == NULL ? "it is empty" : json == NULL ? error.text : "it is no JSON object");
+    complain("the manager's answer cannot be read: %s",
+             a->json == NULL ? "it is empty" : json == NULL ? error.text : "it is no JSON object");
     json_decref(json);
     return NULL;
 }
@@ -69,12 +60,12 @@ bool start_asker(const struct cli *cli, struct asker *k)
 {
     struct err e = {0};
     if (asker_init(k, cli->connect, &e) != 0) {
-        fprintf(stderr, "regent: --connect or REGENT_CONNECT: %s\n", e.text);
+        complain("--connect or REGENT_CONNECT: %s", e.text);
         return false;
     }
     (void)TEXT_COPY(k->login, find_login());
     if (asker_set_tls_dir(k, cli->tls_dir, &e) == 0) return true;
-    fprintf(stderr, "regent: --tls-dir or REGENT_TLS_DIR: %s\n", e.text);
+    complain("--tls-dir or REGENT_TLS_DIR: %s", e.text);
     asker_fini(k);
     return false;
 }
@@ -82,7 +73,7 @@ bool start_asker(const struct cli *cli, struct asker *k)
 bool take_name(char to[FSM_NAME_SIZE], const char *name)
 {
     if (name == NULL || text_copy(to, FSM_NAME_SIZE, name)) return true;
-    fprintf(stderr, "regent: a name has at most %d characters: \"%.40s...\"\n", FSM_NAME_SIZE - 1, name);
+    complain("a name has at most %d characters: \"%.40s...\"", FSM_NAME_SIZE - 1, name);
     return false;
 }
 
@@ -108,7 +99,7 @@ static enum client_code take_value(enum param p, const char *text, struct client
     if (text[0] == '\0' && find_required_name(p, r) != NULL)
         rv = err_set(&e, -EINVAL, "the name of the %s is empty", find_required_name(p, r));
     if (rv == 0) return CLIENT_OK;
-    fprintf(stderr, "regent: %s\n", e.text);
+    complain("%s", e.text);
     return p == P_CLUSTER_FILE || p == P_CHANNEL_FILE ? CLIENT_FAILED : CLIENT_USAGE;
 }
 

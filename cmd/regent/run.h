@@ -5,6 +5,7 @@
 #include <jansson.h>
 
 #include "cmd/regent/commands.h"
+#include "cmd/regent/outcome.h"
 #include "proto/client/ask.h"
 
 /* Does what the row of the command says. Returns the exit code. */
@@ -18,8 +19,6 @@ enum client_code take_request(const struct cli *cli, struct client_request *r);
  * exit code. */
 enum client_code ask_read(const struct cli *cli, struct client_request *r, json_t **json);
 
-/* Prints a line to stderr behind "regent: ". Returns 'code'. */
-enum client_code refuse(enum client_code code, const char *format, ...) REGENT_PRINTF(2, 3);
 /* The exit code for 0 or a negative errno. After an error it prints the text of 'e'. */
 enum client_code exit_code_of(int rv, const struct err *e);
 /* Prints the text of an answer that is not OK to stderr, with the command's name. Returns its code, as an exit code. */

@@ -6,7 +6,7 @@ void print_help(FILE *out)
 {
     fputs("regentd: a manager of Regent, the high-availability manager of MySQL and MariaDB\n\n"
           "usage: regentd --config FILE [--print-config | --bootstrap]\n"
-          "       regentd --config FILE --join ADDR --token-file FILE [--standby]\n"
+          "       regentd --config FILE --join ADDR --token-file FILE [--non-voter]\n"
           "       regentd --check FILE\n\n", out);
 #define X(name, field, value, help) fprintf(out, "  --%-13s %-5s %s\n", #name, value, help);
     OPTIONS(X)
@@ -30,7 +30,7 @@ void print_man(FILE *out)
           "\\fBregentd\\fR \\fB\\-\\-config\\fR \\fIFILE\\fR "
           "[\\fB\\-\\-print\\-config\\fR | \\fB\\-\\-bootstrap\\fR]\n"
           ".br\n\\fBregentd\\fR \\fB\\-\\-config\\fR \\fIFILE\\fR \\fB\\-\\-join\\fR \\fIADDR\\fR "
-          "\\fB\\-\\-token\\-file\\fR \\fIFILE\\fR [\\fB\\-\\-standby\\fR]\n"
+          "\\fB\\-\\-token\\-file\\fR \\fIFILE\\fR [\\fB\\-\\-non\\-voter\\fR]\n"
           ".br\n\\fBregentd\\fR \\fB\\-\\-check\\fR \\fIFILE\\fR\n.SH DESCRIPTION\n"
           "Three or more managers, each on a host of its own, agree which server is master of each cluster, and "
           "replace it when it fails. \\fBregent\\fR(1) shows what they see and do, and steers them.\n.PP\n"

@@ -10,10 +10,11 @@
     X(check, check, "FILE", "check a configuration file and exit")                                                    \
     X(test-devices, test_devices, "", "with --config: ask each fence device for its status, and exit")                \
     X(print-config, print, "", "with --config: print it in normal form, with defaults, and exit")                     \
-    X(bootstrap, bootstrap, "", "with --config: initialise the empty data directory of this first member and exit")   \
+    X(bootstrap, bootstrap, "", "with --config: initialise the empty data directory of this first manager and exit")  \
     X(join, join, "ADDR", "with --config: join the group of the managers at ADDR[,ADDR...], then run")                \
-    X(token-file, token_file, "FILE", "with --join: the token that `regent token create` printed")                    \
-    X(standby, standby, "", "with --join: get the log, but stay without a vote")                                      \
+    X(token-file, token_file, "FILE", "with --join: the join token that `regent token create` printed")               \
+    X(non-voter, standby, "", "with --join: get the log, but stay without a vote")                                    \
+    X(standby, standby, "", "the older name of --non-voter")                                                          \
     X(version, version, "", "print the version and exit")                                                             \
     X(man, man, "", "print the manual page (roff) and exit")                                                          \
     X(help, help, "", "print this help and exit")

@@ -358,6 +358,8 @@ class Follow:
                     break
                 self._offset = f.tell()
                 event = json.loads(line)
+                if "error" in event:  # Why the command has ended.
+                    break
                 key = (event["index"], event["kind"], event["text"])
                 if key not in self._seen:
                     self._seen.add(key)

@@ -434,8 +434,9 @@ static bool find_repeated(const struct fsm_state *s, struct fsm_request_id id, s
 enum answer_kind answer_note(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
                              struct client_answer *a)
 {
-    (void)w;
     if (r->text[0] == '\0') return say(a, CLIENT_FAILED, "a note needs a text");
+    if (r->cluster[0] == '\0' && fsm_cluster_find(w->state, r->text) != NULL)
+        return say(a, CLIENT_FAILED, "%s is a cluster, and a note needs a text: regent note %s TEXT", r->text, r->text);
     command->kind = CMD_EVENT;
     TEXT_COPY(command->u.event.cluster, r->cluster);
     TEXT_COPY(command->u.event.kind, "note");

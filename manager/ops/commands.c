@@ -42,6 +42,13 @@ bool command_has(const struct command *c, enum param p)
     return command_needs(c, p);
 }
 
+const char *command_param_text(const struct command *c, enum param p)
+{
+    for (size_t i = 0; i < ARRAY_LEN(c->texts); i++)
+        if (c->texts[i].param == p) return c->texts[i].text;
+    return params[p].text;
+}
+
 static void put_number(struct client_request *r, struct request_field field, uint64_t number)
 {
     void *to = (char *)r + field.offset;

@@ -49,12 +49,20 @@ struct command {
     const char *words; /* One or two. The path in the API is /v1/ and these, with a slash between them. */
     const char *args;  /* As the help shows them, optional ones in brackets. NULL: only the API has the command. */
     const char *summary, *detail;
+    const char *example;   /* What follows its words. NULL: nothing. */
+    const char *new_words; /* It is the old name of that command, and the help does not list it. */
+    bool is_everyday;      /* The first screen of the help has it. */
+    bool is_stream;        /* With --json it prints one object a line. */
     unsigned args_max;     /* Only where 'args' has dots. */
     enum client_op op;     /* None: it is more than one request, or needs no leader. */
     enum config_role role; /* None: the API does not have it. */
     bool is_get;           /* Although it needs more than a viewer. */
     enum param needs[4];   /* Required by the API. */
     enum param takes[10];
+    struct {
+        enum param param;
+        const char *text;
+    } texts[3]; /* Instead of those of the parameters. */
     struct {
         struct request_field field;
         uint32_t value;
@@ -71,6 +79,8 @@ extern const unsigned commands_n;
 bool command_needs(const struct command *c, enum param p);
 /* True for a required or an optional one. */
 bool command_has(const struct command *c, enum param p);
+/* What the parameter means to this command. */
+const char *command_param_text(const struct command *c, enum param p);
 /* The request of a command before its parameters. */
 void command_begin_request(const struct command *c, struct client_request *r);
 

@@ -51,7 +51,7 @@ def install(name, package):
 def members(name):
     """The leader's list, asked for on this host; None while there is no leader."""
     said = json.loads(shell(name, "regent --json member list", check=False) or "null")
-    return said if said and said["leader"] and not said["stale"] else None
+    return said if said and said.get("leader") and not said["stale"] else None
 
 
 def wait_whole():

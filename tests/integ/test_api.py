@@ -23,8 +23,8 @@ OPENAPI_SCHEMA = "/usr/share/openapi-specification/schemas/v3.0/schema.*"  # JSO
 # The commands that the API does not have. They need files or servers beside `regent`, show secrets or rows, or repeat
 # another command.
 NOT_IN_API = ("topology|token |member (add|replace|set-address)|cluster (check|accounts|remove)|init|pki |api token|"
-              "log |server restart|backup list|\\w+-\\w+$|ring status|channel (check|show|seed)|"
-              "salvage (show|export)|verification show|state |recover|demo|version|deploy|upgrade")
+              "log |(backup|cluster|server) list|(?!accept)\\w+-\\w+$|ring status|channel (check|show|seed)|"
+              "salvage (show|export)|verification show|state |recover|demo|version|deploy|upgrade|help")
 
 
 def regent(*words):
@@ -73,10 +73,11 @@ def api(scene):
 def test_openapi_is_valid_and_has_each_command():
     with open(os.path.join(ROOT, "docs", "openapi.yaml")) as f, open(min(glob.glob(OPENAPI_SCHEMA))) as schema:
         text = f.read()
-        assert text == regent("--openapi"), "regent --openapi > docs/openapi.yaml"
+        assert text == regent("--openapi"), "run `make docs`"
         jsonschema.validate(yaml.safe_load(text), yaml.safe_load(schema))
     with open(os.path.join(ROOT, "proto", "operations.h")) as f:
-        commands = re.findall(r'^COMMAND\(\S+ "([^"]+)"', f.read(), re.M)
+        rows = re.findall(r'^(?:COMMAND\(|RENAMED\("([^"]+)", )\S+ "([^"]+)"', f.read(), re.M)
+    commands = [words for names in rows for words in names if words]
     offered = {path.removeprefix("/v1/").replace("/", " ").strip() for path in yaml.safe_load(text)["paths"]}
     others = {"throttle"}
     assert offered == {words for words in commands if not re.match(NOT_IN_API, words)} | others

@@ -5,12 +5,14 @@ A fake manager speaks the frames of lib/net/frame.h and the few protobuf fields 
 import concurrent.futures
 import json
 import os
+import re
 import select
 import socket
 import struct
 import subprocess
 import threading
 import time
+from typing import Any
 
 import pytest
 
@@ -172,6 +174,18 @@ STATUS_JSON = {"leader": "m1", "term": 3, "index": 9, "stale": False, "from": "m
     (["start-repl", "-m"], "-m wants a value: HOST"),
     (["status", "--", "--json", "--"], '"--" is one too many'),
     (["host", "progress"], "is followed by one of: add\n"),
+    (["switchover", "shop", "db2"], "did you mean --to db2?"),
+    (["pause", "shop"], "did you mean `regent cluster pause`?"),
+    (["cancel"], "did you mean `regent server cancel` or `regent verification cancel`?"),
+    (["promote", "db2"], "did you mean `regent switchover`?"),
+    (["sever", "show", "shop", "db2"], "did you mean `regent server show`?"),
+    (["server", "show", "db2"], "Example: regent server show shop db3"),
+    (["failover", "shop", "--force"], "no option --force; `failover` takes --to, --dry-run, --accept-loss, --yes"),
+    (["maintenance", "on", "shop", "--force"], "no option --force; `maintenance on` takes"),
+    (["failover", "shop", "--dryrun"], "did you mean --dry-run?"),
+    (["help", "statsu"], "did you mean `regent status`?"),
+    (["upgrade", "--version"], "goes without a command"),
+    (["cluster", "list", "--check"], "does not take --check"),
 ])
 def test_usage_errors(arguments, said):
     done = regent(*arguments)
@@ -180,8 +194,46 @@ def test_usage_errors(arguments, said):
     assert done.stdout == ""
 
 
+@pytest.mark.parametrize("line, exit_code, code, cause", [
+    ("", USAGE, "usage", "a command is missing"),
+    ("status --wrong", USAGE, "usage", "no option --wrong"),
+    ("st\udcfftus", USAGE, "usage", "there is no command"),
+    ("failover shop", USAGE, "usage", "add --yes"),
+    ("member add m4 nowhere", USAGE, "usage", "is no address"),
+    ("upgrade /nonexistent/x", USAGE, "usage", "prints no JSON"),
+    ("status --check", 3, "usage", "neither --json"),
+    *((f"{words} /nonexistent/x", FAILED, "failed", "/nonexistent/x")
+      for words in ("cluster add", "cluster accounts --sql", "state import", "log dump", "log check", "pki show --dir",
+                    "recover --survivor --data-dir")),
+    *((words, NO_LEADER, "no_leader", "/nonexistent/sock")
+      for words in ("status", "events", "brake release shop", "switchover shop --dry-run", "token create m4",
+                    "state export", "cluster remove shop")),
+])
+def test_each_failure_is_one_object(line: str, exit_code: int, code: str, cause: str) -> None:
+    done = subprocess.run([REGENT, "--connect", "/nonexistent/sock", *line.split(), "--json"], capture_output=True,
+                          stdin=subprocess.DEVNULL, timeout=20)
+    failure = json.loads(done.stdout)
+    assert (done.returncode, failure["code"]) == (exit_code, code) and cause in failure["error"]
+
+
+def test_help_fits_a_screen() -> None:
+    first = regent("help").stdout
+    assert first == regent("--help").stdout and first in regent().stderr
+    assert len(regent().stderr.splitlines()) <= 24
+    assert "runbook.md" in first and "#glossary" in first
+    everything = regent("help", "all").stdout
+    assert max(map(len, (first + everything + regent("help", "status").stdout).splitlines())) < 80
+    group = regent("help", "servers").stdout.split("\n\n")[0]
+    assert "server register" in group and "server enrol" not in group and group in everything
+
+
+def test_page_of_commands_is_current() -> None:
+    with open(os.path.join(os.path.dirname(__file__), "../../docs/reference/commands.md")) as f:
+        assert f.read() == regent("help", "markdown").stdout, "run `make docs`"
+
+
 def test_help_names_every_command_and_exit_code():
-    done = regent("--help")
+    done = regent("help", "all")
     assert done.returncode == OK
     for word in ("status", "topology", "events", "explain", "failover", "plan list", "plan show", "plan abort",
                  "note", "member list", "cluster add", "cluster apply", "cluster show", "version", "REGENT_CONNECT"):
@@ -194,11 +246,12 @@ def test_help_names_every_command_and_exit_code():
 
 
 def test_every_group_of_commands_has_help():
-    lines = regent("--help").stdout.split("commands:\n")[1].split("\n\n")[0].splitlines()
-    for word in {line.split()[0] for line in lines}:
+    words = set(re.findall(r"^  ([a-z-]+)", regent("help", "all").stdout.split("Options of all")[0], re.M))
+    assert len(words) > 40
+    for word in words:
         done = regent(word, "--help")
         assert done.returncode == OK and done.stdout.startswith("usage: regent " + word), done.stderr
-    listed = [line for line in regent("limits", "--help").stdout.splitlines() if line.startswith("  ")]
+    listed = [line for line in regent("limits", "--help").stdout.splitlines() if re.match(r"  \w", line)]
     assert [line.split()[:2] for line in listed] == [["limits", "show"], ["limits", "set"]]
 
 
@@ -215,6 +268,7 @@ def test_nobody_listens():
 def test_version_needs_no_manager(manager):
     done = regent("--connect", "/nonexistent/sock", "version")
     assert done.returncode == OK and done.stdout.startswith("regent ")
+    assert regent("--version").stdout.splitlines() == done.stdout.splitlines()[:1]
     m = manager(lambda r: None)
     assert "regentd 9.9 (m7)" in regent("--connect", m.address, "version").stdout
 
@@ -226,6 +280,38 @@ def test_status_as_text_and_json(manager, tmp_path):
     assert "leader m1, term 3" in done.stdout and "cluster shop: ok" in done.stdout and "\033" not in done.stdout
     done = regent("--json", "status", env={"REGENT_CONNECT": m.address})
     assert json.loads(done.stdout) == STATUS_JSON
+    for words, row in (("cluster list", "shop ok db1 1 - -"), ("server list shop", "shop db1 h:1 master ok 0 -")):
+        assert regent("--connect", m.address, *words.split()).stdout.splitlines()[1].split() == row.split()
+
+
+def problems(*severities: str) -> dict[str, Any]:
+    return {"problems": [{"severity": severity, "what": f"a|b\nis {severity}"} for severity in severities]}
+
+
+@pytest.mark.parametrize("group, cluster, exit_code, line", [
+    ({}, {}, 0, "OK - 1 cluster, 1 server"),
+    ({}, problems("info"), 0, "OK - 1 cluster, 1 server"),
+    (problems("warning"), {}, 1, "WARNING - managers: a/b is warning"),
+    (problems("warning"), problems("critical", "warning"), 2, "CRITICAL - shop: a/b is critical (and 2 more)"),
+    ({}, {"state": "degraded", "text": "db3 is down"}, 1, "WARNING - shop: degraded: db3 is down"),
+    ({}, {"state": "no_master", "text": "db1 is down"}, 2, "CRITICAL - shop: no_master: db1 is down"),
+    ({}, problems("info") | {"brakes": [{"text": "braked"}]}, 1, "WARNING - shop: braked"),
+    ({}, {"failover": {"possible": False, "reason": "alone"}}, 1, "WARNING - shop: no failover is possible: alone"),
+    ({"stale": True}, {}, 2, "CRITICAL - managers: no quorum, so no failover is possible"),
+    ({"clusters": None}, {}, 3, "UNKNOWN - the manager's answer is no status"),
+])
+def test_status_as_a_plugin(manager: Any, group: Any, cluster: Any, exit_code: int, line: str) -> None:
+    m = manager(lambda r: answer(OK, body=STATUS_JSON | {"clusters": [STATUS_JSON["clusters"][0] | cluster]} | group))
+    done = regent("--connect", m.address, "status", "--check")
+    assert (done.returncode, done.stdout) == (exit_code, f"REGENT {line}\n")
+
+
+@pytest.mark.parametrize("line, cause", [("status", "/nonexistent/sock"), ("status --wrong", "--wrong"),
+                                         ("", "`status`")])
+def test_plugin_without_a_status(line: str, cause: str) -> None:
+    done = regent("--connect", "/nonexistent/sock", *line.split(), "--check")
+    said, = done.stdout.splitlines()
+    assert done.returncode == 3 and said.startswith("REGENT UNKNOWN - ") and cause in said
 
 
 @pytest.mark.parametrize("code", [FAILED, REFUSED])
@@ -403,7 +489,8 @@ def test_follow_survives_a_lost_manager(manager):
     first = manager(lambda r: [page(0, 1), page(2, 2), answer(NO_LEADER)] if r.get(6, 0) == 0
                     else answer(REDIRECT, leader=later.address))
     done = regent("--connect", first.address, "--json", "events", "--follow")
-    assert [json.loads(line)["index"] for line in done.stdout.splitlines()] == [0, 1, 2, 3, 4]
+    *events, failure = map(json.loads, done.stdout.splitlines())
+    assert [e["index"] for e in events] == [0, 1, 2, 3, 4] and failure == {"code": "failed", "error": "enough"}
     assert done.returncode == FAILED and "enough" in done.stderr
 
 
@@ -440,7 +527,7 @@ def test_follow_goes_on_at_another_member(manager):
     first.group = [first.address, rest.address]
     done = regent("--connect", first.address, "--json", "events", "--follow")
     assert done.returncode == FAILED and "enough" in done.stderr
-    assert [json.loads(line)["index"] for line in done.stdout.splitlines()] == [0, 1]
+    assert [json.loads(line)["index"] for line in done.stdout.splitlines()[:-1]] == [0, 1]
 
 
 class Failover:

@@ -58,7 +58,7 @@ def test_one_machine(scene):
     def members():
         out = subprocess.run([binary("regent"), "--connect", places[0], "--tls-dir", f"{said['dir']}/m1/tls", "--json",
                               "member", "list"], capture_output=True, text=True, timeout=30, check=False).stdout
-        return json.loads(out)["members"] if out else []
+        return json.loads(out).get("members", [])
 
     def is_group():
         seen = members()

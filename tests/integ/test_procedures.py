@@ -111,3 +111,17 @@ def test_events_name_who_has_asked(scene: Scene, login: str, monkeypatch: pytest
         ("by the API", "api:admin"), ("over TLS", f"certificate:operator login:{login}"),
         ("at the socket", "login:" + ("anna?api?bert" if os.getuid() == 0 else login))}
     assert "by the API  (by api:admin)\n" in group.regent("events")[1]
+    assert api.ask(group.managers[0], "/v1/limits/set", {"events": 2048}, "admin")[0] == 200
+    assert [event["by"] for event in group.events() if event["kind"].startswith("limit")] == ["api:admin"]
+
+
+def test_refusals_of_the_leader_are_one_object(scene: Scene) -> None:
+    group = Group(scene)
+    group.start()
+    for line, code in (("status nosuch", "no_cluster"), ("switchover nosuch --yes", "no_cluster"),
+                       ("failover nosuch --dry-run", "no_cluster"), ("accept-promotion nosuch --yes", "no_cluster"),
+                       ("maintenance on nosuch --reason test", "no_cluster"), ("plan show 999999", "no_plan"),
+                       ("member remove nosuch", "no_member"), ("limits set events=1", "invalid")):
+        exit_code, out, err = group.regent("--json", *line.split(), check=False)
+        failure = json.loads(out)
+        assert (exit_code, failure["code"], f"regent: {failure['error']}\n") == (1, code, err), line

@@ -320,6 +320,10 @@ static void note_is_proposed_as_an_event(void **state)
     ask(a, CLIENT_NOTE, "shop");
     assert_int_equal(a->answer.code, CLIENT_FAILED);
     assert_non_null(strstr(a->answer.text, "needs a text"));
+    strcpy(a->request.text, "shop");
+    ask(a, CLIENT_NOTE, "");
+    assert_int_equal(a->answer.code, CLIENT_FAILED);
+    assert_non_null(strstr(a->answer.text, "regent note shop TEXT"));
     strcpy(a->request.text, "disk of db2 replaced");
     ask(a, CLIENT_NOTE, "shpo");
     assert_int_equal(a->answer.code, CLIENT_FAILED);

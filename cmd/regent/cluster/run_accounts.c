@@ -344,7 +344,7 @@ enum client_code run_cluster_accounts(const struct cli *cli)
         print_sql(&job);
         code = CLIENT_OK;
     }
-    if (code != CLIENT_OK) fprintf(stderr, "regent: %s\n", e.text);
+    if (code != CLIENT_OK) complain("%s", e.text);
     else if (cli->apply) code = share(&job, cli);
     explicit_bzero(&job, sizeof job);
     return code;

@@ -255,12 +255,12 @@ enum client_code run_cluster_remove(const struct cli *cli)
     if (declaration == NULL) {
         code = print_failure(&a);
     } else if (!declaration_read(declaration, &job.spec)) {
-        fputs("regent: this program does not understand the cluster's declaration: upgrade it\n", stderr);
+        complain("this program does not understand the cluster's declaration: upgrade it");
     } else if (job.spec.flavour == FLAVOUR_NDB && cli->drop_schema) {
-        fputs("regent: nothing is removed: --drop-schema is not for NDB. Leave it out, and then run on one SQL node: "
-              "SET sql_log_bin = 0; DROP DATABASE regent;\n", stderr);
+        complain("nothing is removed: --drop-schema is not for NDB. Leave it out, and then run on one SQL node: "
+                 "SET sql_log_bin = 0; DROP DATABASE regent;");
     } else if (read_account(&job, &job.obstacle) != 0 && cli->credentials != NULL) {
-        fprintf(stderr, "regent: nothing is removed: %s\n", job.obstacle.text);
+        complain("nothing is removed: %s", job.obstacle.text);
     } else if ((code = ask_first(&job)) == CLIENT_MORE) {
         code = remove_cluster(&job, &k);
     }

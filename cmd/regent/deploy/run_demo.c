@@ -39,7 +39,7 @@ enum client_code run_demo(const struct cli *cli)
     for (unsigned i = 0; i < cli->args_n; i++) argv[6 + i] = cli->args[i];
     execv(PYTHON, (char *const *)argv);
     if (errno != ENOENT) {
-        fprintf(stderr, "regent: cannot run " PYTHON ": %s\n", strerror(errno));
+        complain("cannot run " PYTHON ": %s\n", strerror(errno));
         return CLIENT_FAILED;
     }
     /* A server that is installed is not named: apt would upgrade it, and restart the one that runs on this host. */

@@ -231,7 +231,7 @@ enum client_code run_upgrade(const struct cli *cli)
     u->package.login = cli->ssh;
     (void)setvbuf(stdout, NULL, _IOLBF, 0); /* Progress also into a pipe, and in order with the errors. */
     if (cli->json) {
-        fputs("regent: `upgrade` prints no JSON: use its exit code, and `regent --json version` after it\n", stderr);
+        complain("`upgrade` prints no JSON: use its exit code, and `regent --json version` after it");
     } else if (ssh_check(cli->ssh, &e) != 0) {
         put_safe_line(stderr, "regent: ", e.text);
     } else if (read_package(&u->package, cli->args[0], &e) != 0) {

@@ -9,6 +9,7 @@
 
 #include "cmd/regent/cluster/declaration.h"
 #include "cmd/regent/deploy/checkup.h"
+#include "cmd/regent/outcome.h"
 #include "lib/clock.h"
 #include "manager/credentials.h"
 #include "mysql/flavour.h"
@@ -46,13 +47,13 @@ static enum client_code prepare(struct checkup *c)
     bool is_understood = declaration_read(declaration, &c->spec);
     json_decref(declaration);
     if (!is_understood) {
-        fputs("regent: this program does not understand the cluster's declaration: upgrade it\n", stderr);
+        complain("this program does not understand the cluster's declaration: upgrade it");
     } else if (c->spec.flavour == FLAVOUR_NDB) {
-        fprintf(stderr, "regent: nothing was tested: verify-deployment is not for NDB, which has no master and no "
-                        "replicas. Use `regent status %s` and `regent channel check`\n", c->spec.name);
+        complain("nothing was tested: verify-deployment is not for NDB, which has no master and no "
+                         "replicas. Use `regent status %s` and `regent channel check`", c->spec.name);
     } else if (read_accounts(c, &e) != 0) {
-        fprintf(stderr, "regent: nothing was tested: %s. Run this as root on the host of a manager that has the "
-                        "accounts of %s\n", e.text, c->spec.name);
+        complain("nothing was tested: %s. Run this as root on the host of a manager that has the "
+                         "accounts of %s", e.text, c->spec.name);
     } else {
         return CLIENT_OK;
     }
@@ -129,6 +130,7 @@ static enum client_code verify(const struct cli *cli, struct checkup *c)
     if (cli->json) print_json(report);
     else print_report(c, points);
     json_decref(report);
+    if (!is_ok) outcome_keep(REFUSAL_none, "the deployment has failed a test: see \"points\"");
     return is_ok ? CLIENT_OK : CLIENT_FAILED;
 }
 

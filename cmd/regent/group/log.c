@@ -5,12 +5,13 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cmd/regent/outcome.h"
 #include "proto/convert.h"
 #include "raft/storage.h"
 
 static bool fail(const char *path, const struct err *e)
 {
-    fprintf(stderr, "regent: %s: %s\n", path, e->text);
+    complain("%s: %s", path, e->text);
     return false;
 }
 

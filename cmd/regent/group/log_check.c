@@ -15,6 +15,7 @@
 
 #include "cmd/regent/commands.h"
 #include "cmd/regent/group/log.h"
+#include "cmd/regent/outcome.h"
 #include "manager/group/replay.h"
 #include "proto/convert.h"
 
@@ -243,10 +244,12 @@ static enum client_code conclude(struct check *c)
     uint64_t compared = count_compared(c);
     if (c->differs_at != 0) {
         printf("%s\ndiffer at index %" PRIu64 "\n", c->what, c->differs_at);
+        outcome_keep(REFUSAL_none, c->what);
         return CLIENT_FAILED;
     }
     if (c->state == NULL) {
         printf("nothing to compare: no index has a state in %s\n", c->n == 1 ? "it" : "all of them");
+        outcome_keep(REFUSAL_none, "the logs have no state to compare");
         return CLIENT_FAILED;
     }
     MUST(log_state_digest(c->state, digest));
@@ -266,6 +269,7 @@ static bool open_all(struct check *c, const struct cli *cli)
         print_dir(d);
         if (d->image->problem[0] == '\0') continue;
         printf("%s is damaged: %s\n", d->path, d->image->problem);
+        outcome_keep(REFUSAL_none, d->image->problem);
         good = false;
     }
     return good;

@@ -8,6 +8,7 @@
 
 #include "cmd/regent/commands.h"
 #include "cmd/regent/group/log.h"
+#include "cmd/regent/outcome.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "manager/group/replay.h"
@@ -288,7 +289,7 @@ enum client_code run_log_dump(const struct cli *cli)
     for (size_t i = 0; i < dir.image->entries_n; i++) dump_entry(d, &dir.image->entries[i]);
     dump_node(d);
     bool good = dir.image->problem[0] == '\0';
-    if (!good) fprintf(stderr, "regent: %s is damaged: %s\n", dir.path, dir.image->problem);
+    if (!good) complain("%s is damaged: %s", dir.path, dir.image->problem);
     log_dir_close(&dir);
     free(d->state);
     return good ? CLIENT_OK : CLIENT_FAILED;

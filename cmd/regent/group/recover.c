@@ -27,33 +27,33 @@ static struct log_configuration newest_configuration(const struct log_image *ima
     return newest;
 }
 
-static void print_plan(const struct log_dir *d)
+static void print_plan(FILE *out, const struct log_dir *d)
 {
     const struct log_configuration c = newest_configuration(d->image);
-    printf("The group of managers\n    id      %016" PRIx64 "\n    members", d->identity.group_id);
-    for (unsigned i = 0; i < c.n; i++) printf(" %" PRIu64 " at %s%s", c.members[i].id, c.members[i].address,
-                                            i + 1 < c.n ? "," : "\n");
-    printf("\nThe survivor\n    id      %" PRIu64 " at %s\n    log     up to entry %" PRIu64 " of term %" PRIu64 "\n\n",
-           d->identity.id, d->identity.address, log_last_index(d->image),
-           log_term_at(d->image, log_last_index(d->image)));
-    fputs("Do this only when a majority of these members is lost for ever. With any of them that can come back, "
+    fprintf(out, "The group of managers\n    id      %016" PRIx64 "\n    members", d->identity.group_id);
+    for (unsigned i = 0; i < c.n; i++)
+        fprintf(out, " %" PRIu64 " at %s%s", c.members[i].id, c.members[i].address, i + 1 < c.n ? "," : "\n");
+    fprintf(out, "\nThe survivor\n    id      %" PRIu64 " at %s\n", d->identity.id, d->identity.address);
+    fprintf(out, "    log     up to entry %" PRIu64 " of term %" PRIu64 "\n\n", log_last_index(d->image),
+            log_term_at(d->image, log_last_index(d->image)));
+    fputs("Do this only when a majority of these managers is lost for ever. With any of them that can come back, "
           "start\nthat instead. Of several survivors take the one with the highest term, then the longest log (run "
-          "this on\neach and answer nothing to see them).\n\nThe last commits of lost members may be missing in this "
-          "log. So all clusters come up paused: compare each\nwith its servers, then resume it. Other members that "
+          "this on\neach and answer nothing to see them).\n\nThe last commits of lost managers may be missing in this "
+          "log. So all clusters come up paused: compare each\nwith its servers, then resume it. Other managers that "
           "ever come back are refused by the new\ngroup; empty their data directories and let them join it as new "
-          "members.\n\n", stdout);
+          "managers.\n\n", out);
 }
 
 /* True when the operator typed the id of the old group. */
-static bool is_confirmed(const struct log_dir *d)
+static bool is_confirmed(FILE *out, const struct log_dir *d)
 {
     char line[64] = "", id[24];
     (void)snprintf(id, sizeof id, "%016" PRIx64, d->identity.group_id);
-    printf("Type the id of the group to make a new group from this survivor: ");
-    (void)fflush(stdout);
+    fputs("Type the id of the group to make a new group from this survivor: ", out);
+    (void)fflush(out);
     if (fgets(line, sizeof line, stdin) == NULL) line[0] = '\0';
     line[strcspn(line, "\r\n")] = '\0';
-    putchar('\n');
+    fputc('\n', out);
     return text_equal(line, id);
 }
 
@@ -83,12 +83,13 @@ enum client_code run_recover(const struct cli *cli)
     if (file_check_owner(cli->data_dir, &e) != 0) return refuse(CLIENT_FAILED, "%s", e.text);
     if (!log_dir_open(&d, cli->data_dir)) return CLIENT_FAILED;
     bool is_good = d.identity.id != 0 && d.image->problem[0] == '\0';
-    if (is_good) print_plan(&d);
-    else fprintf(stderr, "regent: %s is no survivor: %s; nothing was changed\n", d.path,
-                 d.identity.id == 0 ? "its file 'node' can not be read" : d.image->problem);
-    bool is_wanted = is_good && is_confirmed(&d);
+    FILE *out = cli->json ? stderr : stdout;
+    if (is_good) print_plan(out, &d);
+    else complain("%s is no survivor: %s; nothing was changed", d.path,
+                  d.identity.id == 0 ? "its file 'node' can not be read" : d.image->problem);
+    bool is_wanted = is_good && is_confirmed(out, &d);
     log_dir_close(&d);
     if (is_wanted) return recover(cli->data_dir);
-    if (is_good) fputs("regent: that is not the id of the group: nothing was changed\n", stderr);
+    if (is_good) complain("that is not the id of the group: nothing was changed");
     return CLIENT_FAILED;
 }

@@ -18,7 +18,7 @@ static bool take_address(char to[FSM_ADDRESS_SIZE], const char *address)
     uint16_t port;
     if (address_split(address, host, sizeof(host), &port) == 0 && text_copy(to, FSM_ADDRESS_SIZE, address))
         return true;
-    fprintf(stderr, "regent: \"%.100s\" is no address: HOST:PORT\n", address);
+    complain("\"%.100s\" is no address: HOST:PORT", address);
     return false;
 }
 
@@ -75,7 +75,7 @@ static enum client_code create_token(const struct cli *cli, const char *name, co
     json_t *json = code == CLIENT_OK ? answer_json(&a) : NULL;
     code = print_failure(&a);
     if (code == CLIENT_OK && (json == NULL || !print_token(cli, json, &t, address))) {
-        fputs("regent: the manager's answer does not name the token: create another\n", stderr);
+        complain("the manager's answer does not name the token: create another");
         code = CLIENT_FAILED;
     }
     json_decref(json);

@@ -48,7 +48,7 @@ static int read_export(const char *path, struct fsm_cluster_spec *specs)
     char *text;
     size_t size;
     if (text_file_read(path, EXPORT_SIZE_MAX, &text, &size, &e) != 0) {
-        fprintf(stderr, "regent: %s\n", e.text);
+        complain("%s", e.text);
         return -1;
     }
     json_t *root = json_loads(text, JSON_REJECT_DUPLICATES, &error);
@@ -57,11 +57,11 @@ static int read_export(const char *path, struct fsm_cluster_spec *specs)
     size_t n = json_array_size(clusters);
     bool good = json_integer_value(json_object_get(root, "regent_state")) == STATE_FORMAT && json_is_array(clusters) &&
                 n <= FSM_CLUSTERS_MAX;
-    if (root == NULL) fprintf(stderr, "regent: %s:%d: %s\n", path, error.line, error.text);
-    else if (!good) fprintf(stderr, "regent: %s is no `regent state export` of this version\n", path);
+    if (root == NULL) complain("%s:%d: %s", path, error.line, error.text);
+    else if (!good) complain("%s is no `regent state export` of this version", path);
     for (size_t i = 0; i < n && good; i++) {
         good = declaration_read(json_array_get(clusters, i), &specs[i]);
-        if (!good) fprintf(stderr, "regent: %s: cluster %zu is no declaration: nothing was changed\n", path, i + 1);
+        if (!good) complain("%s: cluster %zu is no declaration: nothing was changed", path, i + 1);
     }
     json_decref(root);
     return good ? (int)n : -1;

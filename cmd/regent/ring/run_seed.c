@@ -220,7 +220,7 @@ enum client_code run_channel_seed(const struct cli *cli)
     if (rv == 0) rv = back_up(s);
     if (rv == 0) rv = fill(s);
     if (rv == 0) print_result(s);
-    else fprintf(stderr, "regent: %s is not seeded: %s\n", cli->args[0], s->e.text);
+    else complain("%s is not seeded: %s", cli->args[0], s->e.text);
     explicit_bzero(s, sizeof *s);
     free(s);
     return rv == 0 ? CLIENT_OK : rv == -EBUSY ? CLIENT_REFUSED : CLIENT_FAILED;

@@ -1,4 +1,5 @@
 /* Statements from the command line to the SQL nodes of NDB: sql_nodes.h. */
+#include "cmd/regent/outcome.h"
 #include "cmd/regent/ring/sql_nodes.h"
 
 #include <errno.h>
@@ -79,7 +80,7 @@ enum client_code sql_nodes_create_indexes(const struct cli *cli, json_t *finding
             if (!text_equal(nodes.spec.servers[s].name, field(finding, "server"))) continue;
             rv = create_index(&nodes, s, cli->json ? stderr : stdout, &e);
         }
-        if (rv != 0) fprintf(stderr, "regent: no index is created: %s\n", e.text);
+        if (rv != 0) complain("no index is created: %s", e.text);
         if (rv != 0) code = CLIENT_FAILED;
     }
     explicit_bzero(&nodes.account, sizeof nodes.account);

@@ -62,9 +62,9 @@ static enum client_code fetch(const struct cli *cli, struct salvage *s)
     }
     enum client_code code = ask_read(cli, &r, &s->json);
     if (s->json == NULL || join_pieces(s)) return code;
-    fprintf(stderr, "regent: the managers do not have all of salvage %s (%s): read the binary log of %s after %s with "
-                    "mariadb-binlog or mysqlbinlog\n", cli->args[0], field(s->json, "state"),
-            field(s->json, "server"), field(s->json, "after"));
+    complain("the managers do not have all of salvage %s (%s): read the binary log of %s after %s with "
+                     "mariadb-binlog or mysqlbinlog", cli->args[0], field(s->json, "state"),
+             field(s->json, "server"), field(s->json, "after"));
     json_decref(s->json);
     s->json = NULL;
     return CLIENT_FAILED;
@@ -115,11 +115,11 @@ static bool write_file(const struct cli *cli, const struct salvage *s)
     const char *path = cli->args[1];
     struct err e = {0};
     if (access(path, F_OK) == 0) {
-        fprintf(stderr, "regent: %s exists: name a new file\n", path);
+        complain("%s exists: name a new file", path);
         return false;
     }
     if (file_write_atomic(path, s->file, s->size, 0600, &e) != 0) {
-        fprintf(stderr, "regent: %s\n", e.text);
+        complain("%s", e.text);
         return false;
     }
     if (cli->json) print_json(s->json);

@@ -4,7 +4,7 @@
  * and `files` what may follow. No manager is asked for names: none may answer. */
 #include <string.h>
 
-#include "cmd/regent/commands.h"
+#include "cmd/regent/line/line.h"
 
 struct script {
     FILE *out;
@@ -40,7 +40,7 @@ static void put_word(const struct script *s, const char *prefix, const char *nam
 static void put_options(const struct script *s, const struct command *command)
 {
     for (enum param o = 0; o < PARAMS_N; o++)
-        if (takes_option(command, o)) put_word(s, "--", params[o].name, params[o].text);
+        if (takes_option(command, o)) put_word(s, "--", params[o].name, option_text(command, o));
 }
 
 enum valued { VALUE_PATH = 1, VALUE_OTHER = 2 };
@@ -92,7 +92,7 @@ static void put_first_words(const struct script *s)
     fputs("        '') list=(", s->out);
     for (unsigned i = 0; i < commands_n; i++) {
         char family[32];
-        if (commands[i].args == NULL) continue;
+        if (!is_listed(&commands[i])) continue;
         snprintf(family, sizeof(family), "%.*s", (int)first_word(&commands[i]), commands[i].words);
         if (begins_family(i)) put_word(s, "", family, "followed by another word");
         else if (strcmp(family, commands[i].words) == 0) put_word(s, "", family, commands[i].summary);
@@ -117,7 +117,7 @@ static void put_words(const struct script *s)
     for (unsigned i = 0; i < commands_n; i++)
         if (begins_family(i)) put_family(s, &commands[i]);
     for (unsigned i = 0; i < commands_n; i++) {
-        if (commands[i].args == NULL) continue;
+        if (!is_listed(&commands[i])) continue;
         if (strstr(commands[i].args, "FILE") != NULL || strstr(commands[i].args, "DIR") != NULL)
             fprintf(s->out, "        '%s'*) files=1 ;;\n", commands[i].words);
     }
