@@ -52,7 +52,7 @@ static void show_plan(struct screen *s, json_t *plan)
     }
     if (!text_equal(field(plan, "state"), "finished")) return;
     if (text_equal(field(plan, "kind"), "rejoin")) {
-        fprintf(s->aside, "%s is a member again, and replicates from %s\n", field(plan, "from"), field(plan, "to"));
+        fprintf(s->aside, "%s has rejoined, and replicates from %s\n", field(plan, "from"), field(plan, "to"));
     } else {
         fprintf(s->aside, "%s is master of %s, epoch %s, after %s ms\n", field(plan, "to"), field(plan, "cluster"),
                 field(plan, "epoch"), field(plan, "took_ms"));

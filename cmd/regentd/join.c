@@ -101,7 +101,7 @@ static int ask(const struct config *config, const struct join_options *options, 
     enum client_code code = asker_ask(&k, &r, false, &a);
     asker_fini(&k);
     rc = code == CLIENT_OK ? read_answer(&a, t, out, e)
-                           : err_set(e, -EACCES, "%s is not admitted to the group: %s", config->node, a.text);
+                           : err_set(e, -EACCES, "%s cannot join the group: %s", config->node, a.text);
     client_answer_fini(&a);
     return rc;
 }
@@ -118,7 +118,7 @@ int join(const struct config *config, const struct join_options *options, struct
     rc = token_read(&t, options->token_file, &is_open, e);
     if (rc == 0) rc = file_make_dirs(config->data_dir, 0700, e);
     if (rc != 0) return rc;
-    if (is_open) fprintf(stderr, "regentd: warning: others may read %s: a token is a secret\n", options->token_file);
+    if (is_open) fprintf(stderr, "regentd: warning: others may read %s: it holds a secret\n", options->token_file);
     rc = ask(config, options, &t, &who, e);
     memset(t.secret, 0, sizeof t.secret);
     if (rc != 0) return rc;
@@ -127,7 +127,7 @@ int join(const struct config *config, const struct join_options *options, struct
     rc = raft_node_join(&node, &who, e);
     if (rc != 0) return rc;
     forget_nonce(config->data_dir);
-    printf("%s is admitted to the group with the id %" PRIu64 " and a data directory of its own: %s\n", config->node,
+    printf("%s has joined the group with the id %" PRIu64 " and a data directory of its own: %s\n", config->node,
            who.id, config->data_dir);
     (void)fflush(stdout);
     return 0;

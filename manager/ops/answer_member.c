@@ -31,7 +31,7 @@ enum answer_kind answer_token_create(const struct answer_world *w, const struct 
 {
     struct fsm_cmd_token *c = &command->u.token;
     uint64_t ttl_s = r->member.ttl_s;
-    if (ttl_s == 0 || ttl_s > TTL_MAX_S) return say(a, CLIENT_FAILED, "a token lives 1 s to 30 days");
+    if (ttl_s == 0 || ttl_s > TTL_MAX_S) return say(a, CLIENT_FAILED, "a join token lives 1 s to 30 days");
     command->kind = CMD_TOKEN;
     TEXT_COPY(c->name, r->server);
     TEXT_COPY(c->address, r->member.address);
@@ -97,14 +97,14 @@ enum answer_kind answer_member_join(const struct answer_world *w, const struct c
     uint8_t hash[FSM_HASH_SIZE];
     const uint8_t *stored = stored_hash(w->state, r->number);
     if (r->member.group != w->node->group)
-        return say(a, CLIENT_FAILED, "the token is of group %016" PRIx64 ", this is group %016" PRIx64
-                   ": give --join an address of the group that made the token", r->member.group, w->node->group);
+        return say(a, CLIENT_FAILED, "the join token is of group %016" PRIx64 ", this is group %016" PRIx64
+                   ": give --join an address of the group that made it", r->member.group, w->node->group);
     token_hash(r->member.secret, hash);
     /* The first member never joined with a token: its zeros are no hash. */
     bool known = token_equal(hash, stored != NULL ? stored : nobodys, sizeof(hash));
     if (!known)
-        return say(a, CLIENT_FAILED, "the token of %s is not valid: it was replaced or revoked, has expired, or its "
-                   "member was removed; `regent token create %s` makes one", r->server, r->server);
+        return say(a, CLIENT_FAILED, "the join token of %s is not valid: it was replaced or revoked, has expired, or "
+                   "its manager was removed; `regent token create %s` makes one", r->server, r->server);
     command->kind = CMD_MEMBER;
     c->act = MEMBER_ACT_JOIN;
     c->id = r->number;
@@ -148,7 +148,7 @@ void say_joined(const struct answer_world *w, const struct client_request *r, co
         json_t *one = json_pack("{s:I, s:s, s:s}", "id", (json_int_t)m->id, "name", m->name, "address", m->address);
         MUST(json_array_append_new(members, one) == 0);
     }
-    say(a, CLIENT_OK, "%s is admitted with the id %" PRIu64, r->server, id);
+    say(a, CLIENT_OK, "%s has joined with the id %" PRIu64, r->server, id);
     attach(a, json_pack("{s:I, s:s, s:s, s:o}", "id", (json_int_t)id, "group", group, "group_name",
                         w->node->group_name, "members", members));
 }
@@ -157,7 +157,7 @@ void say_token_revoked(const struct answer_world *w, const struct client_request
                        struct client_answer *a)
 {
     (void)w;
-    say(a, CLIENT_OK, "the token of %s is revoked", r->server);
+    say(a, CLIENT_OK, "the join token of %s is revoked", r->server);
     attach(a, json_pack("{s:s, s:I, s:I}", "name", r->server, "id", (json_int_t)result->value, "index",
                         (json_int_t)result->index));
 }
@@ -169,7 +169,7 @@ void say_member_set(const struct answer_world *w, const struct client_request *r
     (void)w;
     if (r->member.role == fsm_member_role_none) say(a, CLIENT_OK, "%s listens at %s", r->server, r->member.address);
     else if (r->member.role == MEMBER_GONE) say(a, CLIENT_OK, "%s is being removed", r->server);
-    else say(a, CLIENT_OK, "%s becomes a %s", r->server, role);
+    else say(a, CLIENT_OK, "%s becomes a %s", r->server, r->member.role == MEMBER_STANDBY ? "non-voter" : role);
     attach(a, json_pack("{s:s, s:s, s:I}", "name", r->server, "want", role, "index", (json_int_t)result->index));
 }
 
@@ -209,7 +209,7 @@ void answer_transferred(const struct answer_world *w, const struct client_reques
         say(a, CLIENT_REFUSED, "%s is no voter that answers, and only such a voter can lead; %s stays leader", to,
             leader_of(w));
         return;
-    case -EBUSY: say(a, CLIENT_FAILED, "a hand-over or a change of the members is under way: try again"); return;
+    case -EBUSY: say(a, CLIENT_FAILED, "a hand-over or a change of the managers is under way: try again"); return;
     case -ETIMEDOUT: say(a, CLIENT_FAILED, "%s did not take over in time; %s leads", to, leader_of(w)); return;
     default: say(a, CLIENT_UNKNOWN, "the hand-over was cut short; see `regent member list`");
     }

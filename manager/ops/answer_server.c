@@ -77,6 +77,6 @@ void say_server_changed(const struct answer_world *w, const struct client_reques
             cluster != NULL && cluster->paused ? " after `regent cluster resume`" : "");
     else
         say(a, CLIENT_OK, "%s is being removed from %s; delete it from the cluster file, or `regent cluster apply` "
-            "enrols it again.", r->server, r->cluster);
+            "registers it again.", r->server, r->cluster);
     answer_add_units(cluster, " ", a);
 }

@@ -113,7 +113,7 @@ static void tell_not_allowed(const struct client *client, struct text *text)
     const struct tls_identity *who = conn_identity(stream_conn(client->stream));
     unsigned long long id = client->call.request.number;
     if (who->role == TLS_MANAGER && client->call.request.op == CLIENT_MEMBER_JOIN) {
-        text_addf(text, "The token is for the id %llu, and the certificate of %s has the id %llu: issue one with "
+        text_addf(text, "The join token is for the id %llu, and the certificate of %s has the id %llu: issue one with "
                   "`regent pki issue manager %s --id %llu`.", id, who->name,
                   (unsigned long long)who->id, who->name, id);
         return;

@@ -35,9 +35,9 @@ static void compare_role(const struct fsm_cluster *c, uint8_t server, enum fsm_r
         add(list, json_sprintf("%s is master in the file, but %s is the master", name, c->servers[c->master].name),
             json_sprintf("regent switchover %s --to %s", c->name, name));
     } else if (wanted == ROLE_BACKUP && server != c->backup && c->backup != FSM_SERVER_NONE) {
-        add(list, json_sprintf("%s is backup in the file, but %s is the backup until it is ready", name,
+        add(list, json_sprintf("%s is backup master in the file, but %s has that role until it is ready", name,
                                c->servers[c->backup].name),
-            json_sprintf("regent status %s    # Regent moves the backup by itself", c->name));
+            json_sprintf("regent status %s    # Regent moves the role by itself", c->name));
     }
 }
 
@@ -64,7 +64,7 @@ json_t *not_done_list(const struct fsm_cluster *cluster, const struct view *view
     json_t *list = json_array();
     for (uint8_t i = 0; i < cluster->servers_n; i++) compare_server(cluster, i, spec, list);
     if (cluster->durability == DURABILITY_ASYNC && reign != NULL && reign->lossless) {
-        add(list, json_string("the cluster is async, but commits still wait for an acker"),
+        add(list, json_string("the cluster is async, but commits still wait for a semi-sync replica"),
             json_sprintf("%s> SET GLOBAL %s = 0;", cluster->servers[reign->master].name,
                          words_for(words_speaker(cluster, view, reign->master), WORD_SOURCE_ENABLED)));
     }

@@ -200,7 +200,8 @@ def assert_apply_lists_differences(stage):
 
     assert "stays as it is: nothing is new" in group.regent("cluster", "apply", stage.cluster.file())[1]
     assert "cluster.apply" not in [e["kind"] for e in group.events()]
-    assert apply((db1, "master"), (db3, "backup")) == (1, ["db2 is not in the file", "db3 is backup in the file"])
+    assert apply((db1, "master"), (db3, "backup")) == (
+        1, ["db2 is not in the file", "db3 is backup master in the file"])
     assert apply((db1, "backup"), (db2, "master"), (db3, "replica")) == (0, ["db2 is master in the file"])
 
 

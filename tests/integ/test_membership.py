@@ -107,7 +107,7 @@ def test_who_does_not_get_in(group3, scene):
     tokens = json.loads(group.regent("--json", "token", "list")[1])["tokens"]
     assert [(t["id"], t["name"], t["address"]) for t in tokens] == [(5, "m4", "")], tokens
     assert answer["token"].split()[3] not in json.dumps(tokens)
-    assert group.regent("token", "revoke", "m4")[1] == "the token of m4 is revoked\n"
+    assert group.regent("token", "revoke", "m4")[1] == "the join token of m4 is revoked\n"
     assert group.regent("token", "list")[1] == "No unused tokens.\n"
     code, output = membership.join_fails(m4, path)
     assert code == 1 and "is not valid: it was replaced or revoked" in output, output
@@ -121,12 +121,12 @@ def test_who_does_not_get_in(group3, scene):
     token = answer["token"].split()
     other = membership.write_token(group, "other", " ".join([token[0], "00000000000000ff", token[2], token[3]]))
     code, output = membership.join_fails(m4, other)
-    assert code == 1 and "the token is of group 00000000000000ff" in output, output
+    assert code == 1 and "the join token is of group 00000000000000ff" in output, output
     wrong = membership.write_token(group, "wrong", " ".join(token[:3] + ["0" * 64]))
     code, output = membership.join_fails(m4, wrong)
     assert code == 1 and "is not valid" in output, output
     # The right one, as a standby: it has the log and no vote; twice with one token only by its own directory.
-    membership.join(m4, path, "--standby")
+    membership.join(m4, path, "--non-voter")
     membership.wait_role(group, "m4", "standby")
     thief = membership.new_manager(group, "m5")
     group.managers.remove(thief)

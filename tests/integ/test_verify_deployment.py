@@ -57,7 +57,7 @@ def check_bad_replica(stage):
     failed = failures(verify(stage))
     assert set(failed) == {(name, "db3") for name in ("servers", "replication", "row", "read_only", "ids")} | {
         ("failover", None)}
-    assert "receiver is stopped" in failed["replication", "db3"] and "like db2" in failed["ids", "db3"]
+    assert "IO thread is stopped" in failed["replication", "db3"] and "like db2" in failed["ids", "db3"]
     assert "accepts writes" in failed["read_only", "db3"] and "paused" in failed["failover", None]
     assert (replica.position(), replica.value(ROWS)) == before
     replica.sql(f"SET GLOBAL server_id = {replica.server_id}", f"SET GLOBAL {replica.dialect.CLOSED} = 1",

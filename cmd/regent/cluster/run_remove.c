@@ -84,7 +84,7 @@ static void note_settings(struct job *job)
         else note(job, "not_done", json_sprintf("%s is not set back to %s: %s", s->name, s->was, s->kept));
     }
     if (r->endless == NULL) return;
-    note(job, "not_done", json_string("its commits would wait for ever for a lost acker"));
+    note(job, "not_done", json_string("its commits would wait for ever for a lost semi-sync replica"));
     note(job, "statements", json_sprintf("SET GLOBAL %s = 10000;", r->endless));
 }
 
@@ -140,7 +140,7 @@ static json_t *release_server(struct job *job, json_t *server, bool is_master)
                                                           "would accept writes again without semi-sync"));
         note_statements(job, RELEASE_RESTORE_BY_HAND);
         if (job->cli->drop_schema) note_statements(job, RELEASE_DROP_BY_HAND);
-        if (is_master) (void)err_set(&job->obstacle, -EAGAIN, "the master comes first, for it may wait for an acker");
+        if (is_master) (void)err_set(&job->obstacle, -EAGAIN, "the master comes first, for its commits may wait");
         return job->report;
     }
     note_settings(job);
@@ -237,7 +237,7 @@ static enum client_code ask_first(const struct job *job)
         text_add(&t, "each server gets the semi-sync settings that it had before; replication continues\n");
         if (job->cli->drop_schema) text_add(&t, "the schema regent is dropped on each server\n");
     }
-    text_add(&t, "option files stay as they are; the lines that keep a restarted server closed are named\n");
+    text_add(&t, "option files stay as they are; the lines that keep a restarted server read-only are named\n");
     const struct question q = {.request = &r, .more_steps = job->spec.flavour != FLAVOUR_NDB ? steps : NULL,
                                .verb = "Stop managing", .name = job->spec.name};
     return question_ask(job->cli, &q);

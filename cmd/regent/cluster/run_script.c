@@ -184,7 +184,7 @@ static enum client_code resolve_master(struct target *t, char master[FSM_NAME_SI
     enum client_code code = resolve(t, "-m", t->cli->master, master);
     if (code != CLIENT_OK || has_role(t, master, "master") || has_role(t, master, "backup")) return code;
     return refuse(CLIENT_REFUSED,
-                  "%s is neither the master nor the backup of %s: to make it the backup, give it `role: "
+                  "%s is neither the master nor the backup master of %s: to make it that, give it `role: "
                   "backup` in the cluster file, then regent cluster apply FILE",
                   master, t->cluster);
 }

@@ -124,7 +124,7 @@ static void judge_server(struct point *p, const struct checkup_server *s)
         fail(p, s->name, "this host cannot read it: %s (%s). Check the server at %s, and the probe account",
              view_outcome_text(s->seen->outcome), s->seen->error, s->address);
     } else if (identity[0] != '\0' && !text_equal(identity, f->identity)) {
-        fail(p, s->name, "the server at %s is not the one that was enrolled: see regent status", s->address);
+        fail(p, s->name, "the server at %s is not the one that was registered: see regent status", s->address);
     } else if (s == p->c->master && f->read_only) {
         fail(p, s->name, "it is the master, but read-only, so no client can write: see regent explain %s",
              p->c->spec.name);
@@ -170,10 +170,10 @@ static void judge_channel(struct point *p, const struct checkup_server *s)
         fail(p, s->name, "it needs one channel from a server of the cluster, and has %s: see regent status",
              s->facts->channels_n > 1 ? "several" : "none");
     } else if (ch->io != VIEW_IO_YES) {
-        fail(p, s->name, "its receiver %s (%s), so it gets no writes: see regent status",
+        fail(p, s->name, "its IO thread %s (%s), so it gets no writes: see regent status",
              ch->io == VIEW_IO_NO ? "is stopped" : "cannot connect", error);
     } else if (!ch->applier) {
-        fail(p, s->name, "its applier is stopped (%s), so its data grows old: see regent status", error);
+        fail(p, s->name, "its SQL thread is stopped (%s), so its data grows old: see regent status", error);
     } else {
         text_addf(&p->text, " from %s", source->name);
     }
@@ -235,9 +235,9 @@ static void judge_ackers(struct point *p)
         bool is_acker = flag_at(s->status, "acker");
         if (s == p->c->master) continue;
         if (is_acker && !acknowledges(s)) {
-            fail(p, s->name, "it is an acker, and does not acknowledge, so commits may wait: see regent status");
+            fail(p, s->name, "this semi-sync replica does not acknowledge, so commits may wait: see regent status");
         } else if (!is_acker && acknowledges(s)) {
-            fail(p, s->name, "it acknowledges, and is no acker, so a failover could lose writes: see regent status");
+            fail(p, s->name, "it acknowledges, and should not, so a failover could lose writes: see regent status");
         }
     }
 }
@@ -253,18 +253,18 @@ static void judge_semi_sync(struct point *p)
     const char *name = c->master->name;
     judge_ackers(p);
     if (!m->source_enabled || !m->source_on) {
-        fail(p, name, "its commits wait for no acker, so a failover could lose writes: see regent status");
+        fail(p, name, "its commits wait for no replica, so a failover could lose writes: see regent status");
     } else if (!checkup_has_ackers(c) || number_at(c->cluster, "acks") < fsm_acks(c->spec.acks_n)) {
-        fail(p, name, "too few ackers are attached to it: see regent status");
+        fail(p, name, "too few semi-sync replicas are attached to it: see regent status");
     } else if (c->written.row.id == 0) {
         fail(p, name, "not tested: see the point row");
     } else if (!c->written.was_acknowledged) {
         fail(p, name, "it has committed without an acknowledgement, so a failover could lose writes: see regent "
                       "status");
     } else if (!flag_at(c->cluster, "lossless")) {
-        fail(p, name, "the managers have no proof yet that its ackers have all writes: see regent status");
+        fail(p, name, "its writes are not yet known to be protected by semi-sync: see regent status");
     }
-    text_addf(&p->text, "the row was acknowledged; ackers: %s", field_names(c->cluster, "ackers"));
+    text_addf(&p->text, "the row was acknowledged; semi-sync replicas: %s", field_names(c->cluster, "ackers"));
 }
 
 /* ---- the other points ---- */
@@ -352,15 +352,15 @@ static void judge_failover(struct point *p)
     if (!text_equal(field(c->dry_run, "result"), fsm_code_name(FSM_OK))) {
         fail(p, NULL, "its dry run is refused: %s", refusal != NULL ? refusal : c->dry_run_error);
     } else if (backup[0] == '\0') {
-        fail(p, NULL, "there is no backup, and its dry run names %s: see regent status", first);
+        fail(p, NULL, "there is no backup master, and its dry run names %s: see regent status", first);
     } else if (!text_equal(first, backup)) {
-        fail(p, backup, "it is the backup, but the dry run names %s: regent failover %s --dry-run says why", first,
+        fail(p, backup, "it is the backup master, but the dry run names %s: see regent failover %s --dry-run", first,
              c->spec.name);
     } else if (!flag_at(foreseen, "possible")) {
         fail(p, NULL, "it would not happen by itself: %s",
              foreseen != NULL && !json_is_null(foreseen) ? field(foreseen, "reason") : "see regent status");
     }
-    text_addf(&p->text, "its dry run names the backup, %s", backup);
+    text_addf(&p->text, "its dry run names the backup master, %s", backup);
 }
 
 /* Programs rely on the names. */

@@ -40,7 +40,7 @@ static bool find_obstacle(const struct checkup *c, struct text *why)
     } else if (!is_calm(c->cluster)) {
         text_addf(why, "%s is %s: %s", c->spec.name, field(c->cluster, "state"), field(c->cluster, "text"));
     } else if (c->master->facts->source_enabled && !checkup_has_ackers(c)) {
-        text_add(why, "its commit could wait for an acker: see the point semi_sync");
+        text_add(why, "its commit could wait for a semi-sync replica: see the point semi_sync");
     }
     for (const struct checkup_server *s = c->servers; why->len == 0 && s < c->servers + c->servers_n; s++) {
         if (s->row_error[0] == '\0' || checkup_is_delayed(s)) continue;

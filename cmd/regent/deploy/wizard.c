@@ -132,7 +132,8 @@ static bool ask_all_hosts(struct answers *a)
     char usual[3 * FSM_NAME_SIZE];
     struct text t = TEXT_ON(usual);
     fputs("A host is an IP address or a name in DNS, perhaps with a short name before it: db1=10.0.0.1\n", stderr);
-    if (!ask_hosts(a, HOST_MASTER, "Master", "") || !ask_hosts(a, HOST_BACKUP, "Backup, which takes over first", "") ||
+    if (!ask_hosts(a, HOST_MASTER, "Master", "") ||
+        !ask_hosts(a, HOST_BACKUP, "Backup master, which takes over first", "") ||
         !ask_hosts(a, HOST_REPLICA, "Replicas, with spaces between; perhaps none", "")) {
         return false;
     }

@@ -66,7 +66,7 @@ static enum client_code recover(const char *dir)
     int rc = raft_node_recover(dir, group_id, backup, &e);
     if (rc == 0) rc = raft_node_identity(dir, &now, &e);
     if (rc != 0) return refuse(CLIENT_FAILED, "%s", e.text);
-    printf("The new group has the id %016" PRIx64 " and one member. The old data is saved in %s\n"
+    printf("The new group has the id %016" PRIx64 " and one manager. The old data is saved in %s\n"
            "Next: start regentd here; `regent status`; compare, and `regent cluster resume` each cluster; then let new "
            "managers join (`regent member add`).\n", now.group_id, backup);
     return CLIENT_OK;

@@ -28,7 +28,7 @@ enum client_code run_api_token(const struct cli *cli)
     }
     printf("%s\n", token);
     (void)fflush(stdout);
-    fprintf(stderr, "\nThe token is shown only now. It works when the file http.users of each manager has, below "
+    fprintf(stderr, "\nThe API token is shown only now. It works when the file http.users of each manager has, below "
                     "\"users:\", the line\n\n  - {name: %s, role: %s, token_sha256: %s}\n", name, role, hash);
     return CLIENT_OK;
 }

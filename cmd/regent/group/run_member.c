@@ -75,7 +75,7 @@ static enum client_code create_token(const struct cli *cli, const char *name, co
     json_t *json = code == CLIENT_OK ? answer_json(&a) : NULL;
     code = print_failure(&a);
     if (code == CLIENT_OK && (json == NULL || !print_token(cli, json, &t, address))) {
-        complain("the manager's answer does not name the token: create another");
+        complain("the manager's answer does not name the join token: create another");
         code = CLIENT_FAILED;
     }
     json_decref(json);
@@ -115,7 +115,7 @@ enum client_code run_member_replace(const struct cli *cli)
     }
     /* Unknown member: an earlier attempt has removed it. */
     if (known) code = follow(cli, END_OF_ROLE, &r, stderr, NULL); /* Only the token goes to stdout. */
-    else fprintf(stderr, "regent: there is no member %s (any more)\n", old);
+    else fprintf(stderr, "regent: there is no manager %s (any more)\n", old);
     return code == CLIENT_OK ? create_token(cli, cli->args[1], address) : code;
 }
 

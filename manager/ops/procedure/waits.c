@@ -282,7 +282,7 @@ static enum client_code judge_role(struct look *l)
         text_add(&l->text, "this is not done yet, but continues: see `regent member list`");
         return CLIENT_MORE;
     } else {
-        text_addf(&l->text, "%s is a %s", name, want);
+        text_addf(&l->text, "%s is a %s", name, l->p->order.member.role == MEMBER_STANDBY ? "non-voter" : want);
     }
     stage_set_result(l->p, json_pack("{s:s, s:s}", "name", name, "role", want));
     return CLIENT_OK;
