@@ -25,12 +25,11 @@ COMPLETIONS := $(B)/regent.bash $(B)/regent.zsh
 EXAMPLES := $(wildcard docs/*.example)
 CONNECTIONS := $(filter-out %_test.yml, \
     $(wildcard $(patsubst %,deploy/%/*,haproxy proxysql mysqlrouter prometheus grafana)))
-# The demo makes its accounts by the page. It has a copy, for documentation may be compressed or left out.
-DEMO_FILES := $(wildcard deploy/demo/*.py) $(B)/tests/tools/writer docs/reference/accounts.md
+DEMO_FILES := $(wildcard deploy/demo/*.py) $(B)/tests/tools/writer
 HARNESS_SCRIPTS := jepsen/run jepsen/lab/host jepsen/stage/fetch-mysql jepsen/stage/build-ndb
 HARNESS_FILES := $(HARNESS_SCRIPTS) deploy/regentd.service.in deploy/regent-agent.service.in \
     deploy/script/ssh.sh jepsen/lab/remote_look.sh $(wildcard deploy/haproxy/*) \
-    $(wildcard jepsen/*.py jepsen/*/*.py $(addprefix jepsen/report/*.,js css html))
+    $(wildcard jepsen/*.py jepsen/*/*.py jepsen/stage/*.sql $(addprefix jepsen/report/*.,js css html))
 
 .PHONY: install uninstall
 

@@ -112,7 +112,6 @@ def find_files(scene: Scene) -> None:
     """Tells the shared modules where things are."""
     os.environ["REGENT_BUILD"] = os.path.dirname(os.path.abspath(__file__))
     if IS_INSTALLED:
-        cluster_module.ACCOUNTS = os.path.join(HERE, "accounts.md")
         cluster_module.WRITER = "writer"
         if scene.flavour == "mysql":
             mysql.program()  # One that has to be fetched is kept.

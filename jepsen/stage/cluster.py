@@ -2,13 +2,13 @@
 acknowledges (semi-sync, AFTER_SYNC), replicas (GTID). And the questions that tests ask of the servers themselves.
 """
 import os
-import re
 import secrets
 import signal
 
 import pymysql
 
-from jepsen.stage.scene import ROOT, Failure, binary, tail, wait_for
+from jepsen.stage import accounts
+from jepsen.stage.scene import Failure, binary, tail, wait_for
 from jepsen.stage.servers import Server
 
 TABLE = "shop.writes"
@@ -20,24 +20,7 @@ ENGINE=InnoDB
 GRANT SELECT, INSERT ON shop.* TO {writer}@'%'
 """
 
-
-ACCOUNTS = os.path.join(ROOT, "docs", "reference/accounts.md")
-WRITER = "tests/tools/writer"  # In the build directory. The installed demo has both files elsewhere.
-
-
-def documented_accounts(secrets_of, manual=ACCOUNTS, flavour="mariadb"):
-    """The statements of docs/reference/accounts.md, with passwords: what the manual says is what the tests run under.
-    'secrets_of': name of an account -> its password."""
-    with open(manual) as f:
-        section = re.split(r"\n## (?:MySQL|NDB)\n", f.read())[("mariadb", "mysql", "ndb").index(flavour)]
-    sql = " ".join(line.strip() for line in section.splitlines() if line.startswith("    "))
-    statements = [s.strip() for s in sql.split(";") if s.strip()]
-    for name, password in secrets_of.items():
-        made = [s for s in statements if s.startswith(f"CREATE USER '{name}'@'%' IDENTIFIED ") and " BY '...'" in s]
-        if len(made) != 1:
-            raise Failure(f"docs/reference/accounts.md does not create '{name}' as the tests expect")
-        statements[statements.index(made[0])] = made[0].replace("'...'", f"'{password}'")
-    return statements
+WRITER = "tests/tools/writer"  # In the build directory. The installed demo has it elsewhere.
 
 
 class Cluster:
@@ -48,7 +31,7 @@ class Cluster:
     def __init__(self, scene, name="shop", servers_n=4, host="127.0.0.1", number=0):
         self.scene = scene
         self.name = name
-        self.accounts = ACCOUNTS  # The manual whose accounts it gets.
+        self.accounts = accounts.script(scene.flavour)
         self.host = host
         self.own_accounts = {}  # User to password, of the replication accounts of single servers.
         self.secrets = {"probe": "regent", "control": "regent-control", "replication": "regent-replication",
@@ -97,7 +80,7 @@ class Cluster:
 
     def fill(self):
         passwords = {self.secrets[a]: self.secrets[a + "_password"] for a in ("probe", "control", "replication")}
-        self.master.force(*documented_accounts(passwords, self.accounts, self.scene.flavour),
+        self.master.force(*accounts.statements(self.accounts, passwords),
                           *TABLES.format(**self.secrets).splitlines())
         for user, password in self.own_accounts.items():
             self.master.force(f"CREATE USER '{user}'@'%' IDENTIFIED BY '{password}'",

@@ -13,7 +13,7 @@ import types
 
 import pymysql
 
-from jepsen.stage import cache, cluster, mysql
+from jepsen.stage import accounts, cache, mysql
 from jepsen.stage.scene import Failure, signal_group, version_of, wait_for
 from jepsen.stage.servers import Server, template
 
@@ -206,16 +206,16 @@ class NdbCluster:
         for server in self.servers:
             server.process.wait()
 
-    def documented_accounts(self):
+    def account_statements(self):
         passwords = {self.secrets[a]: self.secrets[a + "_password"] for a in ("probe", "control", "replication")}
-        return cluster.documented_accounts(passwords, cluster.ACCOUNTS, "ndb")
+        return accounts.statements(accounts.script("ndb"), passwords)
 
     def create_accounts(self):
         others = [statement for user in (self.secrets["writer"], "admin") for statement in (
             f"CREATE USER IF NOT EXISTS {user}@'%' IDENTIFIED BY '{self.secrets['writer_password']}'",
             f"GRANT ALL ON {'*' if user == 'admin' else 'shop'}.* TO {user}@'%'")]
         for server in self.servers:
-            server.sql(*self.documented_accounts(), *others, logged=False)
+            server.sql(*self.account_statements(), *others, logged=False)
 
     def file(self):
         """Writes the cluster file of Regent and returns its path."""

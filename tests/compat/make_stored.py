@@ -145,7 +145,7 @@ def main():
         use_programs_of(release, scene)
         host = f"127.77.0.{released.RELEASES.index(release) + 1}"
         stage = Stage(scene, host=host, tls=False) if release is released.FIRST else Tour(scene, None, host)
-        stage.cluster.accounts = release.file("docs", "accounts.md")
+        stage.cluster.accounts = release.accounts(stage.scene.flavour)
         for server in stage.cluster.servers:
             server.append_option("sync_relay_log=1")  # The releases require it.
         try:

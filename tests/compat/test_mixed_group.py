@@ -24,7 +24,7 @@ class Mixed(Stage):
         super().__init__(scene, servers_n=servers_n)
         self.release = release
         self.old = release.program("regentd")
-        self.cluster.accounts = release.file("docs", "accounts.md")
+        self.cluster.accounts = release.accounts(self.scene.flavour)
         for server in self.cluster.servers:
             server.append_option("sync_relay_log=1")  # The releases require it.
         self.group.client = release.program("regent")

@@ -22,8 +22,8 @@ sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for 
 import released  # noqa: E402
 from jepsen.lab.hosts import LEFT_TO_AGENT, PackagedServer  # noqa: E402
 from jepsen.lab.hosts_site import MARIADB, Site, WholeHost  # noqa: E402
-from jepsen.stage import outage  # noqa: E402
-from jepsen.stage.cluster import TABLE, Cluster, Writer, documented_accounts  # noqa: E402
+from jepsen.stage import accounts, outage  # noqa: E402
+from jepsen.stage.cluster import TABLE, Cluster, Writer  # noqa: E402
 from jepsen.stage.pki import Pki  # noqa: E402
 from jepsen.stage.scene import Scene, binary, install_signal_handlers, wait_for  # noqa: E402
 
@@ -102,7 +102,7 @@ class Fleet:
 
     def _start_servers(self):
         self.cluster = Cluster(self.scene, servers_n=0)
-        self.cluster.accounts = released.FIRST.file("docs", "accounts.md")
+        self.cluster.accounts = released.FIRST.accounts("mariadb")
         for host in self.hosts.values():
             os.unlink(host.path("/etc/systemd/system/ssh.service"))
             host.write("/etc/systemd/system/mariadb.service.d/agent.conf", LEFT_TO_AGENT)
@@ -154,7 +154,8 @@ class Fleet:
     def add_agents_and_a_lease(self):
         """With the grants that have come since the first release."""
         self.upgrade(self.package)
-        self.cluster.master.sql(*(s for s in documented_accounts({}) if s.startswith("GRANT")))
+        statements = accounts.statements(accounts.script("mariadb"), {})
+        self.cluster.master.sql(*(s for s in statements if s.startswith("GRANT")))
         self.install("db4", self.package)
         for name, host in self.hosts.items():
             tls = self._put_certificates(host, "agent", name)

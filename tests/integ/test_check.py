@@ -7,7 +7,8 @@ import subprocess
 
 import pytest
 from fixtures import variant
-from jepsen.stage.cluster import TABLES, Cluster, documented_accounts
+from jepsen.stage import accounts
+from jepsen.stage.cluster import TABLES, Cluster
 from jepsen.stage.managers import Group
 from jepsen.stage.scene import binary, wait_for
 
@@ -58,7 +59,7 @@ class Ordinary(Cluster):
         for server in self.servers:
             server.wait_ready()
         passwords = {self.secrets[a]: self.secrets[a + "_password"] for a in ("probe", "control", "replication")}
-        self.master.sql(*documented_accounts(passwords, self.accounts, self.scene.flavour), *ADMIN,
+        self.master.sql(*accounts.statements(self.accounts, passwords), *ADMIN,
                         *TABLES.format(**self.secrets).splitlines())
         for server in self.servers[1:]:
             server.sql("CHANGE MASTER TO master_host='127.0.0.1', master_log_file='binlog.000001', master_log_pos=4,"

@@ -7,10 +7,12 @@ import subprocess
 from pathlib import Path
 import termios
 
+import accounts_page
 import pytest
-from jepsen.stage.cluster import Cluster, documented_accounts
+from jepsen.stage.accounts import script, statements
+from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
-from jepsen.stage.scene import binary, wait_for
+from jepsen.stage.scene import ROOT, binary, wait_for
 
 ADMIN = ("CREATE USER admin@'%' IDENTIFIED BY 'adm1n'", "GRANT ALL ON *.* TO admin@'%' WITH GRANT OPTION")
 
@@ -50,8 +52,14 @@ def bare(scene):
     return cluster
 
 
+def test_the_manual_has_the_statements_that_the_tests_run_under():
+    page = os.path.join(ROOT, "docs/reference/accounts.md")
+    for flavour in accounts_page.FLAVOURS:
+        assert statements(accounts_page.script(page, flavour), {}) == statements(script(flavour), {})
+
+
 @pytest.mark.both
-def test_the_manual_has_the_same_statements(scene):
+def test_the_command_prints_the_same_statements(scene):
     cluster = Cluster(scene)
     os.remove(cluster.defaults_file)
     done = accounts(cluster.file(), "--sql", "--one-series")
@@ -59,8 +67,7 @@ def test_the_manual_has_the_same_statements(scene):
     printed = [line.rstrip(";") for line in done.stdout.splitlines() if not line.startswith("--")]
     passwords = dict(re.findall(r"--   user = ([\w-]+)\n--   password = ([\w-]{28})\n", done.stdout))
     own = [f"regent-replication-{server.name}" for server in cluster.servers]
-    expected = documented_accounts({name: password for name, password in passwords.items() if name not in own},
-                                   flavour=scene.flavour)
+    expected = statements(cluster.accounts, {name: password for name, password in passwords.items() if name not in own})
     plugin = "WITH caching_sha2_password " if scene.flavour == "mysql" else ""
     for name in own:
         expected += [f"CREATE USER '{name}'@'%' IDENTIFIED {plugin}BY '{passwords[name]}' PASSWORD EXPIRE NEVER",

@@ -487,7 +487,7 @@ def test_the_printed_accounts_are_those_of_the_manual(scene):
     printed = subprocess.run([binary("regent"), "cluster", "accounts", ring["east"].file(), "--sql"], text=True,
                              capture_output=True, check=True).stdout
     assert [line.rstrip(";") for line in printed.splitlines() if not line.startswith("--")] == [
-        "SET sql_log_bin = 0", *ring["east"].documented_accounts()]
+        "SET sql_log_bin = 0", *ring["east"].account_statements()]
 
 
 def test_the_demo(scene):

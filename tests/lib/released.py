@@ -19,6 +19,7 @@ import sys
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 
+import accounts_page  # noqa: E402
 from jepsen.stage import cache  # noqa: E402
 from jepsen.stage.scene import ROOT, Failure  # noqa: E402
 
@@ -47,6 +48,10 @@ class Release:
     def file(self, *parts: str) -> str:
         """A file of its source tree."""
         return os.path.join(self.built(), "source", *parts)
+
+    def accounts(self, flavour: str) -> str:
+        """The script by which its users have made their accounts."""
+        return accounts_page.script(self.file("docs", "accounts.md"), flavour)
 
     def built(self) -> str:
         """The directory with the programs and the source; makes it when it is not there."""
