@@ -131,7 +131,7 @@ def keep_others_out(scene: Scene, all_servers: list[servers.Server]) -> None:
 
 
 def dashboard_of(api: Api, running: list[Manager]) -> str:
-    return f"{' or '.join(api.url(manager) for manager in running)}, with the token {token_of('admin')}"
+    return f"{' or '.join(api.url(manager) for manager in running)}, with the API token {token_of('admin')}"
 
 
 def run_demo(scene: Scene, kind: str) -> tuple[Stage, Api, bool]:
@@ -202,7 +202,7 @@ def play(stage: Stage, kind: str) -> bool:
     timeline.until(f"{cluster.backup.name} is master and the failover is done", 30, lambda: replaced(stage))
     stage.wait_replaced()
     if kind == "freeze":
-        print(f"\n  SIGCONT to {cluster.master.name}: it wakes up as it was, open for writes", flush=True)
+        print(f"\n  SIGCONT to {cluster.master.name}: it wakes up as it was, writable", flush=True)
         ms = stage.thaw()
         print(f"  {cluster.master.name} is read-only and has no client left {ms:.0f} ms after it woke up", flush=True)
     else:
@@ -211,7 +211,7 @@ def play(stage: Stage, kind: str) -> bool:
         cluster.master.start()
         cluster.master.wait_ready()
     # It has to execute all that the writer has added since the fault, and a slow machine takes long for that.
-    timeline.until(f"{cluster.master.name} is the backup", 60, lambda: is_whole(stage, cluster.master.name))
+    timeline.until(f"{cluster.master.name} is the backup master", 60, lambda: is_whole(stage, cluster.master.name))
     timeline.poll()
     outage_ms = outage.longest_gap_ms(outage.read(stage.writer.record), stage.fault_us)
     switch_back(stage, timeline)
@@ -241,7 +241,7 @@ def switch_back(stage: Stage, timeline: Timeline) -> None:
     cluster = stage.cluster
     switch_over(stage)
     stage.write(ROWS // 10)
-    timeline.until(f"{cluster.backup.name} is the backup", 30, lambda: is_whole(stage, cluster.backup.name))
+    timeline.until(f"{cluster.backup.name} is the backup master", 30, lambda: is_whole(stage, cluster.backup.name))
     timeline.poll()
 
 
@@ -265,8 +265,8 @@ def report(stage: Stage, outage_ms: float) -> bool:
     master = stage.cluster.master
     lost = stage.finish_under(master)
     before, after = stage.counts()
-    followers = [s.name for s in stage.cluster.servers if s is not master]
-    print(f"by SQL: {master.name} alone is writable; {', '.join(followers)} follow it")
+    replicas = [s.name for s in stage.cluster.servers if s is not master]
+    print(f"by SQL: {master.name} alone is writable; {', '.join(replicas)} replicate from it")
     print(f"rows acknowledged before the fault: {before}, after it: {after}")
     if lost:
         print(f"lost rows: {lost[:20]}")
@@ -298,13 +298,13 @@ def write_env(stage: Stage, api: Api, spare: servers.Server) -> None:
     path = stage.scene.write("env", "\n".join(lines) + "\n")
     regent = os.path.realpath(binary("regent"))
     client = mysql.client() if stage.scene.flavour == "mysql" else "mariadb"
-    print(f"\nIt runs on, in {stage.scene.dir}. To talk to it:\n"
+    print(f"\nIt keeps running, in {stage.scene.dir}. To talk to it:\n"
           f"  . {path}; export REGENT_CONNECT REGENT_TLS_DIR\n"
           f"  {regent} status\n"
           f"  {regent} explain {stage.cluster.name}\n"
           f"  {client} --no-defaults -uroot -S {stage.cluster.master.socket}\n"
           f"Dashboard: {dashboard_of(api, live)}\n"
-          f"  Agents now restart servers that you kill. On Scale you can add {spare.name}, at {spare.address}.\n"
+          f"  Agents now restart servers that you kill. On Hosts you can add {spare.name}, at {spare.address}.\n"
           f"To end it: {regent} demo stop {stage.scene.dir}", flush=True)
 
 

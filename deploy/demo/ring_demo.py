@@ -44,7 +44,7 @@ def play(ring: Ring, say: Callable[[str], None]) -> None:
     say(f"the survivors have equal tables, with the {len(had)} rows of {LOST} that one of them had")
     show(ring, "ring", "status")
 
-    say(f"the servers of {LOST} are started again; they stay closed")
+    say(f"the servers of {LOST} are started again; they stay read-only")
     ring.restart(LOST)
     show(ring, "channel", "return", LOST, "--policy", "merge")
     show_events(ring, seen_n)

@@ -2,7 +2,7 @@
 --
 --   mysql -h 127.0.0.1 -P 6032 -u admin -p < shop.sql
 --
--- ProxySQL finds the master by read_only, and Regent opens a new master only after the old one is fenced. A master that
+-- ProxySQL finds the master by read_only, and a new master is writable only after the old one is fenced. A master that
 -- was frozen is writable for a moment when it wakes up; a lossless cluster lets it acknowledge nothing.
 -- The account `monitor` needs REPLICATION CLIENT (MariaDB: REPLICA MONITOR) on the servers.
 

@@ -184,7 +184,7 @@ try_passwords() { try "$1" share_passwords; }
 # With an account of its own a lost acker can be locked out. Only a deployment is known to let root in for that.
 step_account() {
     if ! has "$MODEL" deployed; then
-        echo "    $NEW will use the shared account: regent cluster accounts gives it its own (accounts.md)"
+        echo "    $NEW will use the shared account: regent cluster accounts gives it its own"
         return 0
     fi
     each create_account "$MASTER"

@@ -220,29 +220,29 @@ declare_cluster() {
 
 mark_managed() { on "$1" host_mark managed; }
 
-step_enrol() {
+step_register() {
     each declare_cluster "$KEEPER"
     each mark_managed "${HOSTS[@]}"
 }
 
-step_verify() {
+step_check() {
     on "$KEEPER" regent verify-deployment "$CLUSTER" 2>&1 | sed 's/^./    &/' || exit 1
 }
 
 lead() {
     local first
     check_package
-    run_steps preflight install render initialise start accounts replication semi-sync managers agents enrol verify
+    run_steps preflight install render initialise start accounts replication semi-sync managers agents register check
     first=$(address_of "$KEEPER")
     cat <<END
 
-The cluster $CLUSTER is deployed and verified, in $SECONDS s.
+The cluster $CLUSTER is deployed and checked, in $SECONDS s.
 
     its state        regent status, as root on one of: ${MANAGERS[*]}
     SQL              $CLIENT, as root on the master's host; create the accounts of your applications there
-    the dashboard    https://$(with_port "$first" 7403)/, with the token in $ETC/admin.token on $KEEPER
+    the dashboard    https://$(with_port "$first" 7403)/, with the API token in $ETC/admin.token on $KEEPER
     the CA           $PKI on $KEEPER is its only copy: back it up, and keep it secret
 
-Applications find the master of the moment through a proxy or a virtual IP: see traffic.md.
+Applications find the master of the moment through a proxy or a virtual IP: see docs/operate/traffic.md.
 END
 }

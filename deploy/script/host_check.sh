@@ -73,7 +73,8 @@ check_no_databases() {
     local dir
     for dir in $(data_directories); do
         [ -z "$(databases_in "$dir")" ] || danger "$dir holds data ($(databases_in "$dir")), which is never \
-initialised over. To keep it, adopt the servers instead (adopt.md); else stop the server, and move the directory away"
+initialised over. To keep it, adopt the servers instead (docs/start/adopt.md); else stop the server, and move the \
+directory away"
     done
 }
 

@@ -65,7 +65,7 @@ print_unit_lines() {
 Restart=no
 END
     [ "$FLAVOUR" != mysql ] || cat <<END
-# On SIGTERM commits that wait for an acker would end without one. Only a read-only server is shut down cleanly.
+# On SIGTERM MySQL answers OK to commits that no replica has. Only a read-only server is shut down cleanly.
 KillSignal=SIGKILL
 ExecStop=-+/usr/sbin/regent-agent --stop-replica
 TimeoutStopSec=900

@@ -103,7 +103,7 @@ host_start() {
 host_open_master() {
     ! is_enrolled || return 0
     [ -z "$(channel 'Master_Host|Source_Host')" ] ||
-        refuse "it replicates from $(channel 'Master_Host|Source_Host'), so it is not opened as a master"
+        refuse "it replicates from $(channel 'Master_Host|Source_Host'), so it is not made a writable master"
     sql <<<"SET GLOBAL rpl_semi_sync_$(in_words master source)_enabled = 0; SET GLOBAL read_only = 0"
 }
 
@@ -162,5 +162,5 @@ has_acker() {
 host_wait_for_acker() {
     ! is_enrolled || return 0
     sql <<<"SET GLOBAL rpl_semi_sync_$(in_words master source)_enabled = 1"
-    await 30 has_acker || fail "$BACKUP does not attach as its acker: see SHOW REPLICA STATUS there"
+    await 30 has_acker || fail "$BACKUP does not attach as its semi-sync replica: see SHOW REPLICA STATUS there"
 }

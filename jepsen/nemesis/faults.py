@@ -41,8 +41,8 @@ class Stage:
                  + ", ".join(f"{m.name} {m.address}" for m in self.group.managers))
         self.group.add_cluster(self.cluster.file(**file))
         status = self.group.wait_ok(self.cluster.master.name)
-        self.say(f"cluster {self.cluster.name} is enrolled: epoch {status['epoch']}, master {status['master']}, "
-                 f"backup {status['backup']}, acknowledged by {', '.join(status['ackers'])}")
+        self.say(f"cluster {self.cluster.name} is managed: epoch {status['epoch']}, master {status['master']}, "
+                 f"backup master {status['backup']}, acknowledged by {', '.join(status['ackers'])}")
 
     def add_agents(self, **config):
         """After set_up(). 'config': as for Agent.write_config()."""

@@ -19,7 +19,8 @@ from bare_hosts import FIVE_HOSTS, Application, BareHosts  # noqa: E402
 from jepsen.stage.scene import Scene, binary, tail, wait_for  # noqa: E402
 
 SERVERS = ["db1", "db2", "db3", "db4"]
-STEPS = "preflight install render initialise start accounts replication semi-sync managers agents enrol verify".split()
+STEPS = ("preflight install render initialise start accounts replication semi-sync managers agents register "
+         "check").split()
 DATA_DIR, PORT = "/srv/shop/data", 3310
 MAIN_PIDS = "systemctl show -P MainPID mariadb regentd regent-agent"
 THREE_HOSTS = (("db1", "master, manager: true"), ("db2", "backup, manager: true"), ("ops", "manager"))
@@ -127,14 +128,14 @@ class TestMariadb:
             command = hosts.scene.spawn(f"deploy-{number}", hosts.deploy_command(package))
             wait_for(step, 600, lambda: f"left] {step}\n" in tail(log, 100) or command.poll() is not None)
             assert command.poll() is None, tail(log, 100)
-            if step == "enrol":  # In the middle of Regent's own work.
+            if step == "register":  # In the middle of Regent's own work.
                 wait_for("the master gets the schema", 60, Path(hosts.site.dir, f"db1/root{DATA_DIR}/regent").exists)
             else:
                 time.sleep(draw.uniform(0, 20 if step == "install" else 1))
             hosts.scene.end(command, signal.SIGKILL)
-            for name in hosts.addresses if number % 2 or step == "enrol" else ():
+            for name in hosts.addresses if number % 2 or step == "register" else ():
                 hosts.site.call("kill", name)
-            for name in hosts.addresses if number % 2 or step == "enrol" else ():
+            for name in hosts.addresses if number % 2 or step == "register" else ():
                 hosts.boot(name)
         assert "shop is verified" in deploy(hosts, package)
 

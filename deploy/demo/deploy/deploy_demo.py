@@ -40,7 +40,7 @@ def kill_master(hosts: BareHosts) -> tuple[float, int, int]:
     hosts.shell("db1", "kill -KILL $(systemctl show -P MainPID mysql.service)")
     wait_for("db2 is master", 60, lambda: hosts.status()["master"] == "db2", 0.5)
     application.write(300)
-    wait_for("db1 is back, as the backup", 180, lambda: hosts.status()["backup"] == "db1", 1)
+    wait_for("db1 is back, as the backup master", 180, lambda: hosts.status()["backup"] == "db1", 1)
     lost = application.finish("db2")
     print(hosts.shell("ops", "regent status"))
     say("regent verify-deployment shop")
