@@ -70,7 +70,7 @@ INSTALLED = $(B)/regent:$(bindir)/regent $(B)/regentd:$(sbindir)/regentd \
     $(foreach f,$(HARNESS_FILES),$(f):$(demodir)/$(f)) \
     $(foreach e,$(EXAMPLES),$(e):$(docdir)/examples/$(notdir $(e:.example=))) \
     $(foreach c,$(CONNECTIONS),$(c):$(docdir)/examples/$(c:deploy/%=%)) \
-    $(foreach d,$(wildcard docs/*.md docs/*/*.md) docs/openapi.yaml,$(d):$(docdir)/$(d:docs/%=%))
+    $(foreach d,$(wildcard docs/*.md docs/*/*.md) docs/openapi.yaml $(EXAMPLES),$(d):$(docdir)/$(d:docs/%=%))
 PROGRAMS := $(B)/regent $(B)/regentd $(B)/regent-agent $(B)/regent-notify $(B)/tests/tools/writer $(B)/stall.so \
     $(B)/regent-host-add $(HARNESS_SCRIPTS)
 

@@ -131,6 +131,11 @@ def test_three_hosts_form_a_group(group):
     decide("m1")
 
 
+def test_the_manual_is_not_compressed(package):
+    listed = subprocess.check_output(["dpkg-deb", "--contents", package], text=True)
+    assert "/usr/share/doc/regent/operate/runbook.md\n" in listed and ".md.gz" not in listed
+
+
 def test_watchdog_restarts_a_manager_that_hangs(group):
     hung = wait_whole()["leader"]
     pids = {name: service(name, "MainPID") for name in ADDRESSES}

@@ -1,6 +1,7 @@
 """What `make install` puts where, and what of it is made: manual pages and completion."""
 import json
 import os
+import re
 import subprocess
 
 import pytest
@@ -22,6 +23,13 @@ def files(top):
     return {os.path.relpath(os.path.join(at, name), top) for at, _, names in os.walk(top) for name in names}
 
 
+def assert_links_work(manual):
+    """Only the internals may point into the source tree."""
+    pages = [page for page in manual.rglob("*.md") if page.parent.name != "internals"]
+    links = [page.parent / link for page in pages for link in re.findall(r"\]\(([^:#)]+)[#)]", page.read_text())]
+    assert links and not [link for link in links if not link.exists()]
+
+
 def test_install_and_uninstall(tmp_path):
     make("install", tmp_path)
     there = files(tmp_path)
@@ -35,6 +43,7 @@ def test_install_and_uninstall(tmp_path):
                  "share/doc/regent/examples/regentd.yaml", "share/doc/regent/examples/cluster.yaml"):
         assert "usr/" + path in there
     assert not [path for path in there if "test" in path or "sim" in path]
+    assert_links_work(tmp_path / "usr/share/doc/regent")
     unit = (tmp_path / "usr/lib/systemd/system/regentd.service").read_text()
     assert "\nExecStart=/usr/sbin/regentd --config /etc/regent/regentd.yaml" in unit
     assert "dir@" not in unit
