@@ -25,7 +25,7 @@ enum {
 
 enum { SECURE_TRANSPORT_REQUIRED = 3159 }; /* Error of a server with require_secure_transport. */
 
-/* Plugins that do not send the password in clear text; dialog and mysql_clear_password would (ecosystem.md §3). */
+/* Plugins that do not send the password in clear text; dialog and mysql_clear_password would. */
 static const char *const AUTH_PLUGINS = "mysql_native_password,client_ed25519,caching_sha2_password,parsec";
 
 void db_library_init(void)
@@ -270,7 +270,7 @@ bool db_session_connect(struct db_session *session, struct db_conn *conn, struct
     *session = (struct db_session){.mysql = mysql, .endpoint = &conn->endpoint, .fresh = true};
     session->is_plain = is_plain(mysql);
     keep_alive(db_session_fd(session));
-    /* The library does not set this flag (ecosystem.md §3), and child processes must not inherit the session. */
+    /* The library does not set this flag, and child processes must not inherit the session. */
     (void)fcntl(db_session_fd(session), F_SETFD, FD_CLOEXEC);
     return true;
 }

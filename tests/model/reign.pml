@@ -14,7 +14,7 @@
  * - An acknowledgement counts as arrived when it is sent, or is lost: the earliest moment is the hardest for S2. The
  *   next one covers the waiters that a lost one left.
  * - A verb is a statement in the socket of a control session: it runs at once, later or never, but only under the guard
- *   of §7 (this session holds regent.control, the stored token and term are those of the verb). One whose lock was
+ *   of S3 (this session holds regent.control, the stored token and term are those of the verb). One whose lock was
  *   taken by another session can never pass it again, as the stored stamp only rises: it is forgotten at that moment.
  * - Clocks: none; the deadline of a verb only makes fewer things happen.
  * - A variable that nobody can read any more is set to 0, so that states that behave alike are one state.

@@ -205,7 +205,7 @@ static bool is_hidden(const struct check_site *cs, unsigned server)
     return leader && (sim_link(sim_of(cs), node, leader->node)->cut || sim_link(sim_of(cs), leader->node, node)->cut);
 }
 
-/* No follower has heard anything of the master for the timeout, whatever kept it from that: it is silent (§8). */
+/* No follower has heard anything of the master for the timeout, whatever kept it from that: it is silent (S6). */
 static bool is_silent(const struct check_site *cs)
 {
     sim_node master = mysqld_node(cs->site->servers[cs->master]);

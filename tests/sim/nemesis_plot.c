@@ -8,7 +8,7 @@
  * waits for acknowledgements, and is cut off, with its clients (A7). wake: the master is frozen, or is cut off, for as
  * long as a failover takes, its clients waiting (A3). split: the other replicas lag behind the acker, and it is not the
  * one to be promoted (A4); or they receive slowly (A5, A6). wait: the acker is cut off, so that commits wait while the
- * master is closed (§7: no KILL QUERY, semi-sync on). */
+ * master is closed (F2: no KILL QUERY, semi-sync on). */
 #include <stdlib.h>
 
 #include "tests/sim/nemesis_private.h"

@@ -1,5 +1,5 @@
 /* mysql/conn/db.c under TLS: certificates are checked, plain text is never used, and deadline and hang-up watch
- * work as without it (the library's own TLS waits do not; ecosystem.md §3). Needs the program openssl for
+ * work as without it (the library's own TLS waits do not). Needs the program openssl for
  * certificates. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -211,7 +211,7 @@ static void test_revoke_of_a_server_whose_applier_has_stopped(void **state)
 
 /* --- APPLY, CATCH_UP, FOLLOW --- */
 
-/* hazards A8: with both threads stopped, a start drops the relay log. */
+/* S5: with both threads stopped, a start drops the relay log. */
 static void test_applier_is_not_started_without_a_receiver(void **state)
 {
     (void)state;

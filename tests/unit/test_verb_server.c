@@ -272,7 +272,7 @@ static void test_unapplied_relay_log(void **state)
     assert_string_equal(rig_sql(DB2, "SELECT COUNT(*) FROM t.t"), "5");
 }
 
-/* hazards A8: the applier had been stopped; starting it after the receiver would throw the rows away. */
+/* S5: the applier had been stopped; starting it after the receiver would throw the rows away. */
 static void test_stopped_applier_is_started_in_time(void **state)
 {
     (void)state;
