@@ -12,7 +12,7 @@ static const char HEAD[] =
     "info:\n"
     "  title: Regent\n"
     "  version: \"" REGENT_VERSION "\"\n"
-    "  description: The commands of `regent`, on every manager. api.md has the rules, regent.md the JSON.\n"
+    "  description: The commands of `regent`, on every manager. docs/reference/api.md has the rules.\n"
     "    A newer leader may add keys to an answer, and an older one may lack some.\n"
     "security:\n"
     "  - token: []\n"
