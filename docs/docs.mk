@@ -9,3 +9,8 @@ docs-commands: $(B)/regent
 docs: docs-openapi
 docs-openapi: $(B)/regent
 	$< --openapi >docs/openapi.yaml
+
+.PHONY: docs-reference
+docs: docs-reference
+docs-reference: $(B)/tests/unit/test_reference
+	GOLDEN=write $<

@@ -3,7 +3,7 @@ openapi: 3.0.3
 info:
   title: Regent
   version: "0.2.0"
-  description: The commands of `regent`, on every manager. api.md has the rules, regent.md the JSON.
+  description: The commands of `regent`, on every manager. docs/reference/api.md has the rules.
     A newer leader may add keys to an answer, and an older one may lack some.
 security:
   - token: []
@@ -803,7 +803,7 @@ paths:
                 to: {type: string, minLength: 1, maxLength: 63, description: "promote this server instead of the one that the plan would choose"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                anyway: {type: boolean, description: "switch over although clients that read_only does not stop could write to the old master"}
       responses:
         "200":
           description: Done.
@@ -980,7 +980,7 @@ paths:
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                anyway: {type: boolean, description: "continue despite open temporary tables, or clients of a master that read_only does not stop"}
                 for: {type: string, pattern: "^[0-9]+[smhd]$", description: "how long the maintenance lasts: 90s, 30m, 1h (the default) to 30d"}
                 reason: {type: string, minLength: 1, description: "why; other operators see it in the status and the events"}
                 in_place: {type: boolean, description: "a master stays master, and is not replaced while it restarts"}
@@ -1008,7 +1008,7 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                reason: {type: string, minLength: 1, description: "why; other operators see it in the status and the events"}
+                reason: {type: string, minLength: 1, description: "what was done, for the events"}
       responses:
         "200":
           description: Done.
@@ -1590,7 +1590,7 @@ paths:
                 address: {type: string, minLength: 1, description: "HOST:PORT"}
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                anyway: {type: boolean, description: "continue although a new host has databases: they are moved aside, and kept"}
                 from: {type: string, minLength: 1, maxLength: 63, description: "the server to copy from, instead of Regent's choice"}
                 dump: {type: boolean, description: "copy by a dump, although the files would fit"}
                 discard: {type: boolean, description: "delete the old data first, where both do not fit"}
@@ -1623,7 +1623,7 @@ paths:
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                anyway: {type: boolean, description: "continue although a new host has databases: they are moved aside, and kept"}
                 from: {type: string, minLength: 1, maxLength: 63, description: "the server to copy from, instead of Regent's choice"}
                 dump: {type: boolean, description: "copy by a dump, although the files would fit"}
                 discard: {type: boolean, description: "delete the old data first, where both do not fit"}
@@ -1656,7 +1656,7 @@ paths:
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                anyway: {type: boolean, description: "continue despite open temporary tables, or clients of a master that read_only does not stop"}
       responses:
         "200":
           description: Done.
@@ -1705,7 +1705,7 @@ paths:
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                anyway: {type: boolean, description: "continue despite open temporary tables, or clients of a master that read_only does not stop"}
       responses:
         "200":
           description: Done.
@@ -1800,7 +1800,7 @@ paths:
                 backup: {type: string, minLength: 1, maxLength: 63, description: "the name of the backup"}
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                anyway: {type: boolean, description: "continue although a new host has databases: they are moved aside, and kept"}
                 discard: {type: boolean, description: "delete the old data first, where both do not fit"}
       responses:
         "200":
@@ -1829,7 +1829,7 @@ paths:
               properties:
                 file: {type: string, minLength: 1, description: "the content of the file"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                anyway: {type: boolean, description: "link clusters that share no transaction: each executes the whole binary log of its source"}
       responses:
         "200":
           description: Done.
@@ -1857,7 +1857,7 @@ paths:
               properties:
                 file: {type: string, minLength: 1, description: "the content of the file"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                anyway: {type: boolean, description: "link clusters that share no transaction: each executes the whole binary log of its source"}
       responses:
         "200":
           description: Done.
@@ -1923,8 +1923,8 @@ paths:
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                accept_loss: {type: boolean, description: "continue although acknowledged writes may be lost; the possible loss is reported"}
-                anyway: {type: boolean, description: "continue although Regent advises against it; its refusal says what that means"}
+                accept_loss: {type: boolean, description: "let a blocked channel continue without the transactions that it lacks"}
+                anyway: {type: boolean, description: "let a blocked channel take all of the lost cluster's transactions"}
       responses:
         "200":
           description: Done.

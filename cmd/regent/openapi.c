@@ -42,8 +42,9 @@ static void print_quoted(FILE *out, const char *s)
     json_decref(json);
 }
 
-static void print_schema(FILE *out, const struct parameter *p)
+static void print_schema(FILE *out, const struct command *route, enum param id)
 {
+    const struct parameter *p = &params[id];
     static const char *const types[] = {
         [TYPE_NAME] = "string, minLength: 1, maxLength: 63",
         [TYPE_NUMBER] = "integer, format: int64, minimum: 0", [TYPE_TIME] = "string, pattern: \"^[0-9]+[smhd]$\"",
@@ -51,7 +52,7 @@ static void print_schema(FILE *out, const struct parameter *p)
     if (p->type == TYPE_LIMIT) fputs("{oneOf: [{type: integer, minimum: 1}, {type: string, enum: [default]}]", out);
     else fprintf(out, "{type: %s", types[p->type] != NULL ? types[p->type] : "string, minLength: 1");
     fputs(", description: ", out);
-    print_quoted(out, p->text);
+    print_quoted(out, command_param_text(route, id));
     fputs("}\n", out);
 }
 
@@ -62,7 +63,7 @@ static void print_query(FILE *out, const struct command *route)
         if (!route_has(route, p)) continue;
         fprintf(out, "        - name: %s\n          in: query\n          required: %s\n          schema: ",
                 params[p].key, command_needs(route, p) ? "true" : "false");
-        print_schema(out, &params[p]);
+        print_schema(out, route, p);
     }
 }
 
@@ -83,7 +84,7 @@ static void print_body(FILE *out, const struct command *route)
     for (enum param p = 0; p < PARAMS_N; p++) {
         if (!route_has(route, p)) continue;
         fprintf(out, "                %s: ", params[p].key);
-        print_schema(out, &params[p]);
+        print_schema(out, route, p);
     }
 }
 

@@ -5,19 +5,27 @@
 #include <stdlib.h>
 
 #include "manager/alarms/causes.h"
+#include "manager/alarms/metric_table.h"
 #include "manager/ops/seen.h"
 #include "model/position.h"
 #include "plan/channels.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 
+#define LIST(...) {__VA_ARGS__}
+#define ROW(name, type, scope, labels, help) {"regent_" #name, #type, scope, LIST labels, help},
+const struct metric_row metric_table[METRICS_N] = {METRICS(ROW)};
+
 /* --- the format --- */
 
-#define LABELS(...) ((const char *const[]){__VA_ARGS__, NULL})
+/* The values of a metric's labels, in the order of the table. */
+#define LABELS(...) ((const char *const[METRIC_LABELS_MAX]){__VA_ARGS__})
+#define NO_LABELS LABELS(NULL)
 
-static void put_family(FILE *out, const char *name, const char *type, const char *help)
+static void put_family(FILE *out, enum metric m)
 {
-    fprintf(out, "# HELP regent_%s %s\n# TYPE regent_%s %s\n", name, help, name, type);
+    const struct metric_row *row = &metric_table[m];
+    fprintf(out, "# HELP %s %s\n# TYPE %s %s\n", row->name, row->help, row->name, row->type);
 }
 
 /* Versions come from servers and peers: any bytes. */
@@ -29,91 +37,106 @@ static void put_escaped(FILE *out, const char *s)
     }
 }
 
-/* 'labels': names and values in turn; may be NULL. A value that is NAN is left out. */
-static void put(FILE *out, const char *name, const char *const *labels, double value)
+/* The beginning of a line, up to its value. 'bound': that of a histogram's bucket, else NULL. */
+static void put_series(FILE *out, enum metric m, const char *suffix, const char *bound, const char *const *labels)
 {
-    if (isnan(value)) return;
-    fprintf(out, "regent_%s", name);
-    for (unsigned i = 0; labels != NULL && labels[i] != NULL; i += 2) {
-        fprintf(out, "%c%s=\"", i == 0 ? '{' : ',', labels[i]);
-        put_escaped(out, labels[i + 1]);
-        fputs(labels[i + 2] == NULL ? "\"}" : "\"", out);
+    const struct metric_row *row = &metric_table[m];
+    bool has_label = bound != NULL;
+    fprintf(out, "%s%s", row->name, suffix);
+    if (bound != NULL) fprintf(out, "{le=\"%s\"", bound);
+    for (unsigned i = 0; row->labels[i] != NULL; i++) {
+        MUST(labels[i] != NULL);
+        fprintf(out, "%c%s=\"", has_label ? ',' : '{', row->labels[i]);
+        put_escaped(out, labels[i]);
+        fputc('"', out);
+        has_label = true;
     }
+    if (has_label) fputc('}', out);
+}
+
+static void put_value(FILE *out, double value)
+{
     fprintf(out, " %.15g\n", value);
 }
 
-static void put_gauge(FILE *out, const char *name, const char *help, double value)
+/* A value that is NAN is left out. */
+static void put(FILE *out, enum metric m, const char *const *labels, double value)
 {
-    put_family(out, name, "gauge", help);
-    put(out, name, NULL, value);
+    if (isnan(value)) return;
+    put_series(out, m, "", NULL, labels);
+    put_value(out, value);
 }
 
-/* 'kind' and 'phase' may be NULL, both. */
-static void put_histogram(FILE *out, const char *name, const char *kind, const char *phase,
-                          const struct tally_histogram *h)
+static void put_gauge(FILE *out, enum metric m, double value)
 {
-    char series[64], bound[24];
-    const char *labels[] = {"le", bound, kind != NULL ? "kind" : NULL, kind, "phase", phase, NULL};
-    (void)snprintf(series, sizeof series, "%s_bucket", name);
-    for (unsigned i = 0; i <= TALLY_BUCKETS_N; i++) {
-        if (i < TALLY_BUCKETS_N) (void)snprintf(bound, sizeof bound, "%g", (double)tally_bounds_us[i] / 1e6);
-        else (void)TEXT_COPY(bound, "+Inf");
-        put(out, series, labels, (double)(i < TALLY_BUCKETS_N ? h->at_most_n[i] : h->all_n));
+    put_family(out, m);
+    put(out, m, NO_LABELS, value);
+}
+
+static void put_histogram(FILE *out, enum metric m, const char *const *labels, const struct tally_histogram *h)
+{
+    for (unsigned i = 0; i < TALLY_BUCKETS_N; i++) {
+        char bound[24];
+        (void)snprintf(bound, sizeof bound, "%g", (double)tally_bounds_us[i] / 1e6);
+        put_series(out, m, "_bucket", bound, labels);
+        put_value(out, (double)h->at_most_n[i]);
     }
-    (void)snprintf(series, sizeof series, "%s_sum", name);
-    put(out, series, labels + 2, (double)h->sum_us / 1e6);
-    (void)snprintf(series, sizeof series, "%s_count", name);
-    put(out, series, labels + 2, (double)h->all_n);
+    put_series(out, m, "_bucket", "+Inf", labels);
+    put_value(out, (double)h->all_n);
+    put_series(out, m, "_sum", NULL, labels);
+    put_value(out, (double)h->sum_us / 1e6);
+    put_series(out, m, "_count", NULL, labels);
+    put_value(out, (double)h->all_n);
 }
 
 /* --- the manager --- */
 
 static void put_manager(FILE *out, const struct report_node *node, const struct tally *t)
 {
-    put_family(out, "build_info", "gauge", "The version and the name of this manager.");
-    put(out, "build_info", LABELS("version", REGENT_VERSION, "manager", node->name), 1);
-    put_gauge(out, "raft_is_leader", "1 on the leader.", node->established);
-    put_gauge(out, "raft_has_leader", "1 while this manager knows a leader.", node->leader_id != 0);
-    put_gauge(out, "raft_term", "The current term.", (double)node->term);
-    put_gauge(out, "raft_commit_index", "The last entry known to be committed.", (double)node->commit_index);
-    put_gauge(out, "raft_apply_index", "The last entry applied.", (double)node->index);
-    put_family(out, "raft_apply_duration_seconds", "histogram", "From a proposal of this manager until it is applied.");
-    put_histogram(out, "raft_apply_duration_seconds", NULL, NULL, &t->commits);
-    put_gauge(out, "loop_stall_seconds_max", "The longest delay of the event loop in the last one to two minutes.",
+    put_family(out, METRIC_build_info);
+    put(out, METRIC_build_info, LABELS(REGENT_VERSION, node->name), 1);
+    put_gauge(out, METRIC_raft_is_leader, node->established);
+    put_gauge(out, METRIC_raft_has_leader, node->leader_id != 0);
+    put_gauge(out, METRIC_raft_term, (double)node->term);
+    put_gauge(out, METRIC_raft_commit_index, (double)node->commit_index);
+    put_gauge(out, METRIC_raft_apply_index, (double)node->index);
+    put_family(out, METRIC_raft_apply_duration_seconds);
+    put_histogram(out, METRIC_raft_apply_duration_seconds, NO_LABELS, &t->commits);
+    put_gauge(out, METRIC_loop_stall_seconds_max,
               (double)(t->stalls_us[0] > t->stalls_us[1] ? t->stalls_us[0] : t->stalls_us[1]) / 1e6);
     int64_t ends_s = node->hellos[node->hellos_n - 1].not_after_s; /* The last one is its own. */
-    put_gauge(out, "certificate_expiry_timestamp_seconds", "When the certificate of this manager ends.",
-              ends_s != 0 ? (double)ends_s : NAN);
+    put_gauge(out, METRIC_certificate_expiry_timestamp_seconds, ends_s != 0 ? (double)ends_s : NAN);
 }
 
 static void put_moves(FILE *out, const struct tally_cluster *c)
 {
     for (unsigned move = 0; move < TALLY_MOVES_N; move++) {
         for (enum fsm_plan_state s = PLAN_STATE_FINISHED; s < fsm_plan_state_count; s++) {
-            put(out, "failover_total", LABELS("cluster", c->name, "kind", fsm_plan_kind_name(tally_kinds[move]),
-                                              "result", fsm_plan_state_name(s)), (double)c->moves_n[move][s]);
+            put(out, METRIC_failover_total,
+                LABELS(c->name, fsm_plan_kind_name(tally_kinds[move]), fsm_plan_state_name(s)),
+                (double)c->moves_n[move][s]);
         }
     }
 }
 
 static void put_plans(FILE *out, const struct fsm_state *state, const struct tally *t)
 {
-    put_family(out, "failover_total", "counter", "Plans that were to move the master, by their end.");
+    put_family(out, METRIC_failover_total);
     for (unsigned i = 0; i < FSM_CLUSTERS_MAX; i++)
         if (state->clusters[i].used) put_moves(out, &t->clusters[i]);
-    put_family(out, "failover_duration_seconds", "histogram",
-               "The steps of finished plans. The phase total lasts until the new master is open.");
+    put_family(out, METRIC_failover_duration_seconds);
     for (unsigned move = 0; move < TALLY_MOVES_N; move++) {
         for (enum fsm_step step = fsm_step_none; step < fsm_step_count; step++) {
             if (step != fsm_step_none && t->steps[move][step].all_n == 0) continue;
-            put_histogram(out, "failover_duration_seconds", fsm_plan_kind_name(tally_kinds[move]),
-                          step == fsm_step_none ? "total" : fsm_step_name(step), &t->steps[move][step]);
+            const char *phase = step == fsm_step_none ? "total" : fsm_step_name(step);
+            put_histogram(out, METRIC_failover_duration_seconds, LABELS(fsm_plan_kind_name(tally_kinds[move]), phase),
+                          &t->steps[move][step]);
         }
     }
-    put_family(out, "fence_total", "counter", "How old masters were fenced.");
+    put_family(out, METRIC_fence_total);
     for (enum fsm_fence f = fsm_fence_none; f < fsm_fence_count; f++) {
         const char *result = f == fsm_fence_none ? "failed" : f == FENCE_UNFENCED ? "skipped" : "confirmed";
-        put(out, "fence_total", LABELS("method", fsm_fence_name(f), "result", result), (double)t->fences_n[f]);
+        put(out, METRIC_fence_total, LABELS(fsm_fence_name(f), result), (double)t->fences_n[f]);
     }
 }
 
@@ -196,23 +219,21 @@ static double lease_s(const struct server *s)
 }
 
 static const struct {
-    const char *name, *type;
+    enum metric id;
     double (*value)(const struct server *s);
-    bool is_of_leader;
-    const char *help;
 } server_metrics[] = {
-    {"instance_up", "gauge", is_up, false, "1 when the server has answered the last probe of this manager."},
-    {"instance_read_only", "gauge", is_read_only, false, "1 when the server is read-only."},
-    {"instance_lag_seconds", "gauge", lag_s, false, "How far the server is behind its source."},
-    {"instance_delay_seconds", "gauge", delay_s, false, "The lag that a delayed replica is meant to have."},
-    {"instance_transactions_total", "counter", transactions_n, false, "The transactions in its GTID position."},
-    {"instance_maintenance", "gauge", is_in_maintenance, false, "1 while the server or its cluster is in maintenance."},
-    {"probe_duration_seconds", "gauge", probe_s, false, "How long the last probe took."},
-    {"instance_healthy", "gauge", is_healthy, true, "1 when regent status shows the server as ok."},
-    {"errant_transactions", "gauge", errant_n, true, "Transactions of a MySQL replica that its master never had."},
-    {"instance_disk_free_bytes", "gauge", free_bytes, true, "Free space for its data, as its agent reports."},
-    {"instance_disk_size_bytes", "gauge", disk_bytes, true, "The size of that file system."},
-    {"lease_remaining_seconds", "gauge", lease_s, true, "For how long its host has the virtual IP without a renewal."},
+    {METRIC_instance_up, is_up},
+    {METRIC_instance_read_only, is_read_only},
+    {METRIC_instance_lag_seconds, lag_s},
+    {METRIC_instance_delay_seconds, delay_s},
+    {METRIC_instance_transactions_total, transactions_n},
+    {METRIC_instance_maintenance, is_in_maintenance},
+    {METRIC_probe_duration_seconds, probe_s},
+    {METRIC_instance_healthy, is_healthy},
+    {METRIC_errant_transactions, errant_n},
+    {METRIC_instance_disk_free_bytes, free_bytes},
+    {METRIC_instance_disk_size_bytes, disk_bytes},
+    {METRIC_lease_remaining_seconds, lease_s},
 };
 
 static void put_server_metric(FILE *out, unsigned metric, const struct report_cluster *c)
@@ -220,8 +241,7 @@ static void put_server_metric(FILE *out, unsigned metric, const struct report_cl
     for (uint8_t i = 0; c->view != NULL && i < c->cluster->servers_n; i++) {
         const struct view_observation *own = evidence_self(c->view, i);
         const struct server s = {c, i, own, evidence_ok(c->cluster, own) ? &own->facts : NULL, c->input->hosts[i]};
-        put(out, server_metrics[metric].name,
-            LABELS("cluster", c->cluster->name, "server", c->cluster->servers[i].name),
+        put(out, server_metrics[metric].id, LABELS(c->cluster->name, c->cluster->servers[i].name),
             server_metrics[metric].value(&s));
     }
 }
@@ -231,19 +251,18 @@ static void put_roles(FILE *out, const struct fsm_cluster *c)
     bool is_ndb = c->flavour == FLAVOUR_NDB;
     for (const struct fsm_server *s = c->servers; s < c->servers + c->servers_n; s++) {
         for (enum fsm_role role = is_ndb ? ROLE_SQL : ROLE_MASTER; role <= (is_ndb ? ROLE_SQL : ROLE_REPLICA); role++)
-            put(out, "instance_role", LABELS("cluster", c->name, "server", s->name, "role", fsm_role_name(role)),
-                s->role == role);
+            put(out, METRIC_instance_role, LABELS(c->name, s->name, fsm_role_name(role)), s->role == role);
     }
 }
 
 static void put_servers(FILE *out, const struct seen *all, unsigned n, bool leads)
 {
     for (unsigned m = 0; m < ARRAY_LEN(server_metrics); m++) {
-        if (server_metrics[m].is_of_leader && !leads) continue;
-        put_family(out, server_metrics[m].name, server_metrics[m].type, server_metrics[m].help);
+        if (metric_table[server_metrics[m].id].scope == ON_LEADER && !leads) continue;
+        put_family(out, server_metrics[m].id);
         for (unsigned i = 0; i < n; i++) put_server_metric(out, m, &all[i].report);
     }
-    put_family(out, "instance_role", "gauge", "1 for the role that the server has.");
+    put_family(out, METRIC_instance_role);
     for (unsigned i = 0; i < n; i++) put_roles(out, all[i].report.cluster);
 }
 
@@ -255,7 +274,7 @@ static void put_state(FILE *out, const struct report_cluster *c)
     struct text t = TEXT_ON(unused);
     enum report_state now = report_cluster_state(c, &t);
     for (enum report_state s = 0; s <= REPORT_OK; s++)
-        put(out, "cluster_state", LABELS("cluster", c->cluster->name, "state", report_state_name(s)), s == now);
+        put(out, METRIC_cluster_state, LABELS(c->cluster->name, report_state_name(s)), s == now);
 }
 
 static double takes_writes(const struct report_cluster *c)
@@ -267,39 +286,39 @@ static double takes_writes(const struct report_cluster *c)
 
 static void put_clusters(FILE *out, const struct seen *all, unsigned n)
 {
-    put_family(out, "cluster_state", "gauge", "1 for the state that regent status shows.");
+    put_family(out, METRIC_cluster_state);
     for (unsigned i = 0; i < n; i++) put_state(out, &all[i].report);
-    put_family(out, "cluster_writable", "gauge", "0 when commits fail or hang. Not in maintenance.");
+    put_family(out, METRIC_cluster_writable);
     for (unsigned i = 0; i < n; i++) {
         const struct report_cluster *c = &all[i].report;
-        if (causes_are_judged(c)) put(out, "cluster_writable", LABELS("cluster", c->cluster->name), takes_writes(c));
+        if (causes_are_judged(c)) put(out, METRIC_cluster_writable, LABELS(c->cluster->name), takes_writes(c));
     }
-    put_family(out, "cluster_failover_possible", "gauge", "1 when the master would be replaced if it failed now.");
+    put_family(out, METRIC_cluster_failover_possible);
     for (unsigned i = 0; i < n; i++) {
-        put(out, "cluster_failover_possible", LABELS("cluster", all[i].report.cluster->name),
+        put(out, METRIC_cluster_failover_possible, LABELS(all[i].report.cluster->name),
             all[i].foresight.is_known ? (double)all[i].foresight.is_possible : NAN);
     }
-    put_family(out, "cluster_lossless", "gauge", "1 when a failover loses no acknowledged write. Not for async.");
+    put_family(out, METRIC_cluster_lossless);
     for (unsigned i = 0; i < n; i++) {
         const struct fsm_cluster *c = all[i].report.cluster;
         const struct fsm_reign *reign = fsm_reign_current(c);
         bool is_lossless = reign != NULL && reign->lossless && all[i].report.broken == NULL;
-        if (c->durability != DURABILITY_ASYNC) put(out, "cluster_lossless", LABELS("cluster", c->name), is_lossless);
+        if (c->durability != DURABILITY_ASYNC) put(out, METRIC_cluster_lossless, LABELS(c->name), is_lossless);
     }
 }
 
 static void put_forecasts(FILE *out, const struct seen *all, unsigned n)
 {
-    put_family(out, "cluster_failover_forecast_seconds", "gauge", "How long writes would stop if the master died now.");
+    put_family(out, METRIC_cluster_failover_forecast_seconds);
     for (const struct seen *s = all; s < all + n; s++) {
         if (!s->foresight.is_possible || s->foresight.forecast.outage_ms < 0) continue;
-        put(out, "cluster_failover_forecast_seconds", LABELS("cluster", s->report.cluster->name),
+        put(out, METRIC_cluster_failover_forecast_seconds, LABELS(s->report.cluster->name),
             (double)s->foresight.forecast.outage_ms / 1000);
     }
-    put_family(out, "cluster_failover_budget_seconds", "gauge", "The longest forecast that raises no alarm.");
+    put_family(out, METRIC_cluster_failover_budget_seconds);
     for (const struct seen *s = all; s < all + n; s++) {
         if (s->report.cluster->flavour == FLAVOUR_NDB) continue;
-        put(out, "cluster_failover_budget_seconds", LABELS("cluster", s->report.cluster->name),
+        put(out, METRIC_cluster_failover_budget_seconds, LABELS(s->report.cluster->name),
             fsm_failover_budget_ms(s->report.cluster->failover_budget_ms) / 1000.0);
     }
 }
@@ -314,32 +333,31 @@ static double channel_lag_s(const struct channel_report *r)
     return r->lag_ms >= 0 ? (double)r->lag_ms / 1000 : NAN;
 }
 
-static void put_channels(FILE *out, const struct report_cluster *c, const char *name,
+static void put_channels(FILE *out, const struct report_cluster *c, enum metric m,
                          double (*value)(const struct channel_report *r))
 {
     for (uint8_t i = 0; c->input != NULL && i < c->cluster->channels_n; i++) {
         const struct fsm_channel *channel = &c->cluster->channels[i];
         struct channel_report report;
         channel_report(c->input, channel, &report);
-        put(out, name, LABELS("cluster", c->cluster->name, "channel", channel->spec.name), value(&report));
+        put(out, m, LABELS(c->cluster->name, channel->spec.name), value(&report));
     }
 }
 
 static void put_rings(FILE *out, const struct seen *all, unsigned n)
 {
-    put_family(out, "channel_healthy", "gauge", "1 when the channel into this cluster is ok.");
-    for (unsigned i = 0; i < n; i++) put_channels(out, &all[i].report, "channel_healthy", is_well);
-    put_family(out, "channel_lag_seconds", "gauge", "How far this cluster is behind the source of that channel.");
-    for (unsigned i = 0; i < n; i++) put_channels(out, &all[i].report, "channel_lag_seconds", channel_lag_s);
+    put_family(out, METRIC_channel_healthy);
+    for (unsigned i = 0; i < n; i++) put_channels(out, &all[i].report, METRIC_channel_healthy, is_well);
+    put_family(out, METRIC_channel_lag_seconds);
+    for (unsigned i = 0; i < n; i++) put_channels(out, &all[i].report, METRIC_channel_lag_seconds, channel_lag_s);
 }
 
 static void put_alarms(FILE *out, const struct alarms *alarms)
 {
     const struct alarm *a;
-    put_family(out, "alarm", "gauge", "1 for each open alarm.");
+    put_family(out, METRIC_alarm);
     for (unsigned i = 0; (a = alarms_at(alarms, i)) != NULL; i++) {
-        put(out, "alarm", LABELS("severity", alarm_severity(a->cause), "cause", alarm_cause_name(a->cause), "cluster",
-                                 a->cluster, "name", a->name), 1);
+        put(out, METRIC_alarm, LABELS(alarm_severity(a->cause), alarm_cause_name(a->cause), a->cluster, a->name), 1);
     }
 }
 

@@ -1,6 +1,4 @@
-/* The metrics of a manager in the text format of Prometheus (docs/operate/monitoring.md).
- *
- * Every manager has its own probes and counters. Verdicts need the probes of all, so only the leader has those. */
+/* The metrics of a manager in the text format of Prometheus; metric_table.h lists them. */
 #ifndef REGENT_MANAGER_ALARMS_METRICS_H
 #define REGENT_MANAGER_ALARMS_METRICS_H
 

@@ -429,10 +429,13 @@ def test_cluster_is_run_by_the_api(scene):
     assert values["regent_raft_apply_duration_seconds_count"] > 0
     assert "regent_cluster_state" not in metrics_of(api, follower)[0]
     families = set(re.findall(r"^# TYPE (\S+)", text, re.M))
-    for path in ("deploy/prometheus/alerts.yml", "deploy/grafana/regent.json", "docs/operate/monitoring.md"):
+    for path in ("deploy/prometheus/alerts.yml", "deploy/grafana/regent.json", "docs/reference/metrics.md"):
         with open(os.path.join(ROOT, path)) as f:
             named = {name.removesuffix("_bucket") for name in re.findall(r"regent_\w+", f.read())}
         assert named == families if path.endswith(".md") else named <= families, path
+    with open(os.path.join(ROOT, "docs/reference/metrics.md")) as f:
+        on_each = set(re.findall(r"regent_\w+", f.read().partition("## On the leader")[0]))
+    assert on_each == set(re.findall(r"^# TYPE (\S+)", metrics_of(api, follower)[0], re.M))
 
     for server in (stage.cluster.master, stage.cluster.backup):
         said = api.ask(follower, f"/v1/server/show?cluster=shop&server={server.name}", role="viewer")[1]
