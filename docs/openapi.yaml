@@ -109,6 +109,35 @@ components:
         stale: {type: boolean}
         from: {type: string}
         clusters: {type: array, items: {$ref: "#/components/schemas/cluster"}}
+        quorum: {type: boolean}
+        managers: {type: array, items: {$ref: "#/components/schemas/manager_answer"}}
+        problems: {type: array, items: {$ref: "#/components/schemas/problem"}}
+    manager_answer:
+      type: object
+      required: [name, answers]
+      properties:
+        name: {type: string}
+        answers: {type: boolean}
+    problem:
+      type: object
+      required: [code, severity, server, what, doing, next, command, action, runbook]
+      properties:
+        code: {type: string}
+        severity: {type: string}
+        server: {type: string, nullable: true}
+        what: {type: string}
+        doing: {type: string}
+        next: {type: string, nullable: true}
+        command: {type: string, nullable: true}
+        action: {$ref: "#/components/schemas/problem_action"}
+        runbook: {type: string}
+    problem_action:
+      type: object
+      nullable: true
+      required: [operation, server]
+      properties:
+        operation: {type: string}
+        server: {type: string, nullable: true}
     cluster:
       type: object
       required: [name, state, text, epoch, master, backup, flavour, durability, lossless, caveats, paused, maintenance, brakes, ackers, acks, possible_loss, failover, verification, plan, verdict, servers, writers, advice]
@@ -138,6 +167,8 @@ components:
         advice: {type: array, items: {type: string}}
         nodes: {type: array, items: {$ref: "#/components/schemas/node"}}
         lease: {$ref: "#/components/schemas/lease"}
+        problems: {type: array, items: {$ref: "#/components/schemas/problem"}}
+        privileged: {type: array, items: {type: string}}
     server:
       type: object
       required: [name, address, role, state, identity, health, reason, maintenance, differs, doubt, durable, lag_ms, gtid, read_only, version, source, receiver, applier, other_channels, acker, semi_sync]
@@ -307,6 +338,8 @@ components:
         plan: {$ref: "#/components/schemas/running_plan"}
         servers: {type: array, items: {$ref: "#/components/schemas/health"}}
         advice: {type: array, items: {type: string}}
+        problems: {type: array, items: {$ref: "#/components/schemas/problem"}}
+        failover: {$ref: "#/components/schemas/failover"}
     health:
       type: object
       required: [name, role, health, reason]
@@ -360,6 +393,7 @@ components:
       properties:
         alarms: {type: array, items: {$ref: "#/components/schemas/alarm"}}
         waiting: {type: integer}
+        stale: {type: boolean}
     alarm:
       type: object
       required: [id, severity, cause, cluster, server, channel, manager, time, text]
@@ -373,6 +407,9 @@ components:
         manager: {type: string, nullable: true}
         time: {type: string}
         text: {type: string}
+        problem: {type: string, nullable: true}
+        title: {type: string}
+        runbook: {type: string}
     history:
       type: object
       required: [cluster, server, start, step_s, lag_ms, commits, connections, free_mb]
@@ -606,6 +643,7 @@ components:
         round_trip_ms: {type: number, nullable: true}
         version: {type: string, nullable: true}
         certificate_expires: {type: string, nullable: true}
+        answers: {type: boolean}
     token:
       type: object
       required: [id, name, address, expires]

@@ -65,12 +65,6 @@ bool phrase_old_has(const char *sentence, enum phrase code)
     return marks[code].contains != NULL && strstr(sentence, marks[code].contains) != NULL;
 }
 
-bool phrase_old_omits_saving(const char *message)
-{
-    if (!phrase_is_sentence(message)) return false;
-    return strstr(message, "rebuild") != NULL && strstr(message, "save its data") == NULL;
-}
-
 /* The length of the value at 's', for the field with which 'wording' begins. */
 static size_t measure_value(const char *s, const char *wording)
 {

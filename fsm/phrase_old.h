@@ -9,8 +9,6 @@ const char *phrase_old_wording(enum phrase code, uint32_t version);
 /* phrase_has() and phrase_next() of a sentence. */
 bool phrase_old_has(const char *sentence, enum phrase code);
 bool phrase_old_next(struct phrase_reader *r);
-/* True for a sentence that asks for a rebuild, and does not say to save the data first. */
-bool phrase_old_omits_saving(const char *message);
 /* Appends, as a message, what an event without codes says outside of its phrases. */
 void phrase_old_complete(const struct fsm_event *event, struct text *t);
 

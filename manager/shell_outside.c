@@ -50,11 +50,7 @@ enum gate_answer shell_gate(void *arg, const struct fsm_command *command, struct
 json_t *shell_alarms(void *arg)
 {
     struct shell *s = arg;
-    const struct alarm *alarm;
-    json_t *list = json_array();
-    for (unsigned i = 0; (alarm = alarms_at(s->alarms, i)) != NULL; i++)
-        MUST(json_array_append_new(list, alarm_json(alarm)) == 0);
-    return json_pack("{s:o, s:i}", "alarms", list, "waiting", (int)alarms_waiting(s->alarms, shell_state(s)));
+    return alarms_json(s->alarms);
 }
 
 json_t *shell_history(void *arg, const char *cluster, const char *server)
@@ -82,7 +78,7 @@ int shell_outside_start(struct shell *s, struct err *e)
     s->tally.started = clock_wall();
     s->alarms = alarms_new(s->config, s->consensus, &serve);
     s->gates = gates_new(s->config, s->consensus, shell_changed, s);
-    s->deliveries = deliveries_new(s->config, s->consensus);
+    s->deliveries = deliveries_new(s->config, s->consensus, &serve);
     s->api = api_new(s->config, s->consensus, &s->net, &(struct api_hooks){serve, fill_checks_world, write_metrics});
     bool has_history = sampler_init(&s->sampler, s->config->data_dir, &(struct sampler_hooks){s, view_of, shell_hosts});
     if (!s->alarms || !s->gates || !s->deliveries || !s->api || !has_history)

@@ -10,7 +10,7 @@ void broken_add_problem(const char *rule, struct text *t)
 }
 
 /* Each of the first two would make the group refuse the removal. */
-static void add_next_step(const struct fsm_state *state, const struct fsm_cluster *cluster, struct text *t)
+void broken_add_next_step(const struct fsm_state *state, const struct fsm_cluster *cluster, struct text *t)
 {
     const struct fsm_channel *channel = fsm_channel_of(state, cluster);
     if (cluster->plan != 0) {
@@ -28,6 +28,6 @@ void broken_report(const struct fsm_state *state, const struct fsm_cluster *clus
 {
     broken_add_problem(rule, t);
     text_add(t, "; ");
-    add_next_step(state, cluster, t);
+    broken_add_next_step(state, cluster, t);
     text_add(t, " (docs/reference/limits.md, \"A broken invariant\")");
 }

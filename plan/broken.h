@@ -18,7 +18,9 @@ void jobs_step_broken(const struct plan_input *input, struct plan_update *update
 
 /* Appends what is wrong, and what Regent does about it: FSM_TEXT_SIZE is enough. */
 void broken_add_problem(const char *rule, struct text *t);
-/* Appends the same, and the next step of the way out. */
+/* Appends the next step of the way out. */
+void broken_add_next_step(const struct fsm_state *state, const struct fsm_cluster *cluster, struct text *t);
+/* Appends both. */
 void broken_report(const struct fsm_state *state, const struct fsm_cluster *cluster, const char *rule, struct text *t);
 
 /* For plan/: proposes the plan that drops a channel which is being removed. True when it did. */

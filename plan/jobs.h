@@ -21,7 +21,19 @@ enum fsm_code jobs_judge(const struct plan_input *input, bool anyway, struct fsm
 
 /* True when the failed job of 'server' is tried again. */
 bool jobs_retries(const struct fsm_server *server);
-/* Appends what an operator should know about the agent of 'server' and its host, one line each. */
-void jobs_report_problems(const struct plan_input *input, uint8_t server, struct plan_update *scratch, struct text *t);
+/* True when the agent of 'server' reports, and can take jobs. */
+bool jobs_has_agent(const struct plan_input *input, uint8_t server);
+/* True when that agent is starting its mysqld, or will do so without an operator. */
+bool jobs_starts_server(const struct plan_input *input, uint8_t server);
+
+/* What an operator should know about an agent and its host. Each text may be empty. */
+struct jobs_problems {
+    char host[3 * FSM_TEXT_SIZE]; /* One a line. */
+    char disk[FSM_TEXT_SIZE];
+    char rebuild[2 * FSM_TEXT_SIZE]; /* Why one that is needed does not run. */
+    bool needs_command;              /* It runs when an operator asks for it. */
+};
+void jobs_find_problems(const struct plan_input *input, uint8_t server, struct plan_update *scratch,
+                        struct jobs_problems *out);
 
 #endif

@@ -71,8 +71,8 @@ enum fsm_code plan_operator_switchover(const struct plan_input *input, uint8_t t
                                        struct fsm_command *command, struct text *dry);
 
 /* Appends what Regent does about commits that wait for an acknowledgement (plan/ackers/stall.c), or what an operator
- * has to do. */
-void plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t);
+ * has to do. True: they resume without an operator. */
+bool plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t);
 
 /* True when an operator may lift the quarantine of 'server'; else 't' gets the reason against it. */
 bool plan_operator_trust(const struct plan_input *input, uint8_t server, struct text *t);
@@ -99,10 +99,17 @@ void plan_report_rebuild(const struct fsm_cluster *cluster, const struct view *v
 void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
                            struct text *t);
 
+enum plan_stop {
+    PLAN_STOP_OTHER,         /* The text, if there is one, names the obstacle. */
+    PLAN_STOP_BY_HAND,       /* An operator may simply start it. */
+    PLAN_STOP_AWAITS_MASTER, /* A start could discard its relay log. */
+    PLAN_STOP_IS_REPAIRED,   /* Regent starts it. */
+};
+
 /* Appends what Regent does about a stopped replica (plan/repair/kind_follow.c), or why it does nothing and what to do;
  * nothing when the replica is not stopped. By this manager's own view. */
-void plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
-                         struct text *t);
+enum plan_stop plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view,
+                                   uint8_t server, struct text *t);
 
 /* When the server still applies what it received from an earlier master, and can follow the present one only after
  * that: appends how far it is, and returns true. */

@@ -16,6 +16,8 @@ bool sick_cannot_close(const struct fsm_cluster *cluster, const struct view *vie
 /* Why the storage of a replica keeps it from becoming master or acker: a static text, or NULL. */
 const char *sick_replica_problem(const struct work *w, uint8_t server);
 
+/* How long a commit has to hang before an unusable master is replaced; -1: it is not. */
+int64_t sick_replaced_after_ms(const struct fsm_cluster *cluster, const struct view *view);
 /* Appends what Regent will do about an unusable master, and when. */
 void sick_add_outlook(const struct fsm_cluster *cluster, const struct view *view, struct text *t);
 

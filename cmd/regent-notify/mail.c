@@ -23,6 +23,7 @@ static struct curl_slist *split_recipients(const char *list)
     struct curl_slist *all = NULL;
     bool is_right = TEXT_COPY(copy, list);
     for (const char *one; is_right && (one = strsep(&rest, ",")) != NULL;) {
+        one += strspn(one, " ");
         is_right = is_address(one);
         if (is_right) all = curl_slist_append(all, one);
     }
@@ -55,8 +56,7 @@ static curl_mime *make_body(CURL *curl, json_t *message)
     struct text t = TEXT_ON(buffer);
     const char *key;
     json_t *value;
-    if (text_equal(text_at(message, "state"), "resolved")) text_add(&t, "This is over:\r\n");
-    text_addf(&t, "%s\r\n\r\n", text_at(message, "text"));
+    text_addf(&t, "%s\r\n\r\n", notify_text(message));
     json_object_foreach(message, key, value)
     {
         char *other = json_is_string(value) ? NULL : json_dumps(value, JSON_ENCODE_ANY);
@@ -64,6 +64,7 @@ static curl_mime *make_body(CURL *curl, json_t *message)
             text_addf(&t, "%s: %s\r\n", key, other != NULL ? other : text_at(message, key));
         free(other);
     }
+    text_mark_cut(&t);
     curl_mime *body = curl_mime_init(curl);
     curl_mimepart *part = curl_mime_addpart(body);
     (void)curl_mime_data(part, buffer, CURL_ZERO_TERMINATED);

@@ -8,11 +8,12 @@
 #include "lib/text_file.h"
 
 enum { TIMEOUT_MS = 8000, FILE_MAX = 16 << 10 }; /* Within the default timeout of a hook. */
+enum { TEXT_MAX = 4096 };
 
 static const char HELP[] =
     "Usage: regent-notify mail --to ADDRESS[,ADDRESS...] --from ADDRESS [OPTION...]\n"
     "       regent-notify webhook --url URL | --url-file FILE [OPTION...]\n"
-    "Sends the message that a manager of Regent gives to a hook. See hooks.md in the documentation.\n\n"
+    "Sends the message that a manager of Regent gives to a hook. See docs/operate/hooks.md.\n\n"
     "mail:\n"
     "  --server URL        smtp://HOST[:PORT] or smtps://HOST[:PORT]; default smtp://localhost\n"
     "  --starttls          require TLS with smtp://\n"
@@ -41,19 +42,45 @@ enum notify_exit notify_fail(enum notify_exit code, const char *format, ...)
     return code;
 }
 
+/* Appends the values of those keys that the message has. */
+static void add_values(struct text *t, json_t *message, const char *const *keys, const char *between)
+{
+    size_t begun = t->len;
+    for (; *keys != NULL; keys++) {
+        const char *word = text_at(message, *keys);
+        if (word[0] != '\0') text_addf(t, "%s%s", t->len > begun ? between : "", word);
+    }
+}
+
 const char *notify_title(json_t *message)
 {
-    static const char *const keys[] = {"cluster", "server", "channel", "manager", "severity",
-                                       "cause",   "state",  "kind",    "result"};
     static char title[200];
     struct text t = TEXT_ON(title);
-    for (unsigned i = 0; i < ARRAY_LEN(keys); i++) {
-        const char *word = text_at(message, keys[i]);
-        if (word[0] != '\0') text_addf(&t, "%s%s", t.len > 0 ? " " : "", word);
-    }
+    const char *severity = text_at(message, "severity");
+    const char *about = text_at(message, "title")[0] != '\0' ? "title" : "cause"; /* Older managers send no title. */
+    if (text_equal(text_at(message, "state"), "resolved")) text_add(&t, "RESOLVED ");
+    else if (severity[0] != '\0') text_add(&t, text_equal(severity, "critical") ? "CRITICAL " : "WARNING ");
+    size_t begun = t.len;
+    add_values(&t, message, (const char *const[]){"cluster", "server", "channel", "manager", NULL}, "/");
+    if (t.len > begun) text_add(&t, ": ");
+    add_values(&t, message, (const char *const[]){about, "kind", "result", NULL}, " ");
+    text_mark_cut(&t);
     for (char *p = title; *p != '\0'; p++)
         if (*p < ' ' || *p > '~' || *p == '=') *p = '?'; /* "=?" would begin an encoded word in a mail. */
     return title;
+}
+
+const char *notify_text(json_t *message)
+{
+    static char text[TEXT_MAX];
+    struct text t = TEXT_ON(text);
+    const char *runbook = text_at(message, "runbook");
+    bool is_over = text_equal(text_at(message, "state"), "resolved");
+    if (is_over) text_add(&t, "This is over, and there is nothing to do. It was:\r\n");
+    text_add(&t, text_at(message, "text"));
+    if (!is_over && runbook[0] != '\0') text_addf(&t, "\r\nRunbook: docs/operate/runbook.md#%s", runbook);
+    text_mark_cut(&t);
+    return text;
 }
 
 char *notify_read(const char *path)

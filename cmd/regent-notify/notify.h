@@ -22,6 +22,8 @@ struct notify_options {
 enum notify_exit notify_fail(enum notify_exit code, const char *format, ...) REGENT_PRINTF(2, 3);
 /* "shop: critical no_writes raised", in ASCII. Static until the next call. */
 const char *notify_title(json_t *message);
+/* Its text, with the entry of the runbook. Static. */
+const char *notify_text(json_t *message);
 /* The content of a small file without the newlines at its end, to be freed. NULL after an error on stderr. */
 char *notify_read(const char *path);
 /* Performs the transfer. '*status' is the server's last code; 0: it has sent none. */

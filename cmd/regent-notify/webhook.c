@@ -26,7 +26,7 @@ static char *make_body(json_t *message, bool is_for_chat)
     if (!is_for_chat) return json_dumps(message, JSON_COMPACT);
     add_escaped(&t, notify_title(message));
     text_add(&t, "\n```\n");
-    add_escaped(&t, text_at(message, "text"));
+    add_escaped(&t, notify_text(message));
     text_add(&t, "\n```");
     json_t *json = json_pack("{s:s}", "text", buffer);
     char *body = json_dumps(json, JSON_COMPACT);

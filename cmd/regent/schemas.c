@@ -21,11 +21,15 @@ static const struct schema {
     {"finding", "level point cluster server why sql option"},
     {"statements", "server statements[] | cluster"},
 
-    {"status", "leader? term:integer index:integer group_version:integer stale:boolean from clusters:cluster[]"},
+    {"status", "leader? term:integer index:integer group_version:integer stale:boolean from clusters:cluster[] | "
+               "quorum:boolean managers:manager_answer[] problems:problem[]"},
+    {"manager_answer", "name answers:boolean"},
+    {"problem", "code severity server? what doing next? command? action:problem_action runbook"},
+    {"problem_action?", "operation server?"},
     {"cluster", "name state text epoch:integer master? backup? flavour durability lossless:boolean caveats[] "
                 "paused:boolean maintenance:maintenance brakes:brake[] ackers[] acks:integer possible_loss:loss "
                 "failover:failover verification:verification plan:running_plan verdict? servers:server[] writers[] "
-                "advice[] | nodes:node[] lease:lease"},
+                "advice[] | nodes:node[] lease:lease problems:problem[] privileged[]"},
     {"server", "name address role state identity health reason maintenance:maintenance differs:boolean doubt:doubt "
                "durable:boolean? lag_ms:integer? gtid? read_only:boolean? version? source? receiver? applier? "
                "other_channels:other_channel[] acker:boolean semi_sync:boolean? | uuid delay_s:integer job:job "
@@ -46,14 +50,14 @@ static const struct schema {
     {"running_plan?", "token:integer kind state step"},
 
     {"explanation", "cluster state text master? verdict means acts:boolean evidence[] change next brakes:brake[] "
-                    "plan:running_plan servers:health[] advice[]"},
+                    "plan:running_plan servers:health[] advice[] | problems:problem[] failover:failover"},
     {"health", "name role health reason"},
     {"actions", "cluster epoch:integer actions:action[]"},
     {"action", "command server? possible:boolean reason | needs"},
     {"events", "events:event[] next:integer more:boolean stale:boolean"},
     {"event", "index:integer time? cluster? epoch:integer kind text evidence | by? summary codes[] fields:object"},
-    {"alarms", "alarms:alarm[] waiting:integer"},
-    {"alarm", "id severity cause cluster? server? channel? manager? time text"},
+    {"alarms", "alarms:alarm[] waiting:integer | stale:boolean"},
+    {"alarm", "id severity cause cluster? server? channel? manager? time text | problem? title runbook"},
     {"history", "cluster server start step_s:integer lag_ms:integer?[] commits:integer?[] connections:integer?[] "
                 "free_mb:integer?[]"},
     {"plans", "plans:plan[]"},
@@ -85,7 +89,7 @@ static const struct schema {
     {"members", "leader? term:integer index:integer group_version:integer stale:boolean from group "
                 "election_ms:integer members:member[] tokens:token[]"},
     {"member", "id:integer name address leader:boolean self:boolean role want match_index:integer? lag:integer? "
-               "contact_ms:integer? round_trip_ms:number? version? certificate_expires?"},
+               "contact_ms:integer? round_trip_ms:number? version? certificate_expires? | answers:boolean"},
     {"token", "id:integer name address expires"},
     {"member_change", "name want index:integer"},
     {"transfer", "leader"},

@@ -3,15 +3,34 @@
 
 #include <string.h>
 
+#include "fsm/version.h"
 #include "lib/clock.h"
+#include "lib/json.h"
 
 static const struct {
     const char *name, *severity, *subject;
+    enum problem_code problem;
 } causes[ALARM_CAUSES_N] = {
-#define X(id, name, severity, subject) {name, severity, subject},
+#define X(id, name, severity, subject, problem) {name, severity, subject, PROBLEM_##problem},
     ALARM_CAUSES(X)
 #undef X
 };
+
+void alarm_describe(struct alarm *a, const struct problem *problem)
+{
+    struct text t = TEXT_ON(a->text);
+    a->problem = problem->code;
+    problem_describe(problem, &t);
+}
+
+void alarm_of_no_leader(const struct answer_world *w, struct alarm *a)
+{
+    struct problem p;
+    problem_of_no_quorum(w, &p);
+    *a = (struct alarm){.cause = ALARM_NO_LEADER, .time = w->wall};
+    (void)TEXT_COPY(a->name, p.subject);
+    alarm_describe(a, &p);
+}
 
 const char *alarm_cause_name(enum alarm_cause cause)
 {
@@ -21,6 +40,11 @@ const char *alarm_cause_name(enum alarm_cause cause)
 const char *alarm_severity(enum alarm_cause cause)
 {
     return causes[cause].severity;
+}
+
+bool alarm_is_of_cluster(enum alarm_cause cause)
+{
+    return text_equal(causes[cause].subject, "cluster");
 }
 
 bool alarm_is_same(const struct alarm *a, const struct alarm *b)
@@ -41,8 +65,12 @@ void alarm_write(const struct alarm *a, uint32_t version, struct fsm_cmd_event *
     if (a->cluster[0] == '\0') PHRASE_ADD(&t, version, alarm, severity, cause, a->name);
     else if (a->name[0] == '\0') PHRASE_ADD(&t, version, alarm, severity, cause, a->cluster);
     else PHRASE_ADD(&t, version, alarm_in, severity, cause, a->cluster, a->name);
+    if (version >= FSM_VERSION_CODES && a->problem != PROBLEM_none) {
+        PHRASE_ADD(&t, version, alarm_problem, problem_rows[a->problem].code);
+    }
     phrase_add_detail(&t, version, a->text);
     (void)TEXT_COPY(event->evidence, t.cut ? a->text : "");
+    text_mark_cut(&t);
 }
 
 bool alarm_read(const struct fsm_event *event, struct alarm *a)
@@ -52,6 +80,10 @@ bool alarm_read(const struct fsm_event *event, struct alarm *a)
     *a = (struct alarm){.time = event->time};
     while (a->cause < ALARM_CAUSES_N && !text_equal(causes[a->cause].name, cause)) a->cause++;
     if (a->cause == ALARM_CAUSES_N) return false;
+    const char *problem = EVENT_FIELD(event, "problem");
+    for (enum problem_code code = PROBLEM_none + 1; code < PROBLEM_CODES_N; code++) {
+        if (text_equal(problem_rows[code].code, problem)) a->problem = code;
+    }
     bool is_of_manager = text_equal(causes[a->cause].subject, "manager");
     if (!is_of_manager) (void)TEXT_COPY(a->cluster, EVENT_FIELD(event, "subject"));
     (void)TEXT_COPY(a->name, EVENT_FIELD(event, is_of_manager ? "subject" : "name"));
@@ -80,5 +112,9 @@ json_t *alarm_json(const struct alarm *a)
                              name_or_null(a->cluster), "server", name_of(a, "server"), "channel", name_of(a, "channel"),
                              "manager", name_of(a, "manager"), "time", time, "text", report_string(a->text));
     MUST(json != NULL);
+    const struct problem_row *row = &problem_rows[a->problem != PROBLEM_none ? a->problem : causes[a->cause].problem];
+    set_at(json, "problem", name_or_null(a->problem != PROBLEM_none ? row->code : ""));
+    set_at(json, "title", json_string(row->title));
+    set_at(json, "runbook", json_string(row->runbook));
     return json;
 }

@@ -81,6 +81,24 @@ unsigned alarms_waiting(const struct alarms *a, const struct fsm_state *state)
     return n;
 }
 
+json_t *alarms_json(const struct alarms *a)
+{
+    struct answer_world w = {0};
+    const struct alarm *alarm;
+    json_t *list = json_array();
+    a->hooks.world(a->hooks.arg, &w);
+    if (!report_has_quorum(w.node)) {
+        struct alarm alone;
+        alarm_of_no_leader(&w, &alone);
+        MUST(json_array_append_new(list, alarm_json(&alone)) == 0);
+    }
+    for (unsigned i = 0; (alarm = alarms_at(a, i)) != NULL; i++) {
+        MUST(json_array_append_new(list, alarm_json(alarm)) == 0);
+    }
+    return json_pack("{s:o, s:i, s:b}", "alarms", list, "waiting", (int)alarms_waiting(a, w.state), "stale",
+                     !w.node->established);
+}
+
 /* Its place; all_n: it has none. */
 static unsigned find(const struct alarms *a, const struct alarm *alarm)
 {
@@ -125,8 +143,9 @@ static void on_found(void *arg, const struct alarm *alarm)
     struct alarms *a = arg;
     struct entry *e = find_or_add(a, alarm);
     a->refused_n += e == NULL;
-    if (e == NULL) return;
+    if (e == NULL || e->is_found) return; /* Of two problems with one cause and subject, the first is the worse. */
     e->is_found = true;
+    e->alarm.problem = alarm->problem;
     (void)TEXT_COPY(e->alarm.text, alarm->text);
 }
 

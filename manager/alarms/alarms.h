@@ -21,6 +21,8 @@ void alarms_run(struct alarms *alarms, bool leads);
 const struct alarm *alarms_at(const struct alarms *alarms, unsigned i);
 /* How many causes raise no alarm, because there is no room for one. */
 unsigned alarms_waiting(const struct alarms *alarms, const struct fsm_state *state);
+/* The answer of `alarm list`. */
+json_t *alarms_json(const struct alarms *alarms);
 /* After the consensus has ended all proposals. */
 void alarms_free(struct alarms *alarms);
 

@@ -34,6 +34,8 @@ struct delivery {
 struct deliveries {
     const struct config *config;
     struct consensus *consensus;
+    struct serve_hooks serve;
+    struct alarm alone; /* As it was raised. */
     bool led;
     uint64_t term;
     uint64_t index, events_n;     /* How far the state was searched, */
@@ -44,11 +46,13 @@ struct deliveries {
     struct mono leader_at;     /* When 'had_leader' changed. */
 };
 
-struct deliveries *deliveries_new(const struct config *config, struct consensus *consensus)
+struct deliveries *deliveries_new(const struct config *config, struct consensus *consensus,
+                                  const struct serve_hooks *serve)
 {
     struct deliveries *d = calloc(1, sizeof *d);
     if (d == NULL) return NULL;
     d->config = config;
+    d->serve = *serve;
     d->consensus = consensus;
     d->leader_at = clock_mono();
     return d;
@@ -175,13 +179,11 @@ static void watch_leader(struct deliveries *d, bool has_leader)
     d->had_leader = has_leader;
     if (d->is_alone != has_leader || mono_since_ms(now, d->leader_at) < d->config->alarm_after_ms) return;
     d->is_alone = !has_leader;
-    struct alarm alarm = {.cause = ALARM_NO_LEADER, .time = clock_wall()};
-    struct text t = TEXT_ON(alarm.text);
-    (void)TEXT_COPY(alarm.name, d->config->node);
-    text_addf(&t, "manager %s knows no leader. The databases are left as they are; unless the other managers have a "
-                  "leader, no master is replaced. Start a majority of the managers, or repair the network between them",
-              d->config->node);
-    offer(d, POINT_ALARM, 0, alarm.time, message_alarm(&alarm, d->is_alone));
+    struct answer_world w = {0};
+    d->serve.world(d->serve.arg, &w);
+    if (d->is_alone) alarm_of_no_leader(&w, &d->alone);
+    d->alone.time = w.wall;
+    offer(d, POINT_ALARM, 0, w.wall, message_alarm(&d->alone, d->is_alone));
 }
 
 /* --- running --- */

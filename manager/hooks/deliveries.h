@@ -8,12 +8,14 @@
 #define REGENT_MANAGER_HOOKS_DELIVERIES_H
 
 #include "config/config.h"
+#include "manager/alarms/alarms.h"
 #include "manager/group/consensus.h"
 
 struct deliveries;
 
-/* Borrows both. NULL when memory is out. */
-struct deliveries *deliveries_new(const struct config *config, struct consensus *consensus);
+/* Borrows 'config' and 'consensus'. NULL when memory is out. */
+struct deliveries *deliveries_new(const struct config *config, struct consensus *consensus,
+                                  const struct serve_hooks *serve);
 /* Once a round. True while a hook runs. */
 bool deliveries_run(struct deliveries *deliveries, bool leads, bool has_leader);
 /* Kills the hooks that run. */

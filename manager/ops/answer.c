@@ -14,6 +14,7 @@
 #include "lib/net/frame.h"
 #include "manager/ops/answer_private.h"
 #include "manager/ops/maintenance.h"
+#include "manager/ops/problems/problem.h"
 #include "manager/ops/seen.h"
 #include "model/traits.h"
 #include "plan/adopt.h"
@@ -154,6 +155,7 @@ enum answer_kind answer_status(const struct answer_world *w, const struct client
         n++;
     }
     json_t *json = report_status(w->node, reports, n);
+    MUST(json_object_set_new(json, "problems", problems_group_json(w)) == 0);
     free(reports);
     free(seen);
     return answer_give(w, a, json);
@@ -163,14 +165,12 @@ enum answer_kind answer_explain(const struct answer_world *w, const struct clien
 {
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
     struct plan_input input;
-    struct diagnosis diagnosis;
+    struct seen seen;
     const char *next;
     if (!input_of(w, cluster, &input, &next)) return say_unseen(w, cluster, a);
-    diagnose(cluster, input.view, &diagnosis);
-    struct report_cluster c = {.state = w->state, .cluster = cluster, .view = input.view, .diagnosis = &diagnosis};
-    c.broken = fsm_cluster_invariant(w->state, cluster);
-    if (c.broken != NULL) diagnosis.acts = false;
-    return answer_give(w, a, report_explain(&c, next != NULL ? next : ""));
+    seen_fill(w, cluster, &seen);
+    if (seen.report.broken != NULL) seen.diagnosis.acts = false;
+    return answer_give(w, a, report_explain(&seen.report, next != NULL ? next : ""));
 }
 
 /* Collects events at '*next_index' and later; never splits those of one index. Returns how many. */
@@ -285,12 +285,13 @@ enum answer_kind answer_members(const struct answer_world *w, const struct clien
     return answer_give(w, a, report_members(w->node, w->state));
 }
 
-/* Only a leader knows them, and an empty list from another manager would mean that all is well. */
+/* Only a leader knows them, and an empty list from a follower would mean that all is well. Without a quorum, that is
+ * the alarm. */
 enum answer_kind answer_alarms(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
     (void)r;
-    if (w->node->established) return answer_give(w, a, w->alarms(w->ctx));
-    return say(a, CLIENT_NO_LEADER, "%s knows no leader, so the alarms are not known", w->node->name);
+    if (w->node->established || !report_has_quorum(w->node)) return answer_give(w, a, w->alarms(w->ctx));
+    return say(a, CLIENT_NO_LEADER, "%s is not the leader, so it does not know the alarms", w->node->name);
 }
 
 enum answer_kind answer_history(const struct answer_world *w, const struct client_request *r, struct client_answer *a)

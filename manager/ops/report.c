@@ -11,6 +11,7 @@
 #include "lib/json.h"
 #include "lib/longtext.h"
 #include "manager/ops/maintenance.h"
+#include "manager/ops/problems/problem.h"
 #include "manager/ops/report_private.h"
 #include "plan/foresee.h"
 #include "plan/privileged.h"
@@ -77,6 +78,7 @@ void report_node_fill(struct report_node *out, const struct raft_node_status *st
     out->term = status->term;
     out->index = status->applied_index;
     out->leader_id = status->leader_id;
+    out->lag_max_ms = config->alarm_lag_ms;
     out->established = status->established;
     out->members_n = status->members_n <= RAFT_NODE_MEMBERS_MAX ? status->members_n : RAFT_NODE_MEMBERS_MAX;
     for (unsigned i = 0; i < out->members_n; i++) {
@@ -214,14 +216,21 @@ static json_t *maintenance(const struct report_cluster *c, uint8_t server, const
     return out;
 }
 
-static json_t *writers(const struct report_cluster *c)
+static json_t *privileged(const struct report_cluster *c)
 {
     char buffer[REPORT_TEXT_SIZE];
     struct text text = TEXT_ON(buffer);
-    json_t *lines = json_array();
-    if (privileged_describe(c->view, "", &text)) MUST(json_array_append_new(lines, report_string(buffer)) == 0);
+    (void)privileged_describe(c->view, "", &text);
+    text_mark_cut(&text);
+    return report_lines(buffer);
+}
+
+static json_t *writers(const struct report_cluster *c)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    json_t *lines = privileged(c);
     for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
-        text = TEXT_ON(buffer);
+        struct text text = TEXT_ON(buffer);
         text_addf(&text, "%s: ", c->cluster->servers[i].name);
         if (!privileged_describe_writer(c->cluster, c->view, i, &text)) continue;
         MUST(json_array_append_new(lines, report_string(buffer)) == 0);
@@ -269,7 +278,8 @@ static json_t *status_server(const struct report_cluster *c, uint8_t i)
     set_at(out, "acker", json_boolean(fsm_set_has(fsm_reign_awaited(c->cluster, reign), i)));
     bool attached = facts != NULL && (i == c->cluster->master ? facts->source_on : facts->replica_on);
     set_at(out, "semi_sync", facts != NULL ? json_boolean(attached) : json_null());
-    report_add_agent(out, c->cluster, i, c->input);
+    bool hears_agents = c->node == NULL || c->node->established;
+    report_add_agent(out, c->cluster, i, hears_agents ? c->input : NULL);
     return out;
 }
 
@@ -295,6 +305,14 @@ static json_t *possible_loss(const struct report_cluster *c)
     return out;
 }
 
+/* The planner cuts its reasons to FSM_TEXT_SIZE, so one that fills it gets the mark. */
+static void put_why(json_t *out, const char *key, const char *why)
+{
+    char marked[FSM_TEXT_SIZE - 1];
+    TEXT_COPY_MARKED(marked, why);
+    put_string(out, key, marked);
+}
+
 /* What would happen if the master failed now: null when not known. */
 static json_t *failover_now(const struct report_cluster *c)
 {
@@ -302,12 +320,12 @@ static json_t *failover_now(const struct report_cluster *c)
     json_t *out = json_object();
     set_at(out, "possible", json_boolean(c->foresight->is_possible));
     put_name(out, "to", server_name(c->cluster, c->foresight->to));
-    put_string(out, "reason", c->foresight->why);
+    put_why(out, "reason", c->foresight->why);
     set_at(out, "forecast", report_forecast(c));
     return out;
 }
 
-static json_t *status_cluster(const struct report_cluster *c)
+static json_t *status_cluster(const struct report_cluster *c, uint64_t quiet_events_n)
 {
     const struct fsm_cluster *cluster = c->cluster;
     const struct fsm_reign *reign = fsm_reign_current(cluster);
@@ -320,6 +338,7 @@ static json_t *status_cluster(const struct report_cluster *c)
     put_string(out, "name", cluster->name);
     put_string(out, "state", report_state_name(state));
     put_string(out, "text", buffer);
+    set_at(out, "problems", problems_cluster_json(c, quiet_events_n));
     put_number(out, "epoch", cluster->epoch);
     put_name(out, "master", server_name(cluster, cluster->master));
     put_name(out, "backup", server_name(cluster, cluster->backup));
@@ -343,6 +362,7 @@ static json_t *status_cluster(const struct report_cluster *c)
     if (cluster->flavour == FLAVOUR_NDB) set_at(out, "nodes", report_nodes(cluster, c));
     if (cluster->fence.lease_ms != 0 || fsm_lease_phase(cluster) != fsm_lease_phase_none)
         set_at(out, "lease", report_lease(cluster));
+    set_at(out, "privileged", privileged(c));
     set_at(out, "writers", writers(c));
     set_at(out, "advice", report_advice(c));
     return out;
@@ -352,7 +372,10 @@ json_t *report_status(const struct report_node *node, const struct report_cluste
 {
     json_t *out = report_group_head(node);
     json_t *list = json_array();
-    for (unsigned i = 0; i < clusters_n; i++) push(list, status_cluster(&clusters[i]));
+    uint64_t quiet_events_n = clusters_n > 0 ? problems_count_quiet_events(clusters[0].state) : 0;
+    set_at(out, "quorum", json_boolean(report_has_quorum(node)));
+    set_at(out, "managers", report_managers(node));
+    for (unsigned i = 0; i < clusters_n; i++) push(list, status_cluster(&clusters[i], quiet_events_n));
     set_at(out, "clusters", list);
     return out;
 }
@@ -375,7 +398,9 @@ json_t *report_explain(const struct report_cluster *c, const char *next)
     set_at(out, "acts", json_boolean(c->diagnosis->acts));
     set_at(out, "evidence", report_lines(c->diagnosis->evidence));
     put_string(out, "change", c->diagnosis->change);
-    put_string(out, "next", next);
+    put_why(out, "next", next);
+    set_at(out, "problems", problems_cluster_json(c, 0));
+    set_at(out, "failover", failover_now(c));
     set_at(out, "brakes", brakes(c->cluster));
     set_at(out, "plan", plan_brief(c->cluster->plan != 0 ? fsm_plan_find(c->state, c->cluster->plan) : NULL));
     json_t *servers = json_array();

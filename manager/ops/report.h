@@ -56,6 +56,7 @@ struct report_node {
     char group_name[64];
     uint32_t election_ms;
     int64_t live_ms; /* A manager that was heard within this time is live. */
+    uint32_t lag_max_ms; /* alarms.lag of its configuration. */
     unsigned peers_n;
     struct raft_node_peer peers[RAFT_NODE_MEMBERS_MAX]; /* The whole configuration. */
     uint32_t version; /* The group's active one: fsm/version.h. */
@@ -74,6 +75,12 @@ void report_node_name(struct report_node *node, const struct fsm_state *state);
 bool report_awaited_version(const struct report_node *node, const struct fsm_state *state, uint32_t needed,
                             struct text *text);
 
+/* False when this manager should hear that one, and does not. */
+bool report_manager_answers(const struct report_node *node, uint64_t id);
+bool report_has_quorum(const struct report_node *node);
+/* [{name, answers}] of the voters. */
+json_t *report_managers(const struct report_node *node);
+
 /* The leader's name, or "" when none is known. Borrowed from 'node'. */
 const char *report_leader_name(const struct report_node *node);
 
@@ -86,22 +93,23 @@ struct report_cluster {
     const struct foresight *foresight; /* May be NULL. */
     const struct plan_input *input;    /* For its ring; may be NULL. */
     const char *broken;                /* The invariant that it breaks (plan/broken.h), or NULL. */
+    const struct report_node *node;    /* The manager that reports; NULL: a leader. */
 };
 
-/* PURE. The state to show; fills 'text' (empty only when the state is ok) with the problem, the server, and what
- * happens next or has to be done. */
+/* PURE. The state to show; fills the empty 'text' (empty only when the state is ok) with the problem, the server,
+ * and what happens next or has to be done. */
 enum report_state report_cluster_state(const struct report_cluster *c, struct text *text);
 
 /* PURE. The health of a server in one word: ok, down, unreachable, login-refused, too-many-connections, failing,
  * unsupported, stopped, broken, read-only, writable (a replica that accepts writes), attention, unknown, maintenance,
- * new, quarantined. Fills 'text' with the reason, unless it is ok. */
+ * new, quarantined, leaving, applying, waiting (for its master). Fills the empty 'text' with the reason, unless it is ok. */
 const char *report_server_health(const struct report_cluster *c, uint8_t server, struct text *text);
 
 /* PURE. True when a server refuses the login of a manager; 'text' gets the manager and the reason. */
 bool report_refused_manager(const struct report_cluster *c, uint8_t server, struct text *text);
 /* Recommended changes while the cluster works, as an array of sentences. */
 json_t *report_advice(const struct report_cluster *c);
-/* True, with a warning in the empty 'text', when a password of Regent will expire on some server. */
+/* True when a password of Regent will expire on some servers; the empty 'text' gets their names. */
 bool report_expiring_passwords(const struct report_cluster *c, struct text *text);
 /* What "lossless now" does not cover: an array of lines. */
 json_t *report_caveats(const struct report_cluster *c);

@@ -73,12 +73,15 @@ void report_add_agent(json_t *to, const struct fsm_cluster *cluster, uint8_t ser
     bool is_compared = input != NULL && input->view != NULL && doubt_is_compared(input, server);
     if (s->job.token != 0) MUST(json_object_set_new(to, "job", job_of(s, host, is_compared)) == 0);
     if (host == NULL) return;
-    char problems[4 * FSM_TEXT_SIZE];
+    struct jobs_problems found;
+    char problems[sizeof(found) + FSM_TEXT_SIZE];
     struct text text = TEXT_ON(problems);
     struct plan_update *scratch = malloc(sizeof(*scratch));
     MUST(scratch != NULL);
-    jobs_report_problems(input, server, scratch, &text);
+    jobs_find_problems(input, server, scratch, &found);
     free(scratch);
+    text_addf(&text, "%s\n%s\n%s", found.host, found.disk, found.rebuild);
+    if (found.needs_command) text_addf(&text, ": regent server rebuild %s %s", cluster->name, s->name);
     MUST(json_object_set_new(to, "agent", agent_of(host, problems)) == 0);
 }
 

@@ -63,20 +63,13 @@ static bool name_by_password(const struct report_cluster *c, struct view_passwor
 
 bool report_expiring_passwords(const struct report_cluster *c, struct text *text)
 {
-    if (!name_by_password(c, (struct view_password){.expires = true}, text)) return false;
-    text_addf(text, ": passwords of Regent will expire (default_password_lifetime, or the account's own), and from "
-                    "that day on every failover fails. On %s: ALTER USER ... PASSWORD EXPIRE NEVER for each account "
-                    "in %s", c->cluster->flavour == FLAVOUR_NDB ? "each SQL node" : "the master",
-              c->cluster->defaults_file);
-    return true;
+    return name_by_password(c, (struct view_password){.expires = true}, text);
 }
 
 static void advise_passwords(const struct report_cluster *c, json_t *lines)
 {
     char buffer[REPORT_TEXT_SIZE];
     struct text text = TEXT_ON(buffer);
-    if (report_expiring_passwords(c, &text)) MUST(json_array_append_new(lines, report_string(buffer)) == 0);
-    text = TEXT_ON(buffer);
     if (!name_by_password(c, (struct view_password){.is_native = true}, &text)) return;
     text_add(&text, ": accounts of Regent use mysql_native_password, which MySQL 8.4 locks out by default, and 9 "
                     "always. Change them before an upgrade (docs/reference/accounts.md, \"Accounts that will not "

@@ -8,6 +8,35 @@
 #include "manager/group/upgrade.h"
 #include "manager/ops/report.h"
 
+enum { SILENT_MS = 2000 }; /* Beyond the time for which a manager counts as live. */
+
+static bool is_heard(const struct report_node *node, uint64_t id)
+{
+    const struct raft_node_peer *peer = members_find_peer(node->peers, node->peers_n, id);
+    return peer == NULL || (peer->contact_ms >= 0 && peer->contact_ms < node->live_ms + SILENT_MS);
+}
+
+bool report_has_quorum(const struct report_node *node)
+{
+    return node->established || (node->leader_id != 0 && is_heard(node, node->leader_id));
+}
+
+bool report_manager_answers(const struct report_node *node, uint64_t id)
+{
+    bool is_follower = report_has_quorum(node) && node->leader_id != node->id; /* It hears the leader alone. */
+    return is_follower || is_heard(node, id);
+}
+
+json_t *report_managers(const struct report_node *node)
+{
+    json_t *list = json_array();
+    for (const struct raft_node_member *m = node->members; m < node->members + node->members_n; m++) {
+        json_t *one = json_pack("{s:s, s:b}", "name", m->name, "answers", report_manager_answers(node, m->id));
+        MUST(json_array_append_new(list, one) == 0);
+    }
+    return list;
+}
+
 void report_node_name(struct report_node *node, const struct fsm_state *state)
 {
     for (unsigned i = 0; i < node->members_n; i++) {
@@ -59,6 +88,7 @@ static json_t *row_of(const struct report_node *node, const struct fsm_member *r
     MUST(out != NULL);
     set_at(out, "role", json_string(row->want == MEMBER_GONE ? "leaving" : fsm_member_role_name(row->role)));
     set_at(out, "want", json_string(fsm_member_role_name(row->want)));
+    set_at(out, "answers", json_boolean(report_manager_answers(node, row->id)));
     put_seen(out, node, row->id);
     return out;
 }

@@ -36,7 +36,7 @@ static void foresee_no_failover(const char *rule, struct foresight *out)
 void seen_fill(const struct answer_world *w, const struct fsm_cluster *cluster, struct seen *out)
 {
     const char *next = NULL;
-    *out = (struct seen){.report = {.state = w->state, .cluster = cluster}};
+    *out = (struct seen){.report = {.state = w->state, .cluster = cluster, .node = w->node}};
     out->report.broken = fsm_cluster_invariant(w->state, cluster);
     if (!w->plan_input(w->ctx, fsm_cluster_index(w->state, cluster), &out->input, &next)) return;
     if (out->input.view == NULL) return;

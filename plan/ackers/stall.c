@@ -242,6 +242,11 @@ static bool describe_stopped_applier(const struct work *w, uint8_t server, struc
     return true;
 }
 
+static bool is_being_fed(const struct view_facts *f)
+{
+    return f->unfed_ms >= 0 && f->unfed_ms < STALLED_MS;
+}
+
 /* Reports an acker that is attached but has not received the waiting transactions. Unless it is receiving a large one,
  * an operator has to find out what holds up its receiver. */
 static bool describe_late(const struct work *w, uint8_t server, struct text *t)
@@ -249,7 +254,7 @@ static bool describe_late(const struct work *w, uint8_t server, struct text *t)
     const struct view_facts *f = facts_of(w, server), *m = facts_of(w, w->cluster->master);
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
     if (!f->replica_on || ch == NULL || position_contains(w->cluster->flavour, ch->received, m->binlog)) return false;
-    if (f->unfed_ms >= 0 && f->unfed_ms < STALLED_MS) {
+    if (is_being_fed(f)) {
         text_addf(t, "%s is receiving a large transaction; writes resume when it has all of it", work_name(w, server));
         return true;
     }
@@ -259,7 +264,7 @@ static bool describe_late(const struct work *w, uint8_t server, struct text *t)
     return true;
 }
 
-void plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t)
+bool plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t)
 {
     const struct fsm_cluster *c = &state->clusters[cluster];
     struct plan_input in = {.state = state, .cluster = cluster, .view = view};
@@ -268,8 +273,8 @@ void plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const s
     fsm_set awaited = fsm_reign_awaited(c, reign);
     fsm_set there = view != NULL ? work_select(&w, awaited, is_receiving) : 0;
     for (uint8_t i = 0; !c->paused && i < c->servers_n; i++) {
-        if (fsm_set_has(there, i) && describe_late(&w, i, t)) return;
-        if (view != NULL && fsm_set_has(awaited, i) && describe_stopped_applier(&w, i, t)) return;
+        if (fsm_set_has(there, i) && describe_late(&w, i, t)) return is_being_fed(facts_of(&w, i));
+        if (view != NULL && fsm_set_has(awaited, i) && describe_stopped_applier(&w, i, t)) return false;
     }
     if (c->paused) {
         text_addf(t, "Regent helps when the cluster is resumed: regent cluster resume %s", c->name);
@@ -279,6 +284,7 @@ void plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const s
         work_names(t, c, awaited & ~there);
     } else if (there != 0) {
         text_add(t, "Regent attaches it again, then writes resume");
+        return true;
     } else if (awaited != 0) {
         text_add(t, "writes resume when it is back: bring back ");
         work_names(t, c, awaited);
@@ -286,4 +292,5 @@ void plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const s
         text_addf(t, "no acker is listed: SET GLOBAL %s = 0 there",
                   words_for(words_speaker(c, view, c->master), WORD_SOURCE_ENABLED));
     }
+    return false;
 }

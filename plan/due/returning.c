@@ -297,10 +297,6 @@ void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const
     struct work w = {.in = &in, .cluster = c};
     struct returning r;
     if (view == NULL || c->epoch == 0 || state->version < 2) return;
-    if (fsm_server_is_replaced(&c->servers[server]) && evidence_fails(c, evidence_self(view, server))) {
-        text_addf(t, "start it, with %s = 1 in its option file: Regent then makes it a replica, or says why not",
-                  words_for(words_speaker(c, view, server), WORD_READ_ONLY));
-    }
     if (!returning_is_back(&w, server)) return;
     returning_judge(&w, server, &r);
     text_add(t, "it is back, and ");

@@ -3,10 +3,8 @@
 #define REGENT_PLAN_DUE_RETURNING_H
 
 #include "fsm/salvage.h"
+#include "plan/outlook.h"
 #include "plan/rules/work.h"
-
-/* The act of an operator that a server waits for. Each is graver than the one before. */
-enum returning_needs { RETURNING_NOTHING, RETURNING_COMMAND, RETURNING_DISCARD, RETURNING_SETTING, RETURNING_REBUILD };
 
 struct returning {
     uint8_t server;

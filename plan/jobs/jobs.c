@@ -199,6 +199,32 @@ static void begin_start(struct work *w, uint8_t server)
     (void)TEXT_COPY(c->text, "its mysqld does not run");
 }
 
+static bool is_left_alone(const struct fsm_cluster *cluster, const struct fsm_server *s, const struct host_report *r)
+{
+    if (cluster->paused || fsm_window_runs(&s->window) || s->leaving != 0) return true;
+    return r->package_problem[0] != '\0'; /* The package's scripts stop and start it. */
+}
+
+bool jobs_has_agent(const struct plan_input *input, uint8_t server)
+{
+    return jobs_agent(&(struct work){.in = input, .cluster = &input->state->clusters[input->cluster]}, server) != NULL;
+}
+
+bool jobs_starts_server(const struct plan_input *input, uint8_t server)
+{
+    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
+    const struct fsm_server *s = &cluster->servers[server];
+    if (!jobs_are_used(input) || !jobs_has_agent(input, server)) return false;
+    const struct host_report *r = &input->hosts[server]->report;
+    if (s->job.kind == JOB_START && fsm_job_runs(&s->job)) return true;
+    if (is_left_alone(cluster, s, r) || s->identity[0] == '\0' || returning_is_being_rebuilt(s)) return false;
+    if (!r->is_running) return true;
+    /* Just after the end of a process, and after its start, the report and the probes disagree. */
+    const struct view_observation *o = evidence_self(input->view, server);
+    bool has_started = s->job.kind == JOB_START && input->wall.us - s->job.changed.us < SILENT_MS * INT64_C(1000);
+    return o->outcome == VIEW_REFUSED && (o->failing_ms < SILENT_MS || has_started);
+}
+
 static void begin(struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
@@ -210,8 +236,7 @@ static void begin(struct work *w, uint8_t server)
         (void)jobs_propose(w, server, JOB_ACT_CONFIRM);
         return;
     }
-    if (w->cluster->paused || fsm_window_runs(&s->window) || s->leaving != 0) return;
-    if (r->package_problem[0] != '\0') return; /* The package's scripts stop and start it. */
+    if (is_left_alone(w->cluster, s, r)) return;
     if (!rebuild_begin(w, server) && is_start_due(w, server)) begin_start(w, server);
 }
 

@@ -92,13 +92,13 @@ enum fsm_code jobs_judge(const struct plan_input *input, bool anyway, struct fsm
 
 /* --- problems --- */
 
-static void report_gauges(const struct host_view *host, struct text *t)
+static void report_gauges(const struct host_view *host, struct jobs_problems *out, struct text *t)
 {
     const struct host_gauges *g = &host->report.gauges;
     if (g->problem[0] != '\0') text_addf(t, "%s\n", g->problem);
     if (g->disk_bytes > 0 && g->free_bytes < g->disk_bytes / 100 * FREE_MIN_PERCENT) {
-        text_addf(t, "its disk has only %llu MB free, and commits hang when it is full: make room\n",
-                  (unsigned long long)(g->free_bytes / 1000000));
+        TEXT_FORMAT(out->disk, "its disk has only %llu MB free, and commits hang when it is full: make room",
+                    (unsigned long long)(g->free_bytes / 1000000));
     }
     if (g->sync_us > SYNC_MAX_US) {
         text_addf(t, "a small write to its disk takes %llu ms, and so does each commit: check the storage\n",
@@ -110,36 +110,41 @@ static void report_gauges(const struct host_view *host, struct text *t)
     }
 }
 
-static void report_rebuild(const struct work *w, uint8_t server, struct text *t)
+/* Returns true when only an operator's command begins it. */
+static bool report_rebuild(const struct work *w, uint8_t server, struct text *t)
 {
     struct fsm_cmd_job job = {0};
     const struct fsm_server *s = &w->cluster->servers[server];
     const char *cause = jobs_retries(s) ? "the last try has failed" : rebuild_find_cause(w, server, &job.flags);
     if (cause == NULL && s->job.kind == JOB_REBUILD && !fsm_job_runs(&s->job) && returning_is_being_rebuilt(s)) {
-        text_addf(t, "its rebuild has not succeeded, and is not tried again: regent server rebuild %s %s\n",
-                  w->cluster->name, s->name);
+        text_add(t, "its rebuild has not succeeded, and is not tried again");
+        return true;
     }
-    if (cause == NULL || fsm_job_runs(&s->job) || s->maintenance) return;
+    if (cause == NULL || fsm_job_runs(&s->job) || s->maintenance) return false;
     if (rebuild_find_memory_table(w, server) != NULL) {
         text_addf(t, "its applier stopped at the MEMORY table %s, which each restart and rebuild empties, so it is not "
-                     "rebuilt by itself: " ADVICE_CONVERT_MEMORY "; then regent server rebuild %s %s\n",
+                     "rebuilt by itself: " ADVICE_CONVERT_MEMORY
+                     "; then regent server rebuild %s %s",
                   rebuild_find_memory_table(w, server), w->cluster->name, s->name);
-        return;
+        return false;
     }
     const char *hindrance = jobs_retries(s) ? NULL : rebuild_find_hindrance(w, server);
     if (hindrance != NULL) {
-        text_addf(t, "%s; it is not rebuilt by itself, because %s: regent server rebuild %s %s\n", cause, hindrance,
-                  w->cluster->name, s->name);
-        return;
+        text_addf(t, "%s; it is not rebuilt by itself, because %s", cause, hindrance);
+        return true;
     }
     (void)TEXT_COPY(job.backup, jobs_retries(s) ? s->job.backup : "");
     if (jobs_retries(s)) job.flags = s->job.flags;
     hindrance = w->cluster->paused ? "its cluster is paused" : rebuild_prepare(w, server, &job);
-    if (hindrance != NULL) text_addf(t, "%s; its rebuild waits: %s\n", cause, hindrance);
+    if (hindrance != NULL) text_addf(t, "%s; its rebuild waits: %s", cause, hindrance);
+    return false;
 }
 
-void jobs_report_problems(const struct plan_input *input, uint8_t server, struct plan_update *scratch, struct text *t)
+void jobs_find_problems(const struct plan_input *input, uint8_t server, struct plan_update *scratch,
+                        struct jobs_problems *out)
 {
+    *out = (struct jobs_problems){0};
+    struct text lines = TEXT_ON(out->host), *t = &lines, rebuild = TEXT_ON(out->rebuild);
     const struct host_view *host = input->hosts[server];
     if (host == NULL) return;
     const struct work w = jobs_work(input, scratch);
@@ -150,11 +155,13 @@ void jobs_report_problems(const struct plan_input *input, uint8_t server, struct
                      "regent-agent on its host\n", (long long)(host->age_ms / 1000));
     } else if (host->report.package_problem[0] != '\0') {
         text_addf(t, "%s\n", host->report.package_problem);
-        report_gauges(host, t);
+        report_gauges(host, out, t);
     } else if (!host->report.is_running && host->down_ms > 2000 && evidence_reached(w.cluster, input->view, server)) {
         text_add(t, "it answers, but its agent finds no mysqld: correct mysqld.unit or mysqld.defaults_file\n");
     } else {
-        report_gauges(host, t);
-        if (w.cluster->epoch != 0) report_rebuild(&w, server, t);
+        report_gauges(host, out, t);
+        if (w.cluster->epoch != 0) out->needs_command = report_rebuild(&w, server, &rebuild);
     }
+    text_mark_cut(t);
+    text_mark_cut(&rebuild);
 }

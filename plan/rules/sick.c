@@ -126,16 +126,30 @@ const char *sick_replica_problem(const struct work *w, uint8_t server)
 
 /* --- telling --- */
 
+static bool lacks_fence(const struct fsm_cluster *cluster)
+{
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+    bool can_do_without = cluster->allow_unfenced || cluster->fence.assumes_no_pause || device_is_needed(cluster);
+    return reign != NULL && !reign->lossless && !(async_is_unprotected(cluster) && can_do_without);
+}
+
+int64_t sick_replaced_after_ms(const struct fsm_cluster *cluster, const struct view *view)
+{
+    const struct view_observation *o = evidence_best(cluster, view, cluster->master);
+    if (o == NULL || o->facts.commits.pending_n == 0) return -1;
+    if (unit_prevents_fence(cluster, fsm_reign_current(cluster)) || lacks_fence(cluster)) return -1;
+    return patience_ms(cluster, &o->facts.commits);
+}
+
 void sick_add_outlook(const struct fsm_cluster *cluster, const struct view *view, struct text *t)
 {
     const struct view_observation *o = evidence_best(cluster, view, cluster->master);
     const struct fsm_reign *reign = fsm_reign_current(cluster);
-    bool can_do_without = cluster->allow_unfenced || cluster->fence.assumes_no_pause || device_is_needed(cluster);
     if (o == NULL || o->facts.commits.pending_n == 0) {
         text_add(t, "Regent replaces it only when commits queue for its disk, never for a lock");
     } else if (unit_prevents_fence(cluster, reign)) {
         unit_add_advice(cluster, t);
-    } else if (reign != NULL && !reign->lossless && !(async_is_unprotected(cluster) && can_do_without)) {
+    } else if (lacks_fence(cluster)) {
         text_addf(t, "it cannot be closed, and no acker can fence it: repair its disk, or stop its host, then regent "
                      "failover %s --accept-loss", cluster->name);
     } else {

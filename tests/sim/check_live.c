@@ -122,7 +122,8 @@ static bool ask(const struct check_site *cs, struct word *word)
     const struct view *view = observe_view(leader->observe, at);
     if (!update || !view) return false;
     word->why = update->why;
-    word->report = (struct report_cluster){state, word->cluster, view, &update->diagnosis, NULL, NULL, NULL};
+    word->report = (struct report_cluster){
+        .state = state, .cluster = word->cluster, .view = view, .diagnosis = &update->diagnosis};
     struct text text = TEXT_ON(word->text);
     word->state = report_cluster_state(&word->report, &text);
     return true;

@@ -12,6 +12,10 @@ RELEASED = "fsm/phrase_old.c"  # Its sentences are frozen.
 CODE = re.compile(r"```.*?```", re.S)
 LINK = re.compile(r"\]\(([^):#\s]*)(?:#([^)]*))?\)")
 NAMED = re.compile(r"(?:\bdocs|@docdir@|/doc/regent)/([\w/-]+\.md)(?:#([\w-]+))?")
+RUNBOOK = "docs/operate/runbook.md"
+# File: one of its rows, and the entry of the runbook in it.
+ENTRIES = {"manager/ops/problems/codes.h": (r"^PROBLEM\([^)]*\)", r'"([\w-]+)",\s+"[^"]*"\)'),
+           "deploy/prometheus/alerts.yml": (r"^ {6}- alert:.*(?:\n {8}.*)*", r'runbook: ".*#([\w-]+)"')}
 
 
 def read(path: str) -> str:
@@ -42,7 +46,20 @@ def check_file(root: str, path: str, found: Any) -> None:
             found.add(path, line, "link", f"{target} has no heading #{match[2]}")
 
 
+def check_runbook(root: str, found: Any) -> None:
+    """Each problem has its entry, and with it each alarm (manager/alarms/alarm.h); so has each alert."""
+    anchors = {anchor for page in files(root, (RUNBOOK,)) for anchor in anchors_of(os.path.join(root, page))}
+    for path in files(root, tuple(ENTRIES)):
+        text = read(os.path.join(root, path))
+        row, entry = ENTRIES[path]
+        for match in re.finditer(row, text, re.M):
+            named = re.search(entry, match[0])
+            if named is None or named[1] not in anchors:
+                found.add(path, text.count("\n", 0, match.start()) + 1, "link", f"names no heading of {RUNBOOK}")
+
+
 def check(root: str, c_files: list[str], found: Any) -> None:
+    check_runbook(root, found)
     for path in [*files(root, PAGES + OTHERS), *c_files]:
         if path != RELEASED:
             check_file(root, path, found)
@@ -53,6 +70,8 @@ BROKEN = {
     "link": {"docs/a.md": "# Page\n\n[other](b.md)\n"},
     "link ": {"docs/a.md": "# Page\n\n[here](#other)\n"},
     "link  ": {"lib/a.c": "/* Role: docs/a.md. */\n"},
+    "link   ": {"manager/ops/problems/codes.h": '/* Role. */\nPROBLEM(A, "a", INFO, NONE, "other", "a")\n'},
+    "link    ": {"deploy/prometheus/alerts.yml": "      - alert: A\n        expr: up\n"},
 }
 CLEAN = {"docs/start/l.md": "# A `page`, this\n\n[here](../start/l.md#a-page-this), [there](https://example.com/a)\n",
          "lib/l.c": "/* Role: docs/start/l.md#a-page-this. */\n"}

@@ -78,8 +78,9 @@ static void day_is_kept_and_no_more(void **state)
 
 static void alarm_is_read_back_from_its_event(void **state)
 {
-    struct alarm all[] = {{ALARM_NO_WRITES, "shop", "", "a: b/c", {0}}, {ALARM_LAG, "shop", "db.2", "", {0}},
-                          {ALARM_MANAGER, "", "m1", "x", {0}}}, back;
+    struct alarm all[] = {{ALARM_NO_WRITES, "shop", "", "a: b/c", {0}, PROBLEM_STALLED},
+                          {ALARM_LAG, "shop", "db.2", "", {0}, PROBLEM_LAG},
+                          {ALARM_MANAGER, "", "m1", "x", {0}, PROBLEM_none}}, back;
     (void)state;
     memset(all[1].text, 'x', sizeof all[1].text - 1);
     for (unsigned n = 0; n < 2 * ARRAY_LEN(all); n++) {
@@ -91,6 +92,7 @@ static void alarm_is_read_back_from_its_event(void **state)
         (void)TEXT_COPY(event.evidence, written.evidence);
         assert_true(alarm_read(&event, &back) && alarm_is_same(&back, &all[i]));
         assert_string_equal(back.text, all[i].text);
+        assert_int_equal(back.problem, version == 2 ? PROBLEM_none : all[i].problem);
         (void)TEXT_COPY(event.kind, "note");
         assert_false(alarm_read(&event, &back));
     }

@@ -219,8 +219,8 @@ static const struct state_row state_rows[] = {
     ROW(only_this_manager_cut_off, OK, ""),
     ROW(no_reign_but_async, OK, ""),
     ROW(close_runs, OK, ""),
-    ROW(failover_runs, FAILING_OVER, "plan 117 replaces db1 by db2, now at step promote"),
-    ROW(not_enrolled, NO_MASTER, "not enrolled yet"),
+    ROW(failover_runs, FAILING_OVER, "db2 is replacing db1 as master"),
+    ROW(not_enrolled, NO_MASTER, "not registered yet"),
     ROW(enrolment_failed, NO_MASTER, "(enrol 117) failed: db2 is not a replica of db1"),
     ROW(enrolment_failed_before_it_worked, NO_MASTER, "there is no failover"),
     ROW(declared_master_quarantined, QUARANTINED, "db1, the declared master, is quarantined: wrong password"),
@@ -230,21 +230,21 @@ static const struct state_row state_rows[] = {
     ROW(master_restarted, NO_MASTER, "read-only"),
     ROW(master_closed, NO_MASTER, "it stays so until an operator opens it again"),
     ROW(master_dead_without_witness, NO_MASTER, "bring it back, or regent failover shop"),
-    ROW(master_waited_for, DEGRADED, "(verdict waiting)"),
+    ROW(master_waited_for, DEGRADED, "db1: evidence against the master is not complete"),
     ROW(master_closed_for_one, NO_MASTER, "db1 is read-only for the managers that read it"),
-    ROW(paused, PAUSED, "no failover begins automatically"),
-    ROW(paused_without_master, NO_MASTER, "the cluster is paused: no failover begins automatically"),
+    ROW(paused, PAUSED, "Automatic failover is off"),
+    ROW(paused_without_master, NO_MASTER, "does not fail over by itself: the cluster was paused"),
     ROW(paused_and_seen_by_one, PAUSED, "paused by an operator"),
-    ROW(blocked, STALLED, "commits on db1 wait for an acknowledgement; acker db2 is down"),
-    ROW(one_replica_broken, DEGRADED, "db3: broken: applier stopped by error 1062"),
+    ROW(blocked, STALLED, "commits on db1 wait for an acknowledgement; semi-sync replica db2 is down"),
+    ROW(one_replica_broken, DEGRADED, "db3: broken: SQL thread stopped by error 1062"),
     ROW(two_replicas_trouble, DEGRADED, "and 1 more"),
     ROW(old_master_quarantined, DEGRADED, "db4: quarantined: was master of epoch 1"),
     ROW(reign_not_lossless, DEGRADED, "may lose writes"),
     ROW(semi_sync_but_async, DEGRADED, "semi-sync is on, though the cluster is async"),
-    ROW(no_backup, DEGRADED, "there is no backup master"),
-    ROW(minority, DEGRADED, "minority-view"),
-    ROW(receivers_alive, DEGRADED, "receivers-alive"),
-    ROW(alarm_row, DEGRADED, "(verdict alarm)"),
+    ROW(no_backup, DEGRADED, "There is no backup master"),
+    ROW(minority, DEGRADED, "fewer than a majority"),
+    ROW(receivers_alive, DEGRADED, "still hear it"),
+    ROW(alarm_row, DEGRADED, "the master answers, but"),
 };
 
 static void cluster_states(void **unused)
@@ -311,7 +311,7 @@ static void health_of_outcomes(void **unused)
         {0, VIEW_LOST, "down", "connection lost"},
         {1, VIEW_TIMED_OUT, "unreachable", "no answer in time"},
         {1, VIEW_UNREACHABLE, "unreachable", "host unknown"},
-        {2, VIEW_LOGIN_REFUSED, "login-refused", "check group [regent] of /etc/regent/my.cnf on the managers"},
+        {2, VIEW_LOGIN_REFUSED, "login-refused", "Check group [regent] of /etc/regent/my.cnf on the managers"},
         {2, VIEW_TOO_MANY, "too-many-connections", "too many"},
         {3, VIEW_FAILED, "failing", "query failed"},
         {3, VIEW_UNSUPPORTED, "unsupported", "version"},
@@ -353,10 +353,10 @@ static void health_of_facts(void **unused)
     expect_health(h, 2, "stopped", "no channel");
     h = handmade_new();
     HANDMADE_FACTS(h, 2, f->channels[0].io = VIEW_IO_NO);
-    expect_health(h, 2, "stopped", "receiver stopped");
+    expect_health(h, 2, "stopped", "IO thread stopped");
     h = handmade_new();
     HANDMADE_FACTS(h, 2, f->channels[0].applier = false);
-    expect_health(h, 2, "stopped", "applier stopped");
+    expect_health(h, 2, "stopped", "SQL thread stopped");
     h = handmade_new();
     HANDMADE_FACTS(h, 2, f->channels[0].io_errno = 1236);
     expect_health(h, 2, "broken", "1236");

@@ -10,6 +10,8 @@
 #include "lib/base/text.h"
 #include "lib/json.h"
 
+#define RUNBOOK_PAGE "docs/operate/runbook.md"
+
 struct style {
     FILE *out;
     bool colour;
@@ -23,8 +25,6 @@ void render_status(const struct style *s, json_t *status);
 void render_topology(const struct style *s, json_t *status);
 void render_event(const struct style *s, json_t *event);
 void render_explain(const struct style *s, json_t *explain);
-/* One line for each brake that is set, but for the one whose text is 'shown' already. */
-void render_brakes(const struct style *s, json_t *cluster, const char *indent, const char *shown);
 void render_plans(const struct style *s, json_t *plans);
 void render_plan(const struct style *s, json_t *plan);
 void render_members(const struct style *s, json_t *members);
@@ -46,6 +46,8 @@ void render_agents(const struct style *s, json_t *agents);
 void render_backups(const struct style *s, json_t *agents);
 /* The job and the problems of one server of that answer, or of a status. */
 void render_agent_lines(const struct style *s, json_t *server, const char *name);
+/* Only the job. */
+void render_job_line(const struct style *s, json_t *server, const char *name);
 /* Appends a job with its step and, behind a comma, its progress. */
 void describe_job(json_t *job, struct text *t);
 /* The answers of `regent --json alarm list` and `history`. */
@@ -76,8 +78,9 @@ void print_lines(FILE *out, const char *first, json_t *lines);
 /* A GTID position for a table: a long one is cut behind its first domains, and says how many more. Of a MySQL set the
  * part that moves is shown: that of the master of 'cluster'. In the same ring. */
 const char *field_position(json_t *object, const char *key, json_t *cluster);
-/* "2026-11-21 02:08:03.123" of an ISO time; "" of "". In the same ring. */
+/* "2026-11-21 02:08:03.123 UTC" of an ISO time; "" of "". In the same ring. */
 const char *short_time(const char *iso);
+const char *time_to_second(const char *iso);
 /* The escape sequence for a state or health word, and the one that ends it; "" without colours. */
 const char *colour_of(const struct style *s, const char *word);
 const char *colour_end(const struct style *s);

@@ -40,18 +40,24 @@ void describe_job(json_t *job, struct text *t)
     add_progress(job, t);
 }
 
-void render_agent_lines(const struct style *s, json_t *server, const char *name)
+void render_job_line(const struct style *s, json_t *server, const char *name)
 {
-    json_t *job = json_object_get(server, "job"), *problem;
+    json_t *job = json_object_get(server, "job");
     char line[1024];
     struct text t = TEXT_ON(line);
-    size_t i;
     bool is_healthy = text_equal(field(server, "health"), "ok");
     if (text_equal(field(job, "state"), "running") || (text_equal(field(job, "state"), "failed") && !is_healthy)) {
         describe_job(job, &t);
         fprintf(s->out, "  %s: job ", name);
         put_safe_line(s->out, "", line);
     }
+}
+
+void render_agent_lines(const struct style *s, json_t *server, const char *name)
+{
+    json_t *problem;
+    size_t i;
+    render_job_line(s, server, name);
     json_array_foreach(field_array(json_object_get(server, "agent"), "problems"), i, problem)
     {
         fputs("  ", s->out);

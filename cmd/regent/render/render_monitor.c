@@ -15,7 +15,10 @@ void render_alarms(const struct style *s, json_t *answer)
     {
         fprintf(s->out, "%s  %s %s: ", short_time(field(alarm, "time")), field(alarm, "severity"), field(alarm, "id"));
         put_safe_line(s->out, "", field(alarm, "text"));
+        const char *runbook = field(alarm, "runbook"); /* Older managers send none. */
+        if (runbook[0] != '\0') put_safe_line(s->out, "    Runbook: " RUNBOOK_PAGE "#", runbook);
     }
+    if (flag_at(answer, "stale")) fputs("Other alarms are not known without a leader.\n", s->out);
     json_int_t waiting_n = json_integer_value(json_object_get(answer, "waiting"));
     if (waiting_n > 0)
         fprintf(s->out, "The list is full, and %lld more wait%s: no hook hears of them until others are resolved. "
@@ -25,11 +28,11 @@ void render_alarms(const struct style *s, json_t *answer)
 enum fold { FOLD_HIGHEST, FOLD_SUM, FOLD_LOWEST };
 
 /* False, with "-", when the hour has no value. */
-static bool fold_hour(json_t *series, size_t first, enum fold fold, char cell[CELL_SIZE])
+static bool fold_hour(json_t *series, long first, enum fold fold, char cell[CELL_SIZE])
 {
     long long all = -1;
-    for (size_t i = first; i < first + HOUR_MINUTES; i++) {
-        json_t *json = json_array_get(series, i);
+    for (long i = first > 0 ? first : 0; i < first + HOUR_MINUTES; i++) {
+        json_t *json = json_array_get(series, (size_t)i);
         long long value = json_integer_value(json);
         if (!json_is_integer(json)) continue;
         if (all >= 0 && fold == FOLD_SUM) all += value;
@@ -51,7 +54,9 @@ void render_history(const struct style *s, json_t *history)
     struct tm utc = {0};
     (void)strptime(field(history, "start"), "%Y-%m-%dT%H:%M", &utc);
     time_t start = timegm(&utc);
-    for (size_t first = 0; first < json_array_size(field_array(history, "lag_ms")); first += HOUR_MINUTES) {
+    long minutes_n = (long)json_array_size(field_array(history, "lag_ms"));
+    /* Rows begin at full hours, so the first one begins before the history. */
+    for (long first = -utc.tm_min; first < minutes_n; first += HOUR_MINUTES) {
         char cells[1 + ARRAY_LEN(series)][CELL_SIZE];
         time_t from = start + (time_t)first * 60;
         bool has_values = false;

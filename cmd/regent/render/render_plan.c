@@ -40,46 +40,6 @@ void render_event(const struct style *s, json_t *event)
     put_indented(s->out, field(event, "evidence"));
 }
 
-static void put_lines(FILE *out, json_t *lines)
-{
-    json_t *line;
-    size_t i;
-    json_array_foreach(lines, i, line)
-    {
-        if (!json_is_string(line)) continue;
-        put_indented(out, json_string_value(line));
-    }
-}
-
-void render_explain(const struct style *s, json_t *e)
-{
-    const char *state = field(e, "state");
-    fprintf(s->out, "cluster %s: %s%s%s\n", field(e, "cluster"), colour_of(s, state), state, colour_end(s));
-    put_line(s->out, "text:", field(e, "text"));
-    put_line(s->out, "master:", field(e, "master"));
-    fprintf(s->out, "%-10s %s: ", "verdict:", field(e, "verdict"));
-    put_safe(s->out, field(e, "means"));
-    fprintf(s->out, "\n%-10s %s\n", "acts:",
-            flag_at(e, "acts") ? "yes, this verdict begins a plan" : "no, this verdict begins no plan");
-    put_line(s->out, "now:", field(e, "next"));
-    render_brakes(s, e, "           ", field(e, "next"));
-    put_line(s->out, "changes:", field(e, "change"));
-    fputs("evidence:\n", s->out);
-    put_lines(s->out, field_array(e, "evidence"));
-    if (json_array_size(field_array(e, "advice")) > 0) fputs("advice:\n", s->out);
-    put_lines(s->out, field_array(e, "advice"));
-    json_t *servers = field_array(e, "servers"), *server;
-    size_t i;
-    fputs("servers:\n", s->out);
-    json_array_foreach(servers, i, server)
-    {
-        const char *health = field(server, "health"), *reason = field(server, "reason");
-        fprintf(s->out, "    %s (%s): %s%s%s%s", field(server, "name"), field(server, "role"), colour_of(s, health),
-                health, colour_end(s), reason[0] != '\0' ? ": " : "");
-        put_safe_line(s->out, "", reason);
-    }
-}
-
 void render_plans(const struct style *s, json_t *plans)
 {
     static const char *const columns[] = {">PLAN", "CLUSTER", "KIND", "STATE",   "STEP",     "FROM",
@@ -181,7 +141,9 @@ void render_members(const struct style *s, json_t *members)
     bool is_stale = flag_at(members, "stale");
     json_array_foreach(list, i, m)
     {
-        const char *role = is_stale ? "unknown" : flag_at(m, "leader") ? "leader" : field(m, "role");
+        char role[64];
+        TEXT_FORMAT(role, "%s%s", !is_stale && flag_at(m, "leader") ? "leader" : field(m, "role"),
+                    json_is_false(json_object_get(m, "answers")) ? ", does not answer" : "");
         table_line(t, NULL, (const char *const[]){field(m, "id"), field(m, "name"), field(m, "address"), role,
                                                   cell_of(m, "match_index"), cell_of(m, "lag"),
                                                   cell_of(m, "contact_ms"), cell_of(m, "version"),

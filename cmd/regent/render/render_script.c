@@ -12,6 +12,7 @@ static void render_pair(FILE *out, json_t *cluster, json_t *slave)
     json_t *master = find_named(cluster, "servers", field(slave, "source")), *lag = json_object_get(slave, "lag_ms");
     bool runs = text_equal(field(slave, "receiver"), "running") && text_equal(field(slave, "applier"), "running");
     const char *health = field(slave, "health");
+    if (text_equal(health, "waiting")) health = "broken"; /* Scripts that read this column know no such word. */
     bool is_stopped = text_equal(field(slave, "receiver"), "stopped") && text_equal(health, "maintenance");
     put_safe(out, cell_of(slave, "source"));
     fprintf(out, "\t\t%s\t\t%s\t", field(slave, "name"), runs ? "ok" : is_stopped ? "stopped" : health);

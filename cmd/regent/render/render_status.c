@@ -1,4 +1,4 @@
-/* Status and topology, which an operator reads first. */
+/* Status, topology and explain, which an operator reads first. */
 #include <string.h>
 
 #include "cmd/regent/render/render.h"
@@ -10,18 +10,71 @@ static const char *or_none(const char *name)
     return name[0] != '\0' ? name : "none";
 }
 
+/* False for the answers of older managers, which have only "text" and "reason". */
+static bool lists_problems(json_t *object)
+{
+    return json_is_array(json_object_get(object, "problems"));
+}
+
+static void render_problems(const struct style *s, json_t *object)
+{
+    json_t *p;
+    size_t i;
+    json_array_foreach(field_array(object, "problems"), i, p)
+    {
+        const char *severity = field(p, "severity"), *next = field(p, "next");
+        const char *label = text_equal(severity, "critical") ? "CRITICAL" : text_equal(severity, "info") ? "NOTE"
+                                                                                                         : "WARNING";
+        fprintf(s->out, "\n  %s%-8s%s", colour_of(s, severity), label, colour_end(s));
+        put_safe_line(s->out, "  ", field(p, "what"));
+        put_safe_line(s->out, "            ", field(p, "doing"));
+        put_safe_line(s->out, "  Next:     ", next[0] != '\0' ? next : "Nothing to do.");
+        if (field(p, "command")[0] != '\0') put_safe_line(s->out, "                ", field(p, "command"));
+        put_safe_line(s->out, "  Runbook:  " RUNBOOK_PAGE "#", field(p, "runbook"));
+    }
+}
+
+static bool takes_writes(json_t *cluster)
+{
+    const char *state = field(cluster, "state");
+    return text_equal(state, "ok") || text_equal(state, "degraded") || text_equal(state, "paused");
+}
+
+/* Monitoring compares the state, so it stays "ok" beside a brake. A person must not read that. */
+static const char *headline_of(json_t *cluster)
+{
+    const char *worst = field(json_array_get(field_array(cluster, "problems"), 0), "severity");
+    bool has_warning = worst[0] != '\0' && !text_equal(worst, "info");
+    bool cannot_fail_over = json_is_false(json_object_get(json_object_get(cluster, "failover"), "possible"));
+    bool is_ok = text_equal(field(cluster, "state"), "ok");
+    return is_ok && (has_warning || cannot_fail_over) ? "needs attention" : field(cluster, "state");
+}
+
+static void render_headline(const struct style *s, const char *name, json_t *cluster)
+{
+    const char *word = headline_of(cluster);
+    fprintf(s->out, "cluster %s: %s%s%s", name, colour_of(s, word), word, colour_end(s));
+}
+
 static void render_head(const struct style *s, json_t *status)
 {
     if (!flag_at(status, "stale")) {
         fprintf(s->out, "leader %s, term %s, index %s\n", or_none(field(status, "leader")), field(status, "term"),
                 field(status, "index"));
-        return;
+    } else {
+        fprintf(s->out, "%sNO LEADER: this is the last state that %s knows (term %s, index %s), and it may be out of "
+                        "date.%s\n", colour_of(s, "failed"), field(status, "from"), field(status, "term"),
+                field(status, "index"), colour_end(s));
     }
-    fprintf(s->out, "%sNO LEADER: this is the last state that %s knows (term %s, index %s), and it may be out of "
-                    "date.%s\n", colour_of(s, "failed"), field(status, "from"), field(status, "term"),
-            field(status, "index"), colour_end(s));
-    fputs("No failover can happen until a majority of the managers run and reach each other: `regent member list`.\n",
-          s->out);
+    if (flag_at(status, "stale") && !lists_problems(status)) {
+        fputs("No failover can happen until a majority of the managers run and reach each other.\n", s->out);
+    }
+    render_problems(s, status);
+}
+
+static const char *role_of(json_t *server)
+{
+    return text_equal(field(server, "role"), "backup") ? "backup master" : field(server, "role");
 }
 
 /* How far the best replica is behind, when no acker proves what the master committed last. */
@@ -83,8 +136,8 @@ static void render_other_channels(const struct style *s, json_t *servers)
             put_safe(s->out, field(channel, "source"));
             fputs(", outside of the cluster, by channel '", s->out);
             put_safe(s->out, field(channel, "name"));
-            fprintf(s->out, "' (receiver %s, applier %s): Regent does not manage it\n", field(channel, "receiver"),
-                    field(channel, "applier"));
+            fprintf(s->out, "' (IO thread %s, SQL thread %s): Regent does not manage it\n",
+                    field(channel, "receiver"), field(channel, "applier"));
         }
     }
 }
@@ -111,8 +164,9 @@ static void render_failover(const struct style *s, json_t *cluster)
         render_forecast(s, json_object_get(now, "forecast"));
         return;
     }
-    fprintf(s->out, "  failover: %snot possible now%s: ", colour_of(s, "no_master"), colour_end(s));
-    put_safe_line(s->out, "", field(now, "reason"));
+    fprintf(s->out, "  failover: %snot possible now%s", colour_of(s, "no_master"), colour_end(s));
+    if (lists_problems(cluster)) fputc('\n', s->out);
+    else put_safe_line(s->out, ": ", field(now, "reason"));
 }
 
 static void render_lease(const struct style *s, json_t *cluster)
@@ -129,7 +183,8 @@ static void render_lease(const struct style *s, json_t *cluster)
     fputs(flag_at(lease, "assume_no_pause") ? "; assumed: its host is never paused\n" : "\n", s->out);
 }
 
-void render_brakes(const struct style *s, json_t *cluster, const char *indent, const char *shown)
+/* One line for each brake that is set, but for the one whose text is 'shown' already. */
+static void render_brakes(const struct style *s, json_t *cluster, const char *indent, const char *shown)
 {
     json_t *brake;
     size_t i;
@@ -162,7 +217,7 @@ static void render_nodes(const struct style *s, json_t *cluster)
         colour_cell(s, line, 3, word_of(node));
     }
     table_print(s, t, 2);
-    render_reasons(s, all);
+    if (!lists_problems(cluster)) render_reasons(s, all);
     json_decref(all);
 }
 
@@ -170,34 +225,40 @@ static void render_verification_line(const struct style *s, json_t *v)
 {
     if (!json_is_object(v)) return;
     if (json_is_null(json_object_get(v, "ended"))) {
-        fprintf(s->out, "  a verification runs since %.19s\n", short_time(field(v, "began")));
+        fprintf(s->out, "  a verification runs since %s\n", time_to_second(field(v, "began")));
         return;
     }
-    fprintf(s->out, "  verification of %.19s: %s: ", short_time(field(v, "ended")), field(v, "state"));
+    fprintf(s->out, "  verification of %s: %s: ", time_to_second(field(v, "ended")), field(v, "state"));
     put_safe_line(s->out, "", field(v, "text"));
+}
+
+static void render_protection(const struct style *s, json_t *cluster)
+{
+    bool is_lossless = flag_at(cluster, "lossless");
+    fprintf(s->out, ": %s%s%s, acknowledged by ", colour_of(s, is_lossless ? "lossless" : "not lossless"),
+            is_lossless ? "lossless now" : "not lossless now", colour_end(s));
+    if (json_integer_value(json_object_get(cluster, "acks")) > 1) fprintf(s->out, "%s of ", field(cluster, "acks"));
+    fprintf(s->out, "%s\n", field_names(cluster, "ackers"));
+    print_lines(s->out, "    ", field_array(cluster, "caveats"));
 }
 
 static void render_cluster_head(const struct style *s, json_t *cluster)
 {
-    const char *state = field(cluster, "state");
-    fprintf(s->out, "\ncluster %s: %s%s%s", field(cluster, "name"), colour_of(s, state), state, colour_end(s));
-    const char *text = field(cluster, "text");
-    if (text[0] != '\0') {
-        fputs(": ", s->out);
-        put_safe(s->out, text);
-    }
+    json_t *master = find_named(cluster, "servers", field(cluster, "master"));
+    bool works = takes_writes(cluster) && json_is_false(json_object_get(master, "read_only"));
+    const char *text = lists_problems(cluster) ? "" : field(cluster, "text");
     fputc('\n', s->out);
+    render_headline(s, field(cluster, "name"), cluster);
+    put_safe_line(s->out, text[0] != '\0' ? ": " : "", text);
     if (is_ndb(cluster)) return;
-    bool is_lossless = flag_at(cluster, "lossless");
-    fprintf(s->out, "  epoch %s, master %s, backup %s, %s: %s%s%s, acknowledged by ", field(cluster, "epoch"),
-            or_none(field(cluster, "master")), or_none(field(cluster, "backup")), field(cluster, "durability"),
-            colour_of(s, is_lossless ? "lossless" : "not lossless"), is_lossless ? "lossless now" : "not lossless now",
-            colour_end(s));
-    if (json_integer_value(json_object_get(cluster, "acks")) > 1) fprintf(s->out, "%s of ", field(cluster, "acks"));
-    fprintf(s->out, "%s\n", field_names(cluster, "ackers"));
-    print_lines(s->out, "    ", field_array(cluster, "caveats"));
-    render_failover(s, cluster);
-    render_brakes(s, cluster, "  ", field(json_object_get(cluster, "failover"), "reason"));
+    fprintf(s->out, "  epoch %s, master %s, backup master %s, durability %s", field(cluster, "epoch"),
+            or_none(field(cluster, "master")), or_none(field(cluster, "backup")), field(cluster, "durability"));
+    if (works) render_protection(s, cluster);
+    else fputc('\n', s->out);
+    if (works || !lists_problems(cluster)) render_failover(s, cluster);
+    if (!lists_problems(cluster)) {
+        render_brakes(s, cluster, "  ", field(json_object_get(cluster, "failover"), "reason"));
+    }
     render_possible_loss(s, cluster);
     render_lease(s, cluster);
     render_verification_line(s, json_object_get(cluster, "verification"));
@@ -206,35 +267,39 @@ static void render_cluster_head(const struct style *s, json_t *cluster)
         fprintf(s->out, "  plan %s: %s, step %s\n", field(plan, "token"), field(plan, "kind"), field(plan, "step"));
 }
 
-static void render_cluster(const struct style *s, json_t *cluster)
+static void render_servers(const struct style *s, json_t *cluster)
 {
     static const char *const columns[] = {"SERVER", "ADDRESS", "ROLE", "STATE", "MODE", ">LAG ms", "GTID", NULL};
     json_t *servers = field_array(cluster, "servers"), *server;
     size_t i;
-    render_cluster_head(s, cluster);
-    if (is_ndb(cluster)) {
-        render_nodes(s, cluster);
-        print_lines(s->out, "  writers: ", field_array(cluster, "writers"));
-        print_lines(s->out, "  advice: ", field_array(cluster, "advice"));
-        return;
-    }
     struct libscols_table *t = table_new(s, columns);
     json_array_foreach(servers, i, server)
     {
         const char *word = word_of(server);
         struct libscols_line *line =
             table_line(t, NULL, (const char *const[]){field(server, "name"), field(server, "address"),
-                                                      field(server, "role"), word, mode_of(server),
+                                                      role_of(server), word, mode_of(server),
                                                       cell_of(server, "lag_ms"),
                                                       field_position(server, "gtid", cluster), NULL});
         colour_cell(s, line, 3, word);
     }
     table_print(s, t, 2);
-    render_reasons(s, servers);
-    json_array_foreach(servers, i, server) render_agent_lines(s, server, field(server, "name"));
+    if (!lists_problems(cluster)) render_reasons(s, servers);
+    json_array_foreach(servers, i, server)
+    {
+        (lists_problems(cluster) ? render_job_line : render_agent_lines)(s, server, field(server, "name"));
+    }
     render_other_channels(s, servers);
-    print_lines(s->out, "  writers: ", field_array(cluster, "writers"));
-    print_lines(s->out, "  advice: ", field_array(cluster, "advice"));
+}
+
+static void render_cluster(const struct style *s, json_t *cluster)
+{
+    render_cluster_head(s, cluster);
+    (is_ndb(cluster) ? render_nodes : render_servers)(s, cluster);
+    print_lines(s->out, "  writers: ", field_array(cluster, lists_problems(cluster) ? "privileged" : "writers"));
+    /* Advice can wait, and would be taken for a second step. */
+    if (takes_writes(cluster)) print_lines(s->out, "  advice: ", field_array(cluster, "advice"));
+    render_problems(s, cluster);
 }
 
 void render_status(const struct style *s, json_t *status)
@@ -260,15 +325,15 @@ static const char *ack_of(json_t *server, json_t *cluster)
 {
     bool on = flag_at(server, "semi_sync");
     if (strcmp(field(server, "name"), field(cluster, "master")) == 0) return on ? "waits" : "";
-    if (flag_at(server, "acker")) return on ? "acks" : "acker, detached";
-    return on ? "acks, uninvited" : "";
+    if (flag_at(server, "acker")) return on ? "acks" : "should ack, does not";
+    return on ? "acks, should not" : "";
 }
 
 static struct libscols_line *tree_line(struct tree *t, struct libscols_line *parent, json_t *server, json_t *cluster)
 {
     const char *word = word_of(server);
     struct libscols_line *line = table_line(
-        t->table, parent, (const char *const[]){field(server, "name"), field(server, "role"), word, mode_of(server),
+        t->table, parent, (const char *const[]){field(server, "name"), role_of(server), word, mode_of(server),
                                                 ack_of(server, cluster), cell_of(server, "lag_ms"),
                                                 field_position(server, "gtid", cluster), NULL});
     colour_cell(t->style, line, 2, word);
@@ -313,17 +378,18 @@ static void render_tree(const struct style *s, json_t *cluster)
     static const char *const columns[] = {"|SERVER", "ROLE", "STATE", "MODE", "SEMI-SYNC", ">LAG ms", "GTID", NULL};
     const char *state = field(cluster, "state");
     struct tree t = {.style = s, .servers = field_array(cluster, "servers")};
-    fprintf(s->out, "cluster %s: %s%s%s, epoch %s\n", field(cluster, "name"), colour_of(s, state), state, colour_end(s),
-            field(cluster, "epoch"));
+    render_headline(s, field(cluster, "name"), cluster);
+    fprintf(s->out, ", epoch %s\n", field(cluster, "epoch"));
     /* The problems of a degraded cluster follow below the tree, with their servers. */
     const char *text = field(cluster, "text");
-    if (text[0] != '\0' && strcmp(state, "degraded") != 0) {
+    if (!lists_problems(cluster) && text[0] != '\0' && strcmp(state, "degraded") != 0) {
         put_safe_line(s->out, "  ", text);
     }
     t.table = table_new(s, columns);
     tree_build(&t, cluster);
     table_print(s, t.table, 2);
-    render_reasons(s, t.servers);
+    if (!lists_problems(cluster)) render_reasons(s, t.servers);
+    render_problems(s, cluster);
 }
 
 void render_topology(const struct style *s, json_t *status)
@@ -336,4 +402,58 @@ void render_topology(const struct style *s, json_t *status)
         (is_ndb(cluster) ? render_cluster : render_tree)(s, cluster);
     }
     if (json_array_size(clusters) == 0) fputs("No cluster is declared yet: `regent cluster add FILE`.\n", s->out);
+}
+
+/* ---- explain ---- */
+
+static void put_labelled(FILE *out, const char *label, const char *text)
+{
+    if (text[0] == '\0') return;
+    fprintf(out, "%-16s", label);
+    put_safe_line(out, " ", text);
+}
+
+static void render_diagnosis(const struct style *s, json_t *e)
+{
+    const char *verdict = field(e, "verdict"), *next = field(e, "next");
+    const char *obstacle = field(json_object_get(e, "failover"), "reason");
+    bool is_kept = text_equal(verdict, "ok") || text_equal(verdict, "minority-view") ||
+                   text_equal(verdict, "receivers-alive") || text_equal(verdict, "waiting");
+    json_t *p;
+    size_t i;
+    /* The text of a cluster that works is only the first of its problems. */
+    if (!takes_writes(e) || !lists_problems(e)) put_labelled(s->out, "Problem:", field(e, "text"));
+    json_array_foreach(field_array(e, "problems"), i, p)
+    {
+        if (takes_writes(e)) put_labelled(s->out, "Problem:", field(p, "what"));
+    }
+    put_labelled(s->out, "Master:", field(e, "master"));
+    put_labelled(s->out, "Diagnosis:", field(e, "means"));
+    put_labelled(s->out, "Regent now:", next);
+    render_brakes(s, e, "                 ", next);
+    if (json_array_size(field_array(e, "brakes")) == 0 && !text_equal(obstacle, next)) {
+        put_labelled(s->out, "No failover:", obstacle);
+    }
+    put_labelled(s->out, is_kept ? "Fails over when:" : "Changes when:", field(e, "change"));
+}
+
+void render_explain(const struct style *s, json_t *e)
+{
+    json_t *server;
+    size_t i;
+    render_headline(s, field(e, "cluster"), e);
+    fputc('\n', s->out);
+    render_diagnosis(s, e);
+    fputs("What managers and replicas see of the master:\n", s->out);
+    print_lines(s->out, "    ", field_array(e, "evidence"));
+    fputs("Servers:\n", s->out);
+    json_array_foreach(field_array(e, "servers"), i, server)
+    {
+        const char *health = field(server, "health"), *reason = field(server, "reason");
+        fprintf(s->out, "    %s (%s): %s%s%s", field(server, "name"), role_of(server), colour_of(s, health), health,
+                colour_end(s));
+        put_safe_line(s->out, reason[0] != '\0' ? ": " : "", reason);
+    }
+    if (json_array_size(field_array(e, "advice")) > 0) fputs("Advice:\n", s->out);
+    print_lines(s->out, "    ", field_array(e, "advice"));
 }

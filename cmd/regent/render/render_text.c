@@ -56,6 +56,7 @@ const char *field_names(json_t *object, const char *key)
     json_array_foreach(names, i, name) {
         if (json_is_string(name)) text_addf(&t, "%s%s", t.len > 0 ? ", " : "", json_string_value(name));
     }
+    text_mark_cut(&t);
     return t.len > 0 ? t.base : "none";
 }
 
@@ -134,10 +135,17 @@ const char *field_position(json_t *object, const char *key, json_t *cluster)
 const char *short_time(const char *iso)
 {
     char *text = ring_next();
-    snprintf(text, RING_SIZE, "%.23s", iso);
+    snprintf(text, RING_SIZE, "%.23s%s", iso, iso[0] != '\0' ? " UTC" : "");
     char *t = strchr(text, 'T');
     if (t != NULL) *t = ' ';
     return text;
+}
+
+const char *time_to_second(const char *iso)
+{
+    char *text = ring_next();
+    snprintf(text, RING_SIZE, "%.19s", iso);
+    return short_time(text);
 }
 
 /* ---- colours ---- */
@@ -149,10 +157,11 @@ static enum hue hue_of(const char *word)
     static const char *const green[] = {"ok", "finished", "lossless"};
     static const char *const yellow[] = {"degraded", "paused", "stopped", "attention", "maintenance", "unknown", "new",
                                          "too-many-connections", "running", "aborted", "not lossless", "failing_over",
-                                         "ends soon", "waiting", "detour", "catching-up", "cut", "leaving"};
+                                         "ends soon", "waiting", "detour", "catching-up", "cut", "leaving", "warning",
+                                         "needs attention"};
     static const char *const red[] = {"stalled", "unusable", "no_master", "quarantined", "down", "unreachable",
                                       "login-refused", "failing", "unsupported", "broken", "read-only", "writable",
-                                      "failed", "expired", "promoted_by_hand", "blocked", "no-data-nodes"};
+                                      "failed", "expired", "promoted_by_hand", "blocked", "no-data-nodes", "critical"};
     for (size_t i = 0; i < ARRAY_LEN(green); i++)
         if (strcmp(word, green[i]) == 0) return GREEN;
     for (size_t i = 0; i < ARRAY_LEN(yellow); i++)

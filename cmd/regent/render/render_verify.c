@@ -100,7 +100,7 @@ void render_verification(const struct style *s, json_t *answer)
         fprintf(s->out, "%s was never verified: regent verify %s\n", cluster, cluster);
         return;
     }
-    TEXT_FORMAT(buffer, "verification of %s, begun %.19s: %s: %s", cluster, short_time(field(v, "began")),
+    TEXT_FORMAT(buffer, "verification of %s, begun %s: %s: %s", cluster, time_to_second(field(v, "began")),
                 field(v, "state"), field(v, "text"));
     put_safe_line(s->out, "", buffer);
     render_list(s, field_array(v, "differences"), json_object_get(v, "differences_n"), add_difference);

@@ -1,0 +1,170 @@
+/* What a working cluster may lack, apart from healthy servers: private.h. */
+#include "fsm/channel.h"
+#include "manager/ops/problems/private.h"
+#include "model/advice.h"
+#include "plan/channels.h"
+#include "plan/lease.h"
+#include "plan/unit.h"
+
+static void quote(const struct problem_search *s, enum problem_code code, const char *subject, const char *finding)
+{
+    struct problem p;
+    problem_clear(&p, subject);
+    problem_quote(&p, code, finding);
+    s->found(s->arg, &p);
+}
+
+static const char *master_of(const struct report_cluster *c)
+{
+    return name_of(c->cluster, c->cluster->master);
+}
+
+bool problem_of_suspect(const struct report_cluster *c, struct problem *p)
+{
+    if (c->diagnosis == NULL || observed_is(c, DIAGNOSIS_OK) || observed_is(c, DIAGNOSIS_PAUSED)) return false;
+    problem_clear(p, master_of(c));
+    problem_is(p, PROBLEM_MASTER_SUSPECT, "%s: %s.", p->subject, diagnosis_text(c->diagnosis->row));
+    problem_doing(p, "Regent does not fail over while the master may be alive.");
+    problem_refer(p, "If that lasts, see which managers and replicas reach it, and check the network.", c->cluster);
+    return true;
+}
+
+/* A setting that an operator has to change on the master. In a reign without ackers Regent itself keeps semi-sync off:
+ * otherwise commits would wait for ever. */
+static const char *source_problem(const struct report_cluster *c, const struct fsm_reign *reign)
+{
+    const struct view_facts *seen = report_facts(c->view, c->cluster->master);
+    if (seen == NULL) return NULL;
+    struct view_facts facts = *seen;
+    if (fsm_reign_awaited(c->cluster, reign) == 0) facts.source_enabled = facts.source_on = true;
+    return proof_master_problem(&facts, reign != NULL ? reign->k : 0);
+}
+
+static void find_protection(const struct problem_search *s, const struct report_cluster *c)
+{
+    const struct fsm_cluster *cluster = c->cluster;
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+    const char *setting = source_problem(c, reign);
+    struct problem p;
+    if (cluster->durability == DURABILITY_ASYNC) return;
+    if (setting != NULL) {
+        quote(s, PROBLEM_UNPROTECTED, master_of(c), setting);
+        return;
+    }
+    problem_clear(&p, "");
+    if (reign == NULL || !reign->lossless || reign->ackers == 0) {
+        problem_is(&p, PROBLEM_UNPROTECTED, "Commits are not protected by a semi-sync replica: a failover now may lose "
+                                            "writes.");
+        problem_doing(&p, "Regent protects them again as soon as a replica can acknowledge them.");
+    } else if (cluster->backup == FSM_SERVER_NONE) {
+        problem_is(&p, PROBLEM_DEGRADED, "There is no backup master.");
+        problem_doing(&p, "Regent chooses one as soon as a replica is fit for it.");
+    } else if (reign->k < cluster->acks_n) {
+        problem_is(&p, PROBLEM_DEGRADED, "Commits wait for fewer acknowledgements than `ackers` in the cluster file, "
+                                         "so a write has fewer copies.");
+        problem_doing(&p, "Regent raises the count when enough replicas acknowledge.");
+    } else {
+        return;
+    }
+    problem_next(&p, "If that lasts, repair or add a replica.");
+    s->found(s->arg, &p);
+}
+
+static void find_nodes(const struct problem_search *s, const struct report_cluster *c)
+{
+    for (uint8_t i = 0; i < c->cluster->nodes.n; i++) {
+        char buffer[REPORT_TEXT_SIZE];
+        struct text why = TEXT_ON(buffer);
+        const struct fsm_node *node = &c->cluster->nodes.list[i];
+        if (text_equal(report_node_health(c, node, &why), "down")) quote(s, PROBLEM_SERVER_DOWN, node->name, buffer);
+    }
+}
+
+/* An operator switched semi-sync on: Regent leaves it as it is. */
+static void find_unwanted_semi_sync(const struct problem_search *s, const struct report_cluster *c)
+{
+    const struct view_facts *master = report_facts(c->view, c->cluster->master);
+    if (c->cluster->durability != DURABILITY_ASYNC || master == NULL || !master->source_enabled) return;
+    quote(s, PROBLEM_DEGRADED, master_of(c),
+          ADVICE(master, "semi-sync is on, though the cluster is async: SET GLOBAL ", ADVICE_SEMI_SYNC,
+                 "_enabled = 0, or declare another durability"));
+}
+
+static void find_units(const struct problem_search *s, const struct fsm_cluster *cluster)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text names = TEXT_ON(buffer);
+    struct problem p;
+    fsm_set servers = unit_unconfirmed(cluster);
+    if (servers == 0) return;
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (fsm_set_has(servers, i)) text_addf(&names, "%s%s", names.len > 0 ? ", " : "", cluster->servers[i].name);
+    }
+    problem_clear(&p, "");
+    problem_is(&p, fsm_set_has(servers, cluster->master) ? PROBLEM_UNCONFIRMED : PROBLEM_DEGRADED,
+               "MySQL answers OK to waiting commits on SIGTERM, which a systemd unit may send (not confirmed: %s).",
+               buffer);
+    problem_doing(&p, "Regent replaces a lost master only if its unit is confirmed.");
+    problem_next(&p, "Set KillSignal=SIGKILL and Restart=no in the unit of every server, then confirm that.");
+    problem_offer(&p, "cluster confirm", cluster);
+    s->found(s->arg, &p);
+}
+
+static void find_lease(const struct problem_search *s, const struct report_cluster *c)
+{
+    char line[REPORT_TEXT_SIZE];
+    struct text t = TEXT_ON(line);
+    if (c->input != NULL && observed_by_leader(c)) lease_report(c->input, &t);
+    if (t.len > 0) quote(s, PROBLEM_DEGRADED, master_of(c), line);
+}
+
+/* A setting that a restart has lost would show only after the next failover. */
+static void add_ring_finding(void *arg, const struct ring_finding *finding)
+{
+    const struct problem_search *s = arg;
+    struct problem p;
+    if (finding->level != RING_REFUSAL || text_equal(finding->point, "unread")) return;
+    problem_clear(&p, finding->server);
+    problem_quote(&p, PROBLEM_DEGRADED, finding->why);
+    problem_next(&p, "Make the repair that the check of the channels prints.");
+    (void)TEXT_COPY(p.command, "regent channel check");
+    s->found(s->arg, &p);
+}
+
+static void find_channel(const struct problem_search *s, const struct report_cluster *c,
+                         const struct fsm_channel *channel)
+{
+    struct channel_report r;
+    struct problem p;
+    channel_report(c->input, channel, &r);
+    problem_clear(&p, channel->spec.name);
+    if (!r.is_well) {
+        problem_is(&p, PROBLEM_CHANNEL, "The channel %s: %s: %s.", p.subject, r.state, r.problem);
+        problem_next(&p, "Correct that if it lasts.");
+    } else if (s->lag_max_ms > 0 && r.lag_ms > s->lag_max_ms) {
+        problem_is(&p, PROBLEM_CHANNEL, "The channel %s is %lld s behind: %s has old data of other clusters.",
+                   p.subject, (long long)r.lag_ms / 1000, c->cluster->name);
+        problem_next(&p, "See what the SQL thread does on the server that reads it.");
+        (void)TEXT_COPY(p.command, "SHOW PROCESSLIST;");
+    } else {
+        return;
+    }
+    problem_doing(&p, "Regent keeps watching it.");
+    s->found(s->arg, &p);
+}
+
+void problems_of_degraded(const struct problem_search *s, const struct report_cluster *c)
+{
+    struct problem_search of_ring = *s;
+    find_nodes(s, c);
+    find_protection(s, c);
+    find_lease(s, c);
+    for (uint8_t i = 0; c->input != NULL && i < c->cluster->channels_n; i++) {
+        find_channel(s, c, &c->cluster->channels[i]);
+    }
+    if (c->input != NULL && fsm_cluster_is_linked(c->state, c->cluster)) {
+        ring_check(c->input, add_ring_finding, &of_ring);
+    }
+    find_unwanted_semi_sync(s, c);
+    find_units(s, c->cluster);
+}

@@ -1,0 +1,308 @@
+/* What keeps a cluster from taking writes, and the state that this gives it: private.h. */
+#include <inttypes.h>
+
+#include "fsm/kind.h"
+#include "manager/ops/problems/private.h"
+#include "plan/broken.h"
+#include "plan/channels.h"
+#include "plan/foresee.h"
+#include "plan/promoted.h"
+#include "plan/restarted.h"
+#include "plan/stop_device.h"
+#include "plan/unit.h"
+
+enum { OVERDUE_MS = 10000 }; /* A failover that has not begun by then is held up, by a hook for example. */
+
+/* The master, or the one declared as such before enrolment. */
+static uint8_t master_or_declared(const struct fsm_cluster *cluster)
+{
+    if (cluster->master != FSM_SERVER_NONE) return cluster->master;
+    for (uint8_t i = 0; i < cluster->servers_n; i++)
+        if (cluster->servers[i].declared == ROLE_MASTER) return i;
+    return FSM_SERVER_NONE;
+}
+
+/* The youngest plan of the cluster, when it failed; else NULL. Its reason says why nothing more happens. */
+static const struct fsm_plan *last_failed(const struct report_cluster *c)
+{
+    uint8_t slot = fsm_cluster_index(c->state, c->cluster);
+    const struct fsm_plan *last = NULL;
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &fsm_plans_of(c->state, slot)[i];
+        if (p->token != 0 && p->cluster == slot && (last == NULL || p->token > last->token)) last = p;
+    }
+    return last != NULL && last->state == PLAN_STATE_FAILED ? last : NULL;
+}
+
+static void add_last_failed(const struct report_cluster *c, struct text *text)
+{
+    const struct fsm_plan *p = last_failed(c);
+    if (p == NULL) return;
+    text_addf(text, "; the last plan (%s %" PRIu64 ") failed: %s", fsm_plan_kind_name(p->kind), p->token,
+              p->reason[0] != '\0' ? PHRASE_SHOWN(p->reason) : "no reason was recorded");
+}
+
+/* True when the master seems dead but is not replaced, because no follower is left to confirm that it is not just cut
+ * off. */
+static bool is_given_no_verdict(const struct report_cluster *c)
+{
+    const struct view_observation *o = observed_best(c->view, c->cluster->master);
+    bool is_long = o != NULL && o->failing_ms > 2 * (int64_t)c->cluster->timeout_ms;
+    return c->diagnosis->row == DIAGNOSIS_WAITING && is_long && !observed_master_answers(c);
+}
+
+/* True when a majority cannot read the master, and a manager that can reads it as closed. */
+static bool is_seen_closed(const struct report_cluster *c)
+{
+    const struct view_observation *o = observed_best(c->view, c->cluster->master);
+    enum diagnosis_row row = c->diagnosis->row;
+    if (row == DIAGNOSIS_OK || row == DIAGNOSIS_BLOCKED || o == NULL) return false;
+    return o->outcome == VIEW_OK && o->facts.set && o->facts.read_only;
+}
+
+static void add_silent(const struct report_cluster *c, struct text *text)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text why = TEXT_ON(buffer);
+    if (device_is_needed(c->cluster)) (void)device_add_obstacle(c->cluster, c->view, &why);
+    else plan_report_silent(c->cluster, &why);
+    if (why.len > 0) text_addf(text, "; %s", buffer);
+}
+
+/* Names the first server that cannot be read: the enrolment waits for it. */
+static void add_unread(const struct report_cluster *c, struct text *text)
+{
+    for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
+        char buffer[REPORT_TEXT_SIZE];
+        struct text why = TEXT_ON(buffer);
+        struct problem its;
+        if (observed_best(c->view, i) == NULL || report_facts(c->view, i) != NULL) continue;
+        problem_clear(&its, c->cluster->servers[i].name);
+        (void)problem_of_unread(c, i, &its, &why);
+        text_addf(text, "; %s: %s", its.subject, buffer);
+        return;
+    }
+}
+
+static void find_unregistered(const struct report_cluster *c, struct problem *p, struct text *detail)
+{
+    text_add(detail, "not registered yet: ");
+    size_t begun = detail->len;
+    plan_report_unenrolled(c->state, fsm_cluster_index(c->state, c->cluster), c->view, detail);
+    bool is_refused = detail->len > begun;
+    if (!is_refused) text_add(detail, "its servers are being examined, and there is no failover");
+    begun = detail->len;
+    add_unread(c, detail);
+    add_last_failed(c, detail);
+    problem_is(p, PROBLEM_NOT_REGISTERED, "The cluster is %s.", detail->base);
+    problem_doing(p, "Regent registers it as soon as its servers are ready.");
+    if (is_refused || detail->len > begun) problem_next(p, "Correct that.");
+}
+
+static bool is_failover_near(const struct report_cluster *c)
+{
+    const struct view_observation *o = observed_best(c->view, c->cluster->master);
+    if (c->foresight == NULL || !c->foresight->is_possible || last_failed(c) != NULL) return false;
+    return o == NULL || o->failing_ms < OVERDUE_MS + (int64_t)c->cluster->timeout_ms;
+}
+
+static void find_down(const struct report_cluster *c, struct problem *p)
+{
+    problem_is(p, PROBLEM_MASTER_DOWN, "The master %s is down, so the cluster takes no writes.", p->subject);
+    if (problem_advise_braked(c, p)) return;
+    if (is_failover_near(c)) {
+        problem_doing(p, "Regent fails over to %s.", name_of(c->cluster, c->foresight->to));
+        return;
+    }
+    problem_doing(p, "Regent fails over as soon as that is safe, but cannot now.");
+    problem_refer(p, "Bring the master back: that loses nothing. If you cannot, read what blocks the failover.",
+                  c->cluster);
+}
+
+static void find_read_only(const struct report_cluster *c, struct problem *p)
+{
+    problem_is(p, PROBLEM_MASTER_READ_ONLY, "The master %s is read-only, so the cluster takes no writes.", p->subject);
+    if (observed_is(c, DIAGNOSIS_CLOSED)) {
+        problem_doing(p, "Regent leaves it so: it was made read-only by hand.");
+        problem_next(p, "When the reason for that is over, make %s writable.", p->subject);
+        (void)TEXT_COPY(p->command, "SET GLOBAL read_only = 0;");
+        return;
+    }
+    /* After a restart it may lack transactions that a replica has. */
+    problem_doing(p, "Regent makes it writable or replaces it as soon as that is safe.");
+    problem_refer(p, "Do not make it writable by hand. If this lasts, read what Regent waits for.", c->cluster);
+}
+
+static void add_diagnosis(const struct report_cluster *c, bool is_closed, struct text *text)
+{
+    const struct fsm_cluster *cluster = c->cluster;
+    enum diagnosis_row row = c->diagnosis->row;
+    text_addf(text, "%s: %s", name_of(cluster, cluster->master), diagnosis_text(row));
+    if (row == DIAGNOSIS_CLOSED) text_addf(text, "; it stays so until %s", c->diagnosis->change);
+    if (row == DIAGNOSIS_RESTARTED) restarted_report(c->state, fsm_cluster_index(c->state, cluster), c->view, text);
+    if (row == DIAGNOSIS_SILENT) add_silent(c, text);
+    if (!is_closed && unit_prevents_fence(cluster, fsm_reign_current(cluster))) {
+        text_add(text, "; ");
+        unit_add_unfenced(cluster, cluster->master, text);
+    }
+    add_last_failed(c, text);
+}
+
+static bool has_no_master(const struct report_cluster *c, struct problem *p, struct text *detail)
+{
+    const struct fsm_cluster *cluster = c->cluster;
+    enum diagnosis_row row = c->diagnosis->row;
+    bool is_closed = row == DIAGNOSIS_RESTARTED || row == DIAGNOSIS_CLOSED;
+    if (row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT || is_closed) {
+        add_diagnosis(c, is_closed, detail);
+        (is_closed ? find_read_only : find_down)(c, p);
+        return true;
+    }
+    if (problem_of_offline(c, cluster->master, p)) return true;
+    if (is_given_no_verdict(c)) {
+        text_addf(detail, "%s answers no manager, and no replica is there to confirm its death, so it is not replaced "
+                          "automatically: bring it back, or regent failover %s", p->subject, cluster->name);
+        find_down(c, p);
+        return true;
+    }
+    if (is_seen_closed(c)) {
+        text_addf(detail, "%s is read-only for the managers that read it (%s)", p->subject, diagnosis_text(row));
+        add_last_failed(c, detail);
+        find_read_only(c, p);
+        if (!cluster->paused) return true;
+        problem_of_pause(c, p); /* Its end is the step. */
+        p->code = PROBLEM_MASTER_READ_ONLY;
+        p->subject = name_of(cluster, cluster->master);
+        TEXT_FORMAT(p->what, "The master %s is read-only, and the cluster is paused.", p->subject);
+        return true;
+    }
+    if (!cluster->paused || observed_master_answers(c)) return false;
+    find_down(c, p);
+    return true;
+}
+
+static void find_move(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct problem *p)
+{
+    const char *from = name_of(cluster, plan->from), *to = name_of(cluster, plan->to);
+    enum problem_code code = plan->kind == PLAN_FAILOVER ? PROBLEM_FAILOVER : PROBLEM_SWITCHOVER;
+    if (plan->from == plan->to) problem_is(p, code, "The master %s is being made writable again.", to);
+    else problem_is(p, code, "%s is replacing %s as master.", to, from);
+    problem_doing(p, "Regent is at step %s (plan %" PRIu64 ").", fsm_step_name(plan->step), plan->token);
+}
+
+static void find_promoted(const struct report_cluster *c, struct problem *p, struct text *detail)
+{
+    fsm_set promoted = promoted_find(c->cluster, c->view);
+    uint8_t first = 0;
+    while (first < c->cluster->servers_n && !fsm_set_has(promoted, first)) first++;
+    promoted_report(c->cluster, c->view, detail);
+    problem_is(p, PROBLEM_PROMOTED, "%s was promoted by hand, in place of %s.", name_of(c->cluster, first), p->subject);
+    problem_doing(p, "Regent changes nothing, and does not fail over, until you decide.");
+    if (fsm_set_count(promoted) != 1 || report_facts(c->view, first) == NULL) {
+        problem_refer(p, "Read which servers have taken writes, before you choose the master.", c->cluster);
+        return;
+    }
+    problem_next(p, "If that was intended, accept it as the master.");
+    TEXT_FORMAT(p->command, "regent accept-promotion %s", c->cluster->name);
+    p->operation = "adopt";
+}
+
+static void find_out_of_ring(bool takes_writes, const char *account, struct problem *p)
+{
+    problem_is(p, takes_writes ? PROBLEM_DEGRADED : PROBLEM_LOST_TO_RING, "The cluster is out of its ring: %s.",
+               account);
+    problem_doing(p, "Regent keeps the other clusters of the ring working.");
+    problem_next(p, "Look at the channels of the ring.");
+    (void)TEXT_COPY(p->command, "regent ring status");
+}
+
+static enum report_state state_of_ndb(const struct report_cluster *c, struct problem *p, struct text *detail)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text ring = TEXT_ON(buffer);
+    bool is_down = report_ndb_is_down(c, detail), is_out = c->input != NULL && ring_report(c->input, &ring);
+    if (is_out) text_addf(detail, "%s%s", is_down ? "; " : "", buffer);
+    if (is_down) {
+        problem_is(p, PROBLEM_NDB_DOWN, "The NDB cluster is down: %s.", detail->base);
+        problem_doing(p, "Regent does not start the nodes of NDB.");
+        problem_next(p, "Start the nodes that are down: management nodes, then data nodes, then SQL nodes.");
+        return REPORT_DOWN;
+    }
+    if (is_out) find_out_of_ring(true, buffer, p);
+    return is_out ? REPORT_DEGRADED : REPORT_OK;
+}
+
+/* Whether clients can write; else 'text' gets why not. */
+static enum report_state state_of_broken(const struct report_cluster *c, const struct fsm_plan *plan, struct text *text)
+{
+    enum diagnosis_row row = c->diagnosis != NULL ? c->diagnosis->row : DIAGNOSIS_BLIND;
+    if (c->cluster->flavour == FLAVOUR_NDB) return report_ndb_is_down(c, text) ? REPORT_DOWN : REPORT_DEGRADED;
+    if (plan != NULL && fsm_plan_holds_writes(plan)) {
+        text_add(text, "a switchover holds the writes back");
+        return REPORT_NO_MASTER;
+    }
+    bool is_lost = row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT || row == DIAGNOSIS_RESTARTED ||
+                   row == DIAGNOSIS_CLOSED || row == DIAGNOSIS_NOT_ENROLLED;
+    if (!is_lost && row != DIAGNOSIS_BLOCKED && row != DIAGNOSIS_UNUSABLE && row != DIAGNOSIS_PROMOTED) {
+        return REPORT_DEGRADED;
+    }
+    text_add(text, diagnosis_text(row));
+    if (is_lost) return REPORT_NO_MASTER;
+    return row == DIAGNOSIS_BLOCKED ? REPORT_STALLED : row == DIAGNOSIS_UNUSABLE ? REPORT_UNUSABLE : REPORT_PROMOTED;
+}
+
+static enum report_state find_broken(const struct report_cluster *c, const struct fsm_plan *plan, struct problem *p,
+                                     struct text *detail)
+{
+    enum report_state state = state_of_broken(c, plan, detail);
+    if (state != REPORT_DEGRADED) {
+        problem_is(p, PROBLEM_NO_WRITES, "The cluster takes no writes: %s.", detail->base);
+        problem_doing(p, "Regent cannot help, because of an internal fault.");
+        problem_refer(p, "Read how to end that fault.", c->cluster);
+        text_add(detail, "; ");
+    }
+    broken_report(c->state, c->cluster, c->broken, detail);
+    return state;
+}
+
+enum report_state problem_of_master(const struct report_cluster *c, struct problem *p, struct text *detail)
+{
+    const struct fsm_cluster *cluster = c->cluster;
+    const struct fsm_plan *plan = cluster->plan != 0 ? fsm_plan_find(c->state, cluster->plan) : NULL;
+    uint8_t master = master_or_declared(cluster);
+    problem_clear(p, master < cluster->servers_n ? cluster->servers[master].name : "");
+    if (c->broken != NULL) return find_broken(c, plan, p, detail);
+    if (plan != NULL && fsm_plan_moves_master(plan) && plan->state == PLAN_STATE_RUNNING) {
+        find_move(cluster, plan, p);
+        return REPORT_FAILING_OVER;
+    }
+    if (master < cluster->servers_n && cluster->servers[master].state == SERVER_QUARANTINED) {
+        problem_is(p, cluster->epoch == 0 ? PROBLEM_NOT_REGISTERED : PROBLEM_NO_WRITES,
+                   "%s, the %smaster, is quarantined: %s.", p->subject, cluster->epoch == 0 ? "declared " : "",
+                   PHRASE_SHOWN(cluster->servers[master].reason));
+        problem_doing(p, "Regent does not use it as master.");
+        problem_refer(p, "Read what Regent waits for.", cluster);
+        return REPORT_QUARANTINED;
+    }
+    if (observed_is(c, DIAGNOSIS_PROMOTED)) {
+        find_promoted(c, p, detail);
+        return REPORT_PROMOTED;
+    }
+    if (cluster->flavour == FLAVOUR_NDB) return state_of_ndb(c, p, detail);
+    if (c->input != NULL && ring_report(c->input, detail)) {
+        find_out_of_ring(observed_master_is_writable(c), detail->base, p);
+        return observed_master_is_writable(c) ? REPORT_DEGRADED : REPORT_NO_MASTER;
+    }
+    if (cluster->epoch == 0 || cluster->master == FSM_SERVER_NONE) {
+        find_unregistered(c, p, detail);
+        return REPORT_NO_MASTER;
+    }
+    if (c->diagnosis != NULL && has_no_master(c, p, detail)) return REPORT_NO_MASTER;
+    if (observed_is(c, DIAGNOSIS_BLOCKED)) {
+        problem_of_stall(c, p, detail);
+        return REPORT_STALLED;
+    }
+    if (!observed_is(c, DIAGNOSIS_UNUSABLE)) return REPORT_OK;
+    problem_of_hung_commits(c, p, detail);
+    return REPORT_UNUSABLE;
+}

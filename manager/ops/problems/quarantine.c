@@ -1,0 +1,132 @@
+/* Problems of quarantined servers, among them the old master after each failover: private.h. PURE. */
+#include "fsm/salvage.h"
+#include "manager/ops/problems/private.h"
+#include "plan/errant.h"
+#include "plan/outlook.h"
+
+#define KEPT_OUT "Regent neither promotes it nor sends it readers."
+#define SAVE_FIRST "save its data directory first: it may have transactions that no other server has"
+
+void problem_advise_rebuild(const struct report_cluster *c, uint8_t server, struct problem *p)
+{
+    if (!observed_master_is_writable(c)) {
+        problem_next(p, "Leave %s as it is until there is a master: it may have the last copy of writes.", p->subject);
+    } else if (observed_has_agent(c, server)) {
+        problem_next(p, "Let its agent rebuild it, but " SAVE_FIRST ".");
+        problem_offer_on_subject(p, "server rebuild", c->cluster);
+    } else {
+        problem_next(p, "It has no agent, so rebuild it by hand, but " SAVE_FIRST ". The command prints the steps.");
+        TEXT_FORMAT(p->command, "regent server rejoin %s %s --rebuild", c->cluster->name, p->subject);
+    }
+}
+
+static void add_step(const struct problem *p, struct text *detail)
+{
+    text_addf(detail, ". %s", p->next[0] != '\0' ? p->next : p->doing);
+    if (p->command[0] != '\0') text_addf(detail, " Run: %s", p->command);
+}
+
+static void find_errant(const struct report_cluster *c, uint8_t server, struct problem *p)
+{
+    const struct fsm_server *s = &c->cluster->servers[server];
+    if (s->state == SERVER_QUARANTINED) {
+        problem_is(p, PROBLEM_QUARANTINED, "%s is quarantined: %s.", s->name, PHRASE_SHOWN(s->reason));
+    } else {
+        problem_is(p, PROBLEM_QUARANTINED, "%s has errant transactions, which its master never had.", s->name);
+    }
+    if (outlook_reads_errant(c->state, c->cluster, c->view, server)) {
+        problem_doing(p, "Regent reads them%s, and neutralises them if they change no row.",
+                      c->cluster->paused ? " when the cluster is resumed" : "");
+        return;
+    }
+    problem_doing(p, KEPT_OUT);
+    problem_advise_rebuild(c, server, p);
+}
+
+static void find_returned(const struct report_cluster *c, uint8_t server, const struct outlook_return *r,
+                          struct problem *p)
+{
+    const char *role = fsm_server_has_overrun(&c->cluster->servers[server]) ? "which missed a failover"
+                                                                            : "the old master";
+    if (r->needs == RETURNING_NOTHING) {
+        problem_is(p, PROBLEM_OLD_MASTER, "%s, %s, is back and read-only.", p->subject, role);
+        problem_doing(p, "Regent makes it a replica%s.", c->cluster->paused ? " when the cluster is resumed" : "");
+        return;
+    }
+    problem_is(p, PROBLEM_OLD_MASTER, "%s, %s, cannot rejoin: %s.", p->subject, role, r->obstacle);
+    problem_doing(p, "Regent keeps it read-only and quarantined.");
+    if (r->needs == RETURNING_REBUILD) {
+        problem_advise_rebuild(c, server, p);
+    } else if (r->needs == RETURNING_DISCARD) {
+        problem_next(p, "Read those transactions before you decide whether to discard them.");
+        TEXT_FORMAT(p->command, "regent salvage show %llu", (unsigned long long)r->salvage);
+    } else if (r->needs == RETURNING_COMMAND) {
+        problem_next(p, "When the cause is corrected, let it rejoin.");
+        problem_offer_on_subject(p, "server rejoin", c->cluster);
+    } else {
+        problem_next(p, "Correct that; then it rejoins by itself.");
+    }
+}
+
+static void find_old_master(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
+{
+    const struct view_observation *o = observed_best(c->view, server);
+    struct outlook_return r;
+    if (o != NULL && !view_outcome_is_alive(o->outcome)) {
+        bool was_master = !fsm_server_has_overrun(&c->cluster->servers[server]);
+        problem_is(p, PROBLEM_OLD_MASTER, "%s%s is down. %s has taken over.", p->subject,
+                   was_master ? ", the old master," : "", name_of(c->cluster, c->cluster->master));
+        problem_advise_start(c, server, "makes it a replica", p);
+        add_step(p, detail);
+    } else if (outlook_of_return(c->state, c->cluster, c->view, server, &r)) {
+        find_returned(c, server, &r, p);
+        text_add(detail, "; ");
+        plan_report_returning(c->state, fsm_cluster_index(c->state, c->cluster), c->view, server, detail);
+        if (r.needs == RETURNING_REBUILD) text_add(detail, "; " SAVE_FIRST);
+    } else {
+        problem_is(p, PROBLEM_OLD_MASTER, "%s has not rejoined after the failover.", p->subject);
+        problem_doing(p, "Regent makes it a replica once it can read it, and finds it read-only.");
+        problem_next(p, "Keep applications away from it, and check it if that lasts.");
+        TEXT_FORMAT(p->command, "regent server show %s %s", c->cluster->name, p->subject);
+        add_step(p, detail);
+    }
+}
+
+static void find_other(const struct report_cluster *c, uint8_t server, struct problem *p)
+{
+    const struct fsm_server *s = &c->cluster->servers[server];
+    problem_is(p, PROBLEM_QUARANTINED, "%s is quarantined: %s.", s->name, PHRASE_SHOWN(s->reason));
+    problem_doing(p, KEPT_OUT);
+    if (s->identity[0] == '\0') { /* It was refused, so nothing is known against its data. */
+        problem_next(p, "Correct that, then register it again.");
+        TEXT_FORMAT(p->command, "regent server register %s %s", c->cluster->name, s->name);
+    } else if (phrase_has(s->reason, PHRASE_being_rebuilt) && !observed_has_agent(c, server)) {
+        problem_doing(p, "Regent takes it back when it replicates from the master, has its former server_id, and no "
+                         "table regent.fence.");
+        problem_next(p, "Finish its rebuild. The command prints the steps again.");
+        TEXT_FORMAT(p->command, "regent server rejoin %s %s --rebuild", c->cluster->name, s->name);
+    } else if (phrase_has(s->reason, PHRASE_leaves_data_out)) {
+        problem_next(p, "On %s remove the setting, then rebuild it, but " SAVE_FIRST ".", s->name);
+    } else {
+        problem_advise_rebuild(c, server, p);
+    }
+}
+
+const char *problem_of_quarantine(const struct report_cluster *c, uint8_t server, struct problem *p,
+                                  struct text *detail)
+{
+    const struct fsm_server *s = &c->cluster->servers[server];
+    if (!observed_is(c, DIAGNOSIS_PROMOTED) && errant_report(c->state, c->cluster, c->view, server, detail)) {
+        find_errant(c, server, p);
+        return s->state == SERVER_QUARANTINED ? "quarantined" : "attention";
+    }
+    if (s->state != SERVER_QUARANTINED) return NULL;
+    text_add(detail, PHRASE_SHOWN(s->reason));
+    if (fsm_server_is_replaced(s) && c->state->version >= 2) {
+        find_old_master(c, server, p, detail);
+        return "quarantined";
+    }
+    find_other(c, server, p);
+    if (!fsm_job_runs(&s->job)) add_step(p, detail);
+    return "quarantined";
+}

@@ -1,0 +1,116 @@
+/* Problems of a replica's IO and SQL threads: private.h. PURE. */
+#include <inttypes.h>
+
+#include "manager/ops/problems/private.h"
+#include "model/advice.h"
+#include "plan/evidence.h"
+
+#define KEEP_RELAY_LOG "Do not start or reset its replication now: its relay log may have the last copy of writes."
+
+/* True when all that the replica lacks is a master that answers. */
+static bool is_waiting(const struct report_cluster *c, const struct view_facts *f)
+{
+    const struct view_channel *ch = &f->channels[0];
+    if (f->channels_n == 0 || observed_master_answers(c)) return false;
+    if (ch->io != VIEW_IO_CONNECTING || !ch->applier || ch->sql_errno != 0 || !f->read_only) return false;
+    return evidence_channel_from(c->cluster, f, c->cluster->master) == ch;
+}
+
+/* NULL: both run. */
+static const char *judge_threads(const struct view_facts *f, struct text *text)
+{
+    const struct view_channel *ch = &f->channels[0];
+    if (f->channels_n == 0) {
+        text_add(text, "it has no channel");
+        return "stopped";
+    }
+    if (ch->sql_errno != 0 || ch->io_errno != 0) {
+        if (ch->sql_errno != 0) text_addf(text, "SQL thread stopped by error %" PRIu32, ch->sql_errno);
+        else text_addf(text, "IO thread has error %" PRIu32, ch->io_errno);
+        if (ch->error[0] != '\0') text_addf(text, ": %s", ch->error);
+        return "broken";
+    }
+    if (ch->io == VIEW_IO_NO || !ch->applier) {
+        text_addf(text, "%s thread stopped", ch->io != VIEW_IO_NO ? "SQL" : ch->applier ? "IO" : "IO and SQL");
+        return "stopped";
+    }
+    if (ch->io != VIEW_IO_CONNECTING) return NULL;
+    text_addf(text, "IO thread cannot connect to %s:%u", ch->source_host, ch->source_port);
+    return "broken";
+}
+
+const char *problem_of_threads(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
+{
+    const struct view_facts *f = report_facts(c->view, server);
+    if (is_waiting(c, f)) {
+        text_addf(detail, "it waits for its master %s", c->cluster->servers[c->cluster->master].name);
+        return "waiting";
+    }
+    const char *health = judge_threads(f, detail);
+    if (health != NULL) {
+        problem_is(p, PROBLEM_STOPPED, "%s does not replicate (%s).", p->subject, detail->base);
+        problem_doing(p, "Regent keeps watching it.");
+        problem_next(p, "If that lasts, look for the cause in the error log of %s.", p->subject);
+        return health;
+    }
+    if (f->read_only) return "ok";
+    text_add(detail, "accepts writes, but is not the master");
+    problem_is(p, PROBLEM_ATTENTION, "%s is writable, but is not the master.", p->subject);
+    problem_doing(p, "Regent cannot protect what is written there.");
+    problem_next(p, "Make %s read-only.", p->subject);
+    (void)TEXT_COPY(p->command, ADVICE(f, "SET GLOBAL ", ADVICE_READ_ONLY, " = 1;"));
+    return "writable";
+}
+
+static void advise(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text advice = TEXT_ON(buffer);
+    enum plan_stop stop = plan_report_stopped(c->state, fsm_cluster_index(c->state, c->cluster), c->view, server,
+                                              &advice);
+    if (advice.len == 0) return;
+    text_addf(detail, "; %s", buffer);
+    switch (stop) {
+    case PLAN_STOP_BY_HAND:
+        problem_doing(p, "Regent does not start it: it was stopped by hand, perhaps to keep its data.");
+        if (!observed_master_answers(c)) {
+            problem_next(p, KEEP_RELAY_LOG);
+            break;
+        }
+        problem_next(p, "When the reason for the stop is over, start replication on %s.", p->subject);
+        (void)TEXT_COPY(p->command, ADVICE(report_facts(c->view, server), "", ADVICE_START, ";"));
+        break;
+    case PLAN_STOP_AWAITS_MASTER:
+        problem_doing(p, "Regent leaves it as it is while it cannot read both it and the master.");
+        problem_next(p, KEEP_RELAY_LOG);
+        break;
+    case PLAN_STOP_IS_REPAIRED:
+        problem_doing(p, "%s.", buffer);
+        problem_next(p, "%s", "");
+        break;
+    case PLAN_STOP_OTHER:
+        problem_doing(p, "Regent has not been able to repair it.");
+        problem_next(p, "Look at %s: %s.", p->subject, buffer);
+        break;
+    }
+}
+
+const char *problem_of_replica(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
+{
+    const char *health = "applying";
+    if (plan_report_backlog(c->cluster, c->view, server, detail)) {
+        problem_is(p, PROBLEM_ATTENTION, "%s still applies what it received from the old master.", p->subject);
+        problem_doing(p, "Regent waits for that.");
+    } else {
+        health = problem_of_threads(c, server, p, detail);
+    }
+    if (text_equal(health, "ok")) {
+        const char *finding = diagnose_server(c->cluster, c->view, server);
+        if (finding == NULL) return health;
+        text_add(detail, finding);
+        problem_quote(p, PROBLEM_ATTENTION, finding);
+        health = "attention";
+    }
+    advise(c, server, p, detail);
+    return health;
+}

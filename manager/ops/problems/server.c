@@ -1,0 +1,236 @@
+/* The health of a server in one word, and its worst problem: private.h. PURE.
+ *
+ * Monitoring compares these words, so each has one meaning. */
+#include <inttypes.h>
+
+#include "fsm/verify.h"
+#include "manager/ops/maintenance.h"
+#include "manager/ops/problems/private.h"
+#include "plan/doubt.h"
+#include "plan/outside.h"
+#include "plan/promoted.h"
+#include "plan/servers.h"
+#include "plan/stop_device.h"
+
+enum { STANDING_MS = 10000 };
+
+/* Accounts that only a failover needs. */
+static bool add_refused_accounts(const struct report_cluster *c, uint8_t server, struct text *text)
+{
+    if (c->view == NULL || c->view->self >= VIEW_MANAGERS_MAX) return false;
+    const char *refused = c->view->managers[c->view->self].servers[server].accounts;
+    if (refused[0] == '\0') return false;
+    text_addf(text, "%s: a failover needs it; correct its group in %s on the managers, or the account on the servers"
+                    " (the managers' hosts log in with it, too)", refused, c->cluster->defaults_file);
+    return true;
+}
+
+/* Warns of an applier that runs but has executed nothing for STANDING_MS, though the server received more: a failover
+ * to it would wait. Such a server has no error. */
+static void add_idle_applier(const struct report_cluster *c, uint8_t server, struct text *text)
+{
+    const struct view_facts *f = report_facts(c->view, server);
+    if (server == c->cluster->master || f == NULL || f->channels_n != 1) return;
+    const struct view_channel *ch = &f->channels[0];
+    if (!ch->applier || ch->delay_s > 0 || f->held_up_ms < STANDING_MS) return;
+    text_addf(text, "it receives, but has executed nothing for %" PRId64 " s: a long transaction, or a lock that a "
+                    "session left open there (SHOW PROCESSLIST; its SQL thread: %s)", f->held_up_ms / 1000,
+              ch->doing[0] != '\0' ? ch->doing : "no state");
+}
+
+/* Of a server that does its work. */
+static bool add_findings(const struct report_cluster *c, uint8_t server, struct text *text)
+{
+    if (server == c->cluster->master && report_stranger(c, text)) return true;
+    if (report_refused_manager(c, server, text) || add_refused_accounts(c, server, text)) return true;
+    if (device_add_trouble(c->cluster, c->view, server, text)) return true;
+    add_idle_applier(c, server, text);
+    outside_add_trouble(report_facts(c->view, server), text);
+    outside_add_missing(c->cluster, c->view, server, text);
+    plan_report_events(c->cluster, c->view, server, text);
+    return text->len > 0;
+}
+
+static const char *judge_master(const struct report_cluster *c, const struct view_facts *facts, struct text *detail)
+{
+    if (facts->read_only) {
+        text_add(detail, "is master, but read-only");
+        return "read-only";
+    }
+    if (facts->commits.space_n > 0 || observed_is(c, DIAGNOSIS_UNUSABLE)) {
+        text_add(detail, facts->commits.space_n > 0 ? "its disk is full" : "its commits hang");
+        return "failing";
+    }
+    const char *finding = c->broken == NULL ? diagnose_server(c->cluster, c->view, c->cluster->master) : NULL;
+    if (finding == NULL) return "ok";
+    text_add(detail, finding);
+    return "attention";
+}
+
+static void find_new(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
+{
+    plan_report_waiting(c->state, fsm_cluster_index(c->state, c->cluster), c->view, server, detail);
+    if (detail->len == 0) {
+        text_add(detail, "declared, not registered yet: nothing is written to it");
+        problem_is(p, PROBLEM_ATTENTION, "%s is not registered yet.", p->subject);
+        problem_doing(p, "Regent examines it.");
+        return;
+    }
+    problem_quote(p, PROBLEM_ATTENTION, detail->base);
+    problem_doing(p, "Regent registers it when that is corrected.");
+    text_add(detail, "; it is waiting, and is registered when that is done");
+}
+
+/* For a health that was judged with a finding alone. */
+static const char *quoted(const char *health, struct problem *p, const struct text *finding)
+{
+    if (!text_equal(health, "ok")) problem_quote(p, PROBLEM_ATTENTION, finding->base);
+    return health;
+}
+
+static const char *judge(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
+{
+    const struct fsm_server *s = &c->cluster->servers[server];
+    const struct view_facts *facts = report_facts(c->view, server);
+    bool is_master = server == c->cluster->master;
+    const char *health = problem_of_quarantine(c, server, p, detail);
+    if (health != NULL) return health;
+    if (s->maintenance || (is_master && fsm_is_in_place(c->cluster))) return "maintenance";
+    if (problem_of_offline(c, server, p)) {
+        problem_describe(p, detail);
+        return "failing";
+    }
+    if (facts == NULL) return problem_of_unread(c, server, p, detail);
+    if (c->cluster->flavour == FLAVOUR_NDB) return quoted(report_sql_node_health(c, server, facts, detail), p, detail);
+    if (s->state == SERVER_NEW) {
+        find_new(c, server, p, detail);
+        return "new";
+    }
+    if (observed_is(c, DIAGNOSIS_PROMOTED) && !is_master) return promoted_health(c->cluster, c->view, server, detail);
+    health = is_master ? quoted(judge_master(c, facts, detail), p, detail) : problem_of_replica(c, server, p, detail);
+    if (!text_equal(health, "ok") || !add_findings(c, server, detail)) return health;
+    return quoted("attention", p, detail);
+}
+
+static void find_difference(const struct report_cluster *c, uint8_t server, struct problem *p)
+{
+    problem_is(p, PROBLEM_DIFFERS, "%s: its data differs from the master's, in %s.", p->subject,
+               fsm_difference_place(&c->cluster->servers[server].difference));
+    problem_doing(p, "Regent cannot tell which of the two is right.");
+    problem_next(p, "Look at the rows that differ before you repair them.");
+    problem_offer(p, "verify", c->cluster);
+}
+
+/* What is known against its data. True: it needs attention. */
+static bool judge_data(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
+{
+    const struct fsm_doubt *doubt = &c->cluster->servers[server].doubt;
+    bool is_first = detail->len == 0, is_replica = server != c->cluster->master;
+    bool is_doubted = report_add_doubt(c, server, detail);
+    bool has_remark = detail->len > 0;
+    bool differs = report_difference(c, server, detail);
+    bool is_fragile = report_add_durability(c, server, detail);
+    bool needs_attention = is_doubted || differs || is_fragile;
+    if (!is_first) return needs_attention;
+    if (differs && is_replica) {
+        find_difference(c, server, p);
+    } else if (is_doubted && is_replica && !is_fragile && !fsm_doubt_is_final(doubt) && doubt->text[0] == '\0') {
+        problem_is(p, PROBLEM_ATTENTION, "%s is in doubt after %s.", p->subject, fsm_doubt_cause_text(doubt));
+        problem_doing(p, "Regent compares it with the master before it promotes it or sends it readers.");
+    } else if (needs_attention) {
+        problem_quote(p, differs ? PROBLEM_DIFFERS : PROBLEM_ATTENTION, detail->base);
+    } else if (has_remark) {
+        problem_is(p, PROBLEM_NOT_COMPARED, "%s: %s.", p->subject, detail->base);
+        problem_doing(p, "Regent uses it as usual.");
+    }
+    return needs_attention;
+}
+
+/* An operator has the server, so no step is advised that would disturb the work. */
+static void find_maintenance(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text window = TEXT_ON(buffer);
+    const char *phase = report_window(c, server, &window);
+    text_addf(detail, "%s%s", detail->len > 0 ? "; " : "", buffer);
+    if (text_equal(phase, "returning")) {
+        if (p->code == PROBLEM_none || p->code == PROBLEM_NOT_COMPARED) problem_quote(p, PROBLEM_ATTENTION, buffer);
+        return;
+    }
+    problem_is(p, PROBLEM_MAINTENANCE, "%s is %s.", p->subject, buffer);
+    problem_doing(p, "Regent takes it back at that time.");
+    if (text_equal(phase, "preparing")) {
+        problem_next(p, "Wait until it is ready.");
+        return;
+    }
+    problem_next(p, "End the maintenance when the work is done.");
+    problem_offer_on_subject(p, "maintenance off", c->cluster);
+}
+
+/* A rebuild cures whatever else is wrong with the server. */
+static void find_rebuild(const struct report_cluster *c, uint8_t server, struct problem *p)
+{
+    const struct fsm_job *job = &c->cluster->servers[server].job;
+    if (job->kind != JOB_REBUILD || !fsm_job_runs(job)) return;
+    if (observed_has_agent(c, server)) {
+        problem_is(p, PROBLEM_REBUILDING, "%s is being rebuilt.", p->subject);
+        problem_doing(p, "Its agent replaces its data. Then it replicates again.");
+        return;
+    }
+    problem_is(p, PROBLEM_ATTENTION, "The rebuild of %s is interrupted.", p->subject);
+    problem_doing(p, "Regent waits for its agent.");
+    problem_next(p, "Check regent-agent on %s.", p->subject);
+}
+
+static const char *judge_staying(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
+{
+    const char *health = judge(c, server, p, detail);
+    bool needs_attention = judge_data(c, server, p, detail);
+    if (c->cluster->servers[server].window.phase != fsm_window_phase_none) {
+        find_maintenance(c, server, p, detail);
+        needs_attention = true;
+    }
+    find_rebuild(c, server, p);
+    return needs_attention && text_equal(health, "ok") ? "attention" : health;
+}
+
+/* Only what is seen: no plan will repair anything, and the planner's reports rest on the invariants. */
+static const char *judge_in_broken_cluster(const struct report_cluster *c, uint8_t server, struct problem *p,
+                                           struct text *detail)
+{
+    const struct fsm_server *s = &c->cluster->servers[server];
+    const struct view_facts *facts = report_facts(c->view, server);
+    if (s->state == SERVER_QUARANTINED) {
+        text_add(detail, PHRASE_SHOWN(s->reason));
+        return quoted("quarantined", p, detail);
+    }
+    if (s->maintenance) return "maintenance";
+    if (facts == NULL) return problem_of_unread(c, server, p, detail);
+    if (c->cluster->flavour == FLAVOUR_NDB) return quoted(report_sql_node_health(c, server, facts, detail), p, detail);
+    if (server != c->cluster->master) return problem_of_threads(c, server, p, detail);
+    return quoted(judge_master(c, facts, detail), p, detail);
+}
+
+const char *problem_of_server(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
+{
+    problem_clear(p, c->cluster->servers[server].name);
+    if (c->broken != NULL) {
+        const char *health = judge_in_broken_cluster(c, server, p, detail);
+        problem_doing(p, "Regent repairs nothing in this cluster.");
+        return health;
+    }
+    if (c->cluster->servers[server].leaving == 0) return judge_staying(c, server, p, detail);
+    servers_report_leaving(c->state, fsm_cluster_index(c->state, c->cluster), c->view, server, detail);
+    problem_is(p, PROBLEM_LEAVING, "%s %s.", p->subject, detail->base);
+    problem_doing(p, "Regent removes it as soon as that is safe.");
+    problem_next(p, "If that lasts, correct what it waits for.");
+    return "leaving";
+}
+
+const char *report_server_health(const struct report_cluster *c, uint8_t server, struct text *text)
+{
+    struct problem p;
+    const char *health = problem_of_server(c, server, &p, text);
+    text_mark_cut(text);
+    return health;
+}

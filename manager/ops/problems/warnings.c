@@ -1,0 +1,114 @@
+/* Problems that leave the state of a cluster and the health of a server as they are: private.h. */
+#include "manager/ops/problems/private.h"
+#include "plan/foresee.h"
+
+enum { DISK_FREE_PERCENT = 10, HOOK_S = 3600 };
+
+void problems_of_lag(const struct problem_search *s, const struct report_cluster *c, uint8_t server)
+{
+    const struct view_facts *f = report_facts(c->view, server);
+    struct problem p;
+    if (server == c->cluster->master || f == NULL || f->channels_n == 0 || c->cluster->flavour == FLAVOUR_NDB) return;
+    int64_t lag_ms = f->channels[0].lag_ms - (int64_t)f->channels[0].delay_s * 1000;
+    if (s->lag_max_ms == 0 || lag_ms <= s->lag_max_ms) return;
+    problem_clear(&p, c->cluster->servers[server].name);
+    problem_is(&p, PROBLEM_LAG, "%s is %lld s behind, so its readers get old data.", p.subject,
+               (long long)lag_ms / 1000);
+    problem_doing(&p, "Regent would let it catch up before it promotes it.");
+    problem_next(&p, "See what the SQL thread of %s does.", p.subject);
+    (void)TEXT_COPY(p.command, "SHOW PROCESSLIST;");
+    s->found(s->arg, &p);
+}
+
+void problems_of_disk(const struct problem_search *s, const struct report_cluster *c, uint8_t server)
+{
+    const struct host_view *host = c->input != NULL ? c->input->hosts[server] : NULL;
+    struct problem p;
+    if (host == NULL) return;
+    const struct host_gauges *g = &host->report.gauges;
+    if (g->free_bytes >= g->disk_bytes / 100 * DISK_FREE_PERCENT) return;
+    problem_clear(&p, c->cluster->servers[server].name);
+    problem_is(&p, PROBLEM_DISK_LOW, "%s has %llu MB left on the disk of its data, less than %d %%. Commits hang when "
+               "it is full.", p.subject, (unsigned long long)g->free_bytes / 1000000, DISK_FREE_PERCENT);
+    problem_doing(&p, "Regent frees no space by itself.");
+    problem_next(&p, "Add space, or delete files that are not the server's.");
+    s->found(s->arg, &p);
+}
+
+/* An open alarm stays until the forecast is known to be well within the budget, so that it does not flap. */
+static bool find_slow_failover(const struct problem_search *s, const struct report_cluster *c, struct problem *p)
+{
+    if (c->foresight == NULL || !c->foresight->is_possible) return false;
+    const struct forecast *f = &c->foresight->forecast;
+    uint32_t budget_ms = fsm_failover_budget_ms(c->cluster->failover_budget_ms);
+    bool is_near = (f->outage_ms >= 0 ? f->outage_ms : f->most_ms) > budget_ms / 4 * 3;
+    if (!f->is_over_budget && !(s->has_budget_alarm && is_near)) return false;
+    char buffer[REPORT_TEXT_SIZE];
+    struct text outage = TEXT_ON(buffer);
+    forecast_describe(c->cluster, f, &outage);
+    problem_is(p, PROBLEM_SLOW_FAILOVER, "A failover would be slow: failover_budget is %g s, and the expected outage "
+               "is %s.", budget_ms / 1000.0, buffer);
+    problem_doing(p, "Regent would wait for that, so that no write is lost.");
+    problem_next(p, "Pause batch jobs until %s has caught up.", c->cluster->servers[f->server].name);
+    return true;
+}
+
+uint64_t problems_count_quiet_events(const struct fsm_state *state)
+{
+    uint64_t n = state->events_n, first = fsm_events_first(state);
+    while (n > first && !text_equal(fsm_event_at(state, n - 1)->kind, "hook.failed")) n--;
+    return state->events_n - n;
+}
+
+/* A name that was not moved to the new master is an outage that no probe shows. */
+static bool find_failed_hook(const struct problem_search *s, const struct report_cluster *c, struct problem *p)
+{
+    const struct fsm_state *state = c->state;
+    if (c->input == NULL) return false;
+    for (uint64_t n = state->events_n - s->quiet_events_n, first = fsm_events_first(state); n > first; n--) {
+        const struct fsm_event *e = fsm_event_at(state, n - 1);
+        if (c->input->wall.us - e->time.us > HOOK_S * INT64_C(1000000)) return false;
+        if (!text_equal(e->kind, "hook.failed") || !text_equal(e->cluster, c->cluster->name)) continue;
+        if (text_equal(EVENT_FIELD(e, "point"), "alarm")) continue; /* That alarm would fail too, and be the next. */
+        problem_is(p, PROBLEM_HOOK, "A hook has failed within the last hour: %s.", PHRASE_SHOWN(e->text));
+        problem_doing(p, "Regent does not repeat that run.");
+        problem_next(p, "Check whether its work is still to be done, and do it by hand.");
+        return true;
+    }
+    return false;
+}
+
+/* No operator waits for the result of a scheduled run. Differences are problems of their servers. */
+static bool find_failed_verification(const struct fsm_cluster *cluster, struct problem *p)
+{
+    const struct fsm_verify *v = &cluster->verify;
+    if (!v->is_scheduled || v->state != VERIFY_FAILED || cluster->verify_spec.every_ms == 0) return false;
+    problem_is(p, PROBLEM_VERIFY, "The scheduled verification has failed: %s.", PHRASE_SHOWN(v->text));
+    problem_doing(p, "Regent tries again at the next scheduled time.");
+    problem_next(p, "Correct the cause, then compare the data again.");
+    problem_offer(p, "verify", cluster);
+    return true;
+}
+
+static bool find_expiring_passwords(const struct report_cluster *c, struct problem *p)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text servers = TEXT_ON(buffer);
+    if (!report_expiring_passwords(c, &servers)) return false;
+    problem_is(p, PROBLEM_PASSWORD, "%s: passwords of Regent will expire (default_password_lifetime, or the account's "
+               "own).", buffer);
+    problem_doing(p, "Regent cannot fail over from that day on.");
+    problem_next(p, "On %s: ALTER USER ... PASSWORD EXPIRE NEVER for each account in %s.",
+                 c->cluster->flavour == FLAVOUR_NDB ? "each SQL node" : "the master", c->cluster->defaults_file);
+    return true;
+}
+
+void problems_of_warnings(const struct problem_search *s, const struct report_cluster *c)
+{
+    struct problem p;
+    problem_clear(&p, "");
+    if (find_expiring_passwords(c, &p)) s->found(s->arg, &p);
+    if (find_failed_hook(s, c, &p)) s->found(s->arg, &p);
+    if (find_slow_failover(s, c, &p)) s->found(s->arg, &p);
+    if (find_failed_verification(c->cluster, &p)) s->found(s->arg, &p);
+}

@@ -1,0 +1,320 @@
+/* What an operator reads in each situation, and the alarms that it raises: tests/golden/problems.txt. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "cmd/regent/render/render_agent.c"
+#include "cmd/regent/render/render_status.c"
+#include "cmd/regent/render/render_text.c"
+#include "fsm/version.h"
+#include "manager/alarms/causes.h"
+#include "manager/ops/seen.h"
+#include "tests/unit/handmade.h"
+
+enum { DB1, DB2, DB3, DB4 };
+
+static struct handmade *h;
+static struct fsm_cluster *shop;
+static struct host_view agent; /* Of db4. */
+
+static bool give_input(void *ctx, uint8_t cluster, struct plan_input *out, const char **next)
+{
+    bool is_given = handmade_input(ctx, cluster, out, next);
+    out->hosts[DB4] = agent.report.version[0] != '\0' ? &agent : NULL;
+    return is_given;
+}
+
+static void set_up(void)
+{
+    h = handmade_new();
+    shop = &h->state.clusters[0];
+    agent = (struct host_view){0};
+    h->world.plan_input = give_input;
+    h->state.version = FSM_VERSION_CODES;
+    h->state.version_since = 2;
+    h->node.lag_max_ms = 60000;
+    h->node.peers_n = h->state.members_n = 3;
+    h->state.members_next = 4;
+    for (uint8_t i = 0; i < 3; i++) {
+        h->node.peers[i].id = i + 1u;
+        h->state.members[i] = (struct fsm_member){.id = i + 1u, .role = MEMBER_VOTER, .want = MEMBER_VOTER};
+        TEXT_COPY(h->state.members[i].name, h->node.members[i].name);
+        TEXT_COPY(h->state.members[i].address, h->node.members[i].address);
+    }
+}
+
+static void add_agent_of_db4(bool is_running)
+{
+    agent = (struct host_view){.is_connected = true,
+                               .report = {.version = "10.11.14-MariaDB", .is_running = is_running}};
+}
+
+static void quarantine_db4(const struct phrase_use *why)
+{
+    struct text reason = TEXT_ON(shop->servers[DB4].reason);
+    shop->servers[DB4].state = SERVER_QUARANTINED;
+    phrase_add(&reason, h->state.version, why);
+}
+
+static void master_down(void)
+{
+    handmade_fails(h, DB1, VIEW_REFUSED);
+    for (uint8_t i = DB2; i <= DB4; i++) {
+        HANDMADE_FACTS(h, i, (f->channels[0].io = VIEW_IO_CONNECTING, f->channels[0].io_errno = 2003));
+    }
+}
+
+static void master_and_semi_sync_replica_down(void)
+{
+    master_down();
+    handmade_fails(h, DB2, VIEW_REFUSED);
+}
+
+static void old_master(void)
+{
+    quarantine_db4(PHRASE_OF(replaced, "db1", "1"));
+    handmade_fails(h, DB4, VIEW_REFUSED);
+}
+
+static void old_master_with_agent(void)
+{
+    old_master();
+    add_agent_of_db4(false);
+}
+
+static void old_master_does_not_start(void)
+{
+    old_master_with_agent();
+    shop->servers[DB4].job = (struct fsm_job){.id = 90, .token = 91, .kind = JOB_START, .step = JOB_STEP_RUN,
+                                              .state = PLAN_STATE_FAILED, .tries_n = 1, .failures_n = 1};
+}
+
+static void paused(void)
+{
+    shop->paused = true;
+    handmade_event(h, 119, "shop", "");
+    TEXT_COPY(h->state.events[0].kind, "cluster.paused");
+    TEXT_COPY(h->state.events[0].by, "alice");
+}
+
+/* The agent starts nothing then, so there is something to do. */
+static void paused_and_old_master_with_agent(void)
+{
+    paused();
+    old_master_with_agent();
+}
+
+static void paused_and_master_down(void)
+{
+    paused();
+    master_down();
+}
+
+/* It may have been replaced already, so no failover is advised. */
+static void recovered_and_master_down(void)
+{
+    paused_and_master_down();
+    struct text t = TEXT_ON(h->state.events[0].text);
+    PHRASE_ADD(&t, h->state.version, paused_by_recovery, "shop");
+}
+
+static void manager_down(void)
+{
+    h->node.peers[2].contact_ms = 9000;
+    h->view.managers[2].heard = false;
+}
+
+static void no_quorum(void)
+{
+    manager_down();
+    h->node.peers[1].contact_ms = 9000;
+    h->view.managers[1].heard = h->node.established = false;
+    h->node.leader_id = 0;
+    add_agent_of_db4(true);
+    agent.is_connected = false;
+}
+
+static void no_quorum_and_master_down(void)
+{
+    no_quorum();
+    master_down();
+}
+
+static void stalled(void)
+{
+    shop->durability = DURABILITY_LOSSLESS;
+    handmade_fails(h, DB2, VIEW_REFUSED);
+    HANDMADE_FACTS(h, DB1, (f->wait_sessions = 3, f->source_clients = 0, f->stalled_ms = 2000));
+}
+
+static void brake(void)
+{
+    shop->is_braked = true;
+}
+
+static void quarantined(void)
+{
+    quarantine_db4(PHRASE_OF(errant));
+}
+
+/* A rebuild would have no donor, and could destroy the last copy. */
+static void quarantined_and_master_down(void)
+{
+    quarantine_db4(PHRASE_OF(relay_log_unsaved));
+    master_down();
+}
+
+static void quarantined_with_agent(void)
+{
+    quarantined();
+    add_agent_of_db4(true);
+}
+
+static void rebuilding(void)
+{
+    quarantine_db4(PHRASE_OF(being_rebuilt));
+    add_agent_of_db4(false);
+    shop->servers[DB4].job = (struct fsm_job){.id = 90, .token = 91, .kind = JOB_REBUILD, .step = JOB_STEP_SWAP,
+                                              .state = PLAN_STATE_RUNNING, .tries_n = 1, .server_id = 14};
+}
+
+static void disk_full(void)
+{
+    HANDMADE_FACTS(h, DB1, (f->commits.space_n = f->commits.pending_n = 1));
+}
+
+static void disk_low_and_lag(void)
+{
+    add_agent_of_db4(true);
+    agent.report.gauges.disk_bytes = 1000000000;
+    agent.report.gauges.free_bytes = 20000000;
+    HANDMADE_FACTS(h, DB3, f->channels[0].lag_ms = 90000);
+}
+
+static void certificate(void)
+{
+    h->node.hellos_n = 1;
+    h->node.hellos[0] = (struct hello){.manager_id = 2, .not_after_s = HANDMADE_TIME / 1000000 + 6 * 86400};
+}
+
+static void stopped(void)
+{
+    HANDMADE_FACTS(h, DB3, (f->channels[0].io = VIEW_IO_NO, f->channels[0].applier = false));
+}
+
+/* START SLAVE would discard what it has not executed. */
+static void stopped_and_master_down(void)
+{
+    master_down();
+    stopped();
+    HANDMADE_FACTS(h, DB3, (f->channels[0].io_errno = 0, TEXT_COPY(f->channels[0].received, "0-11-1240")));
+}
+
+static void stopped_on_error(void)
+{
+    HANDMADE_FACTS(h, DB3, (f->channels[0].applier = false, f->channels[0].sql_errno = 1062,
+                            TEXT_COPY(f->channels[0].error, "Duplicate entry '1' for key 'PRIMARY'")));
+}
+
+static void print_alarm(void *out, const struct alarm *alarm)
+{
+    json_t *json = alarm_json(alarm);
+    fprintf(out, "alarm %s: %s\n", field(json, "id"), field(json, "title"));
+    json_decref(json);
+}
+
+static json_t *ask_status(void)
+{
+    static struct fsm_command unused;
+    const struct client_request request = {.op = CLIENT_STATUS, .stale_ok = true};
+    struct client_answer answer;
+    uint64_t next;
+    assert_int_equal(answer_request(&h->world, &request, &unused, &answer, &next), ANSWER_NOW);
+    json_t *status = json_loads(answer.json, 0, NULL);
+    client_answer_fini(&answer);
+    return status;
+}
+
+static void show(FILE *out, const char *name, void (*bend)(void))
+{
+    const struct causes causes = {.lag_ms = 60000, .found = print_alarm, .arg = out};
+    struct seen seen;
+    set_up();
+    bend();
+    fprintf(out, "==== %s\n", name);
+    json_t *status = ask_status();
+    render_status(&(struct style){.out = out}, status);
+    json_decref(status);
+    seen_fill(&h->world, shop, &seen);
+    if (h->node.established) (void)causes_of_cluster(&causes, &seen.report);
+    causes_of_group(&causes, &h->world);
+    free(h);
+}
+
+static void situations(void **unused)
+{
+#define ROW(bend) {#bend, bend}
+    static const struct {
+        const char *name;
+        void (*bend)(void);
+    } rows[] = {
+        ROW(master_down), ROW(master_and_semi_sync_replica_down),
+        ROW(old_master), ROW(old_master_with_agent), ROW(old_master_does_not_start),
+        ROW(paused_and_old_master_with_agent), ROW(paused_and_master_down), ROW(recovered_and_master_down),
+        ROW(manager_down), ROW(no_quorum), ROW(no_quorum_and_master_down), ROW(certificate),
+        ROW(stalled), ROW(brake), ROW(disk_full), ROW(disk_low_and_lag),
+        ROW(quarantined), ROW(quarantined_with_agent), ROW(quarantined_and_master_down), ROW(rebuilding),
+        ROW(stopped), ROW(stopped_and_master_down), ROW(stopped_on_error),
+    };
+    char *text;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+    (void)unused;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) show(out, rows[i].name, rows[i].bend);
+    fclose(out);
+    assert_true(golden_equal("tests/golden/problems.txt", text));
+    free(text);
+}
+
+static void older_managers_send_only_reasons(void **unused)
+{
+    char *text;
+    size_t size;
+    const struct style style = {.out = open_memstream(&text, &size)};
+    (void)unused;
+    set_up();
+    stopped();
+    brake();
+    json_t *status = ask_status();
+    assert_int_equal(json_object_del(find_named(status, "clusters", "shop"), "problems"), 0);
+    render_status(&style, status);
+    fclose(style.out);
+    assert_non_null(strstr(text, "\n  db3: stopped: IO and SQL thread stopped"));
+    assert_non_null(strstr(text, "failover: not possible now: "));
+    json_decref(status);
+    free(text);
+    free(h);
+}
+
+static void cut_text_is_marked(void **unused)
+{
+    char text[8];
+    (void)unused;
+    TEXT_COPY_MARKED(text, "1234567");
+    assert_string_equal(text, "1234567");
+    TEXT_COPY_MARKED(text, "12345678");
+    assert_string_equal(text, "1234...");
+    TEXT_COPY_MARKED(text, "caf\xc3\xa9 noir");
+    assert_string_equal(text, "caf...");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(situations), cmocka_unit_test(older_managers_send_only_reasons),
+                                       cmocka_unit_test(cut_text_is_marked)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
