@@ -6,7 +6,7 @@ from typing import Any
 import jsonschema
 import yaml
 from jepsen.stage import outside
-from jepsen.stage.cluster import ROOT
+from jepsen.stage.scene import ROOT
 from jepsen.stage.managers import Manager
 
 
