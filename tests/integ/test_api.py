@@ -14,9 +14,8 @@ from checked_api import Api, faults
 from host_add_socket import HostAddSocket
 from jepsen.nemesis.faults import Stage
 from jepsen.stage import packaged, pki
-from jepsen.stage.cluster import ROOT
 from jepsen.stage.managers import Group
-from jepsen.stage.scene import binary, wait_for
+from jepsen.stage.scene import ROOT, binary, wait_for
 from talk import FORWARDED, Talk
 
 OPENAPI_SCHEMA = "/usr/share/openapi-specification/schemas/v3.0/schema.*"  # JSON in Debian 12, YAML in 13.

@@ -4,7 +4,7 @@ import os
 import shutil
 import subprocess
 
-from jepsen.stage.cluster import ROOT
+from jepsen.stage.scene import ROOT
 from jepsen.stage.outside import token_of
 
 WEB = os.path.join(ROOT, "web")
