@@ -50,7 +50,8 @@ static void add_state(struct result *r, json_t *cluster)
     else if (json_is_object(failover) && !flag_at(failover, "possible"))
         TEXT_FORMAT(what, "no failover is possible: %s", text_at(failover, "reason"));
     else return;
-    add(r, takes_writes ? LEVEL_WARNING : LEVEL_CRITICAL, name, what);
+    /* A newer manager names each outage as a problem. What is left here is planned, such as a switchover. */
+    add(r, is_older && !takes_writes ? LEVEL_CRITICAL : LEVEL_WARNING, name, what);
 }
 
 static void judge(struct result *r, json_t *status)

@@ -295,6 +295,7 @@ def problems(*severities: str) -> dict[str, Any]:
     (problems("warning"), problems("critical", "warning"), 2, "CRITICAL - shop: a/b is critical (and 2 more)"),
     ({}, {"state": "degraded", "text": "db3 is down"}, 1, "WARNING - shop: degraded: db3 is down"),
     ({}, {"state": "no_master", "text": "db1 is down"}, 2, "CRITICAL - shop: no_master: db1 is down"),
+    ({}, problems("info") | {"state": "failing_over", "text": "planned"}, 1, "WARNING - shop: failing_over: planned"),
     ({}, problems("info") | {"brakes": [{"text": "braked"}]}, 1, "WARNING - shop: braked"),
     ({}, {"failover": {"possible": False, "reason": "alone"}}, 1, "WARNING - shop: no failover is possible: alone"),
     ({"stale": True}, {}, 2, "CRITICAL - managers: no quorum, so no failover is possible"),
