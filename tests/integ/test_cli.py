@@ -284,6 +284,12 @@ def test_status_as_text_and_json(manager, tmp_path):
         assert regent("--connect", m.address, *words.split()).stdout.splitlines()[1].split() == row.split()
 
 
+def test_actions_have_the_current_names(manager: Any) -> None:
+    m = manager(lambda r: answer(OK, body={"actions": [{"command": "ack"}, {"command": "unheard-of"}]}))
+    rows = regent("--connect", m.address, "actions", "shop").stdout.splitlines()[1:]
+    assert [row.split() for row in rows] == [["brake", "release", "no"], ["unheard-of", "no"]]
+
+
 def problems(*severities: str) -> dict[str, Any]:
     return {"problems": [{"severity": severity, "what": f"a|b\nis {severity}"} for severity in severities]}
 

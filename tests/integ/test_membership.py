@@ -108,7 +108,7 @@ def test_who_does_not_get_in(group3, scene):
     assert [(t["id"], t["name"], t["address"]) for t in tokens] == [(5, "m4", "")], tokens
     assert answer["token"].split()[3] not in json.dumps(tokens)
     assert group.regent("token", "revoke", "m4")[1] == "the join token of m4 is revoked\n"
-    assert group.regent("token", "list")[1] == "No unused tokens.\n"
+    assert group.regent("token", "list")[1] == "No unused join tokens.\n"
     code, output = membership.join_fails(m4, path)
     assert code == 1 and "is not valid: it was replaced or revoked" in output, output
     code, _, said = group.regent("token", "revoke", "m4", check=False)
@@ -142,6 +142,7 @@ def test_who_does_not_get_in(group3, scene):
     group.regent("member", "promote", "m4", seconds=70)
     group.regent("member", "demote", "m4", seconds=70)
     assert membership.members(group)["m4"]["role"] == "standby"
+    assert "non-voter" in group.regent("member", "list")[1]
     assert group.regent("member", "transfer", "m4", check=False)[0] == 5
     group.regent("member", "remove", "m4", seconds=70)
     # Its id is never given again.

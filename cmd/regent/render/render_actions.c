@@ -1,6 +1,13 @@
 /* regent actions: what an operator could do with a cluster now. */
-#include "cmd/regent/commands.h"
+#include "cmd/regent/line/line.h"
 #include "cmd/regent/render/render.h"
+
+/* The answer keeps the older names of commands, for programs. */
+static const char *current_name(const char *words)
+{
+    const struct command *command = command_named(words);
+    return command != NULL && command->new_words != NULL ? command->new_words : words;
+}
 
 void render_actions(const struct style *s, json_t *answer)
 {
@@ -13,8 +20,8 @@ void render_actions(const struct style *s, json_t *answer)
         const char *possible = flag_at(action, "possible") ? "yes" : "no", *needs = field(action, "needs");
         if (needs[0] != '\0') possible = text_equal(needs, "discard") ? "with --discard" : "with --accept-loss";
         if (text_equal(needs, "anyway")) possible = "with --anyway";
-        const char *cells[] = {field(action, "command"), field(action, "server"), possible, field(action, "reason"),
-                               NULL};
+        const char *cells[] = {current_name(field(action, "command")), field(action, "server"), possible,
+                               field(action, "reason"), NULL};
         (void)table_line(table, NULL, cells);
     }
     table_print(s, table, 0);

@@ -142,7 +142,8 @@ void render_members(const struct style *s, json_t *members)
     json_array_foreach(list, i, m)
     {
         char role[64];
-        TEXT_FORMAT(role, "%s%s", !is_stale && flag_at(m, "leader") ? "leader" : field(m, "role"),
+        const char *own = text_equal(field(m, "role"), "standby") ? "non-voter" : field(m, "role");
+        TEXT_FORMAT(role, "%s%s", !is_stale && flag_at(m, "leader") ? "leader" : own,
                     json_is_false(json_object_get(m, "answers")) ? ", does not answer" : "");
         table_line(t, NULL, (const char *const[]){field(m, "id"), field(m, "name"), field(m, "address"), role,
                                                   cell_of(m, "match_index"), cell_of(m, "lag"),
@@ -163,7 +164,7 @@ void render_tokens(const struct style *s, json_t *members, const char *now)
     if (flag_at(members, "stale"))
         fprintf(s->out, "NO LEADER: this is the last state that %s knows.\n", field(members, "from"));
     if (json_array_size(list) == 0) {
-        fputs("No unused tokens.\n", s->out);
+        fputs("No unused join tokens.\n", s->out);
         return;
     }
     struct libscols_table *table = table_new(s, columns);
