@@ -68,7 +68,7 @@ void fsm_brake_describe(const struct fsm_cluster *cluster, enum fsm_brake brake,
     } else if (brake == BRAKE_FAILOVERS) {
         PHRASE_ADD(t, PHRASE_AS_SHOWN, brake_set, name);
     } else if (fsm_window_runs(&cluster->window)) {
-        text_addf(t, "no plan begins automatically, until its time is over or regent maintenance off %s", name);
+        text_addf(t, "no failover or repair begins, until its time is over or regent maintenance off %s", name);
     } else {
         text_addf(t, "the master is not replaced, until its time is over or regent maintenance off %s %s", name,
                   fsm_server_name(cluster, cluster->master));

@@ -12,19 +12,19 @@ enum { DIAGNOSE_REFUSED_MS = 20, DIAGNOSE_ALL_REFUSED_MS = 3 };
  * X(id, name, acts, what it means) -- 'acts': the verdict calls for a plan. BLOCKED and UNUSABLE do so only when
  * they last (plan/sick.h). */
 #define DIAGNOSIS_ROWS(X)                                                                                             \
-    X(NOT_ENROLLED, not-enrolled, false, "the cluster is declared, its servers are not yet understood")               \
-    X(PROMOTED, promoted-by-hand, false, "another server was promoted by hand, and waits for regent adopt")           \
+    X(NOT_ENROLLED, not-enrolled, false, "the cluster is declared, but its servers are not registered yet")           \
+    X(PROMOTED, promoted-by-hand, false, "another server was promoted by hand, and is not accepted yet")              \
     X(PAUSED, paused, false, "an operator paused the cluster")                                                        \
-    X(RESTARTED, restarted, true, "the master answers, but read-only: it restarted, or a failover has closed it")     \
+    X(RESTARTED, restarted, true, "the master answers, but is read-only after a restart or an unfinished failover")   \
     X(CLOSED, closed, false, "the master was made read-only by hand, not by a restart, so it is not replaced")        \
     X(BLOCKED, blocked, false, "commits wait, and no acknowledgement comes; the master is healthy")                   \
     X(UNUSABLE, unusable, false, "no commit ends on the master, and no acknowledgement is missing")                   \
-    X(ALARM, alarm, false, "the master answers, but not properly: alive, so it is not replaced")                      \
-    X(OK, ok, false, "a majority of the managers reads the master")                                                   \
+    X(ALARM, alarm, false, "the master answers, but only with errors: it is alive, so it is not replaced")            \
+    X(OK, ok, false, "the master is healthy: a majority of the managers reaches it")                                  \
     X(GONE, gone, true, "the master's process is gone")                                                               \
-    X(SILENT, silent, true, "the master answers no manager and sends nothing to any follower")                        \
+    X(SILENT, silent, true, "the master answers no manager and sends nothing to any replica")                         \
     X(MINORITY, minority-view, false, "fewer than a majority of the managers see the master fail")                    \
-    X(RECEIVERS_ALIVE, receivers-alive, false, "managers cannot reach the master, but followers still hear it")       \
+    X(RECEIVERS_ALIVE, receivers-alive, false, "managers cannot reach the master, but replicas still hear it")        \
     X(WAITING, waiting, false, "evidence against the master is not complete yet")                                     \
     X(BLIND, blind, false, "too few managers report to judge the master")
 

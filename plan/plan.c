@@ -123,7 +123,7 @@ static void begin(struct work *w)
         if (!work_backs_off(w, PLAN_FAILOVER)) failover_begin(w);
         if (d->acts && !w->update->propose) neutralise_retry(w);
     } else if (!plan_kind_begin(w)) {
-        WORK_WHY(w, "%s: %s", diagnosis_name(d->row), diagnosis_text(d->row));
+        WORK_WHY(w, "no action");
         sick_say_next(w);
     }
 }

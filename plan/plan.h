@@ -99,17 +99,17 @@ void plan_report_rebuild(const struct fsm_cluster *cluster, const struct view *v
 void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,
                            struct text *t);
 
-enum plan_stop {
-    PLAN_STOP_OTHER,         /* The text, if there is one, names the obstacle. */
-    PLAN_STOP_BY_HAND,       /* An operator may simply start it. */
-    PLAN_STOP_AWAITS_MASTER, /* A start could discard its relay log. */
-    PLAN_STOP_IS_REPAIRED,   /* Regent starts it. */
+enum replica_stop {
+    REPLICA_STOP_OTHER,         /* The text, if there is one, names the obstacle. */
+    REPLICA_STOP_BY_HAND,       /* An operator may simply start it. */
+    REPLICA_STOP_AWAITS_MASTER, /* A start could discard its relay log. */
+    REPLICA_STOP_IS_REPAIRED,   /* Regent starts it. */
 };
 
 /* Appends what Regent does about a stopped replica (plan/repair/kind_follow.c), or why it does nothing and what to do;
  * nothing when the replica is not stopped. By this manager's own view. */
-enum plan_stop plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view,
-                                   uint8_t server, struct text *t);
+enum replica_stop plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view,
+                                      uint8_t server, struct text *t);
 
 /* When the server still applies what it received from an earlier master, and can follow the present one only after
  * that: appends how far it is, and returns true. */

@@ -16,7 +16,7 @@ const char *report_sql_node_health(const struct report_cluster *c, uint8_t serve
         bool is_its = p->kind == PLAN_ENLIST && &c->state->clusters[p->cluster] == c->cluster && p->from == server;
         if (is_its && p->state != PLAN_STATE_RUNNING && (last == NULL || p->token > last->token)) last = p;
     }
-    text_add(text, "it is no member yet");
+    text_add(text, "it is not registered yet");
     if (last != NULL && last->state == PLAN_STATE_FAILED)
         text_addf(text, "; Regent retries: %s", PHRASE_SHOWN(last->reason));
     return "new";

@@ -72,7 +72,7 @@ bool report_stranger(const struct report_cluster *c, struct text *text)
     text_add(text, "a replica outside of the cluster acknowledges commits: ");
     add_readers(c, text);
     text_addf(text, ". A write may be on that one alone, so no lossless failover is possible. On that replica set "
-                    "%s to 0, also in its option file, and restart its receiver",
+                    "%s to 0, also in its option file, and restart its IO thread",
               words_for(master, WORD_REPLICA_ENABLED));
     return true;
 }

@@ -40,8 +40,8 @@ const char *report_window(const struct report_cluster *c, uint8_t server, struct
     }
     text_add(text, "in ");
     add_end(window, text);
-    if (is_whole) text_add(text, ": no failover and no repair begins; commits wait while their acker is stopped");
-    else if (is_in_place) text_add(text, ": no server takes writes while it is down; Regent opens it after a restart");
+    if (is_whole) text_add(text, ": no failover and no repair begins; commits wait for a stopped semi-sync replica");
+    else if (is_in_place) text_add(text, ": no writes while it is down; Regent makes it writable after a restart");
     else text_add(text, ": Regent does not change it and never chooses it");
     if (temporary_count(c->cluster, c->view, server) > 0) {
         text_add(text, "; but ");

@@ -106,17 +106,17 @@ static void propose(struct work *w, uint8_t acker, const char *cause)
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW, acker, w->cluster->master, cause);
     b->acker = cause == surplus || cause == stranger ? FSM_SERVER_NONE : acker;
     struct text evidence = TEXT_ON(b->evidence);
-    text_addf(&evidence, "%s: receives from %s up to %s, its semi-sync is %s\n%s: open, at %s, %u commits wait",
+    text_addf(&evidence, "%s: receives from %s up to %s, its semi-sync is %s\n%s: writable, at %s, %u commits wait",
               work_name(w, acker), work_name(w, b->to), f->channels[0].received, f->replica_on ? "on" : "off",
               work_name(w, b->to), m->binlog, m->wait_sessions);
     if (m->stalled_ms > 0) text_addf(&evidence, ", none acknowledged for %lld ms", (long long)m->stalled_ms);
     text_add(&evidence, "\n");
     if (cause == stranger) {
-        WORK_WHY(w, "%s is no acker and may acknowledge: it becomes a plain replica", work_name(w, acker));
+        WORK_WHY(w, "%s is no semi-sync replica and may acknowledge: it becomes a plain replica", work_name(w, acker));
         return;
     }
     if (cause == surplus) {
-        WORK_WHY(w, "enough others acknowledge for %s: %s leaves the ackers", work_name(w, b->to), work_name(w, acker));
+        WORK_WHY(w, "enough others acknowledge for %s: %s stops doing so", work_name(w, b->to), work_name(w, acker));
         return;
     }
     WORK_WHY(w, "%s follows %s and does not acknowledge: it is attached again", work_name(w, acker),
@@ -235,7 +235,7 @@ static bool describe_stopped_applier(const struct work *w, uint8_t server, struc
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
     if (!evidence_reached(w->cluster, w->in->view, server) || ch == NULL) return false;
     if (ch->applier || ch->io == VIEW_IO_NO) return false;
-    text_addf(t, "the applier of %s is stopped, so that its relay log grows, up to relay_log_space_limit, where it "
+    text_addf(t, "the SQL thread of %s is stopped, so that its relay log grows, up to relay_log_space_limit, where it "
                  "receives no more: ", work_name(w, server));
     if (ch->sql_errno != 0) text_addf(t, "correct the cause of error %u, then ", ch->sql_errno);
     text_addf(t, "START %s SQL_THREAD there", words_for(f, WORD_REPLICA));
@@ -260,7 +260,7 @@ static bool describe_late(const struct work *w, uint8_t server, struct text *t)
     }
     text_addf(t, "%s is attached, but has not received the waiting transactions: check it for a full disk, "
                  "relay_log_space_limit or a slow network", work_name(w, server));
-    if (ch->doing[0] != '\0') text_addf(t, " (its applier: %s)", ch->doing);
+    if (ch->doing[0] != '\0') text_addf(t, " (its SQL thread: %s)", ch->doing);
     return true;
 }
 
@@ -279,7 +279,7 @@ bool plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const s
     if (c->paused) {
         text_addf(t, "Regent helps when the cluster is resumed: regent cluster resume %s", c->name);
     } else if (there != 0 && fsm_set_count(there) < reign->k) {
-        text_addf(t, "each commit needs %u ackers: lower `ackers` in the cluster file, or bring back ",
+        text_addf(t, "each commit needs %u semi-sync replicas: lower `ackers` in the cluster file, or bring back ",
                   (unsigned)reign->k);
         work_names(t, c, awaited & ~there);
     } else if (there != 0) {
@@ -289,7 +289,7 @@ bool plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const s
         text_add(t, "writes resume when it is back: bring back ");
         work_names(t, c, awaited);
     } else {
-        text_addf(t, "no acker is listed: SET GLOBAL %s = 0 there",
+        text_addf(t, "no semi-sync replica is listed: SET GLOBAL %s = 0 there",
                   words_for(words_speaker(c, view, c->master), WORD_SOURCE_ENABLED));
     }
     return false;

@@ -473,7 +473,7 @@ bool plan_report_backlog(const struct fsm_cluster *c, const struct view *view, u
     return true;
 }
 
-static enum plan_stop describe_last(const struct work *w, uint8_t server, struct text *t)
+static enum replica_stop describe_last(const struct work *w, uint8_t server, struct text *t)
 {
     const struct fsm_plan *last = ended_before(w, server, UINT64_MAX);
     if (w->cluster->paused) {
@@ -481,15 +481,15 @@ static enum plan_stop describe_last(const struct work *w, uint8_t server, struct
     } else if (last != NULL && last->state != PLAN_STATE_FINISHED && last->epoch == w->cluster->epoch) {
         text_addf(t, "Regent tries again; plan %llu did not succeed: %s", (unsigned long long)last->token,
                   PHRASE_SHOWN(last->reason));
-        return PLAN_STOP_OTHER;
+        return REPLICA_STOP_OTHER;
     } else if (is_sole_reign(w)) {
         text_addf(t, "Regent makes it follow again while it reads %s open", work_name(w, w->cluster->master));
     } else {
         text_addf(t, "an earlier failover did not finish, so Regent does not start it: regent failover %s",
                   w->cluster->name);
-        return PLAN_STOP_OTHER;
+        return REPLICA_STOP_OTHER;
     }
-    return PLAN_STOP_IS_REPAIRED;
+    return REPLICA_STOP_IS_REPAIRED;
 }
 
 /* When both threads are stopped, START SLAVE discards the relay log (MariaDB, GTID mode). That is harmless only while
@@ -539,40 +539,40 @@ static bool is_safe_to_start(const struct work *w, uint8_t server)
     return (reign->ackers & ~(choose_reached(w) & ackers_intact(w))) == 0;
 }
 
-enum plan_stop plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view,
-                                   uint8_t server, struct text *t)
+enum replica_stop plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view,
+                                      uint8_t server, struct text *t)
 {
     const struct fsm_cluster *c = &state->clusters[cluster];
     struct plan_input in = {.state = state, .cluster = cluster, .view = view};
     struct work w = {.in = &in, .cluster = c};
-    if (c->epoch == 0 || c->plan != 0 || server >= c->servers_n || server == c->master) return PLAN_STOP_OTHER;
+    if (c->epoch == 0 || c->plan != 0 || server >= c->servers_n || server == c->master) return REPLICA_STOP_OTHER;
     const struct view_observation *o = evidence_best(c, view, server);
-    if (o == NULL || c->servers[server].state != SERVER_MEMBER) return PLAN_STOP_OTHER;
+    if (o == NULL || c->servers[server].state != SERVER_MEMBER) return REPLICA_STOP_OTHER;
     const struct view_channel *ch = only_channel(&o->facts);
     const char *advice = ch != NULL ? passing_applier_advice(&o->facts, ch) : NULL;
     if (advice != NULL) {
         text_add(t, advice);
-        return PLAN_STOP_OTHER;
+        return REPLICA_STOP_OTHER;
     }
     if (!is_amiss(&w, server, &o->facts)) {
         describe_without_backup(&w, &o->facts, t);
-        return PLAN_STOP_OTHER;
+        return REPLICA_STOP_OTHER;
     }
     if (!work_reads(&w, server) || (!work_reads(&w, c->master) && !is_safe_to_start(&w, server))) {
         describe_no_master(&w, t);
-        return PLAN_STOP_AWAITS_MASTER;
+        return REPLICA_STOP_AWAITS_MASTER;
     }
     /* The leader's own reading may be from before the server was stopped, or got its channel. */
     if (only_channel(facts_of(&w, server)) != NULL && !is_amiss(&w, server, facts_of(&w, server))) {
-        return PLAN_STOP_OTHER;
+        return REPLICA_STOP_OTHER;
     }
     const char *why = only_channel(facts_of(&w, server)) != NULL ? refusal(&w, server) : NULL;
     if (why != NULL) {
         text_add(t, why);
         stopped_add_warning(&w, server, t);
-        return why == advise_start(facts_of(&w, server)) ? PLAN_STOP_BY_HAND : PLAN_STOP_OTHER;
+        return why == advise_start(facts_of(&w, server)) ? REPLICA_STOP_BY_HAND : REPLICA_STOP_OTHER;
     }
     if (!has_backlog(c, &o->facts)) return describe_last(&w, server, t);
     text_addf(t, "Regent makes it follow %s when it has applied that", work_name(&w, c->master));
-    return PLAN_STOP_IS_REPAIRED;
+    return REPLICA_STOP_IS_REPAIRED;
 }

@@ -96,8 +96,8 @@ void forecast_describe(const struct fsm_cluster *cluster, const struct forecast 
 {
     static const char *const why_unknown[] = {
         [BASIS_MEASURED] = "the measured speed may not hold for them",
-        [BASIS_UNMEASURED] = "its applier was not seen at full speed lately",
-        [BASIS_STALLED] = "its applier is in a long transaction or waits for a lock",
+        [BASIS_UNMEASURED] = "its SQL thread was not seen at full speed lately",
+        [BASIS_STALLED] = "its SQL thread is in a long transaction or waits for a lock",
     };
     if (f->outage_ms >= 0 && f->outage_ms < SHORT_MS) {
         text_add(t, "under 1 s");

@@ -480,9 +480,9 @@ void diagnose(const struct fsm_cluster *cluster, const struct view *view, struct
 static const char *channel_trouble(const struct view_channel *ch)
 {
     if (ch == NULL) return "does not replicate from the master";
-    if (ch->io == VIEW_IO_NO) return "receiver stopped";
-    if (ch->io == VIEW_IO_CONNECTING) return "receiver cannot connect to the master";
-    if (!ch->applier) return ch->sql_errno != 0 ? "applier stopped on an error" : "applier stopped";
+    if (ch->io == VIEW_IO_NO) return "IO thread stopped";
+    if (ch->io == VIEW_IO_CONNECTING) return "IO thread cannot connect to the master";
+    if (!ch->applier) return ch->sql_errno != 0 ? "SQL thread stopped on an error" : "SQL thread stopped";
     if (!ch->gtid) return "replicates without GTID";
     return NULL;
 }
@@ -532,20 +532,22 @@ const char *diagnose_server(const struct fsm_cluster *cluster, const struct view
     const struct view_facts *facts = &best->facts;
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     if (!facts->read_only) return "writable, but not the master";
-    if (s->identity[0] != '\0' && !text_equal(s->identity, facts->identity)) return "not the server that was enrolled";
+    if (s->identity[0] != '\0' && !text_equal(s->identity, facts->identity)) return "not the registered server";
     const char *trouble = channel_trouble(evidence_feed(cluster, facts));
     if (trouble != NULL) return trouble;
     if (evidence_lacks_plugin(cluster, facts)) return EVIDENCE_NO_PLUGIN;
     bool is_acker = fsm_set_has(fsm_reign_awaited(cluster, reign), server);
-    if (is_acker && !facts->replica_on) return "an acker that does not acknowledge";
+    if (is_acker && !facts->replica_on) return "a semi-sync replica that does not acknowledge";
     if (!is_acker && facts->replica_enabled && cluster->plan == 0) { /* A plan may be about to make it one. */
-        return ADVICE_END_ACKS(facts, "may acknowledge, but is no acker: ", " IO_THREAD");
+        return ADVICE_END_ACKS(facts, "may acknowledge, but is no semi-sync replica: ", " IO_THREAD");
     }
     if (is_acker && facts->channels[0].delay_s > 0) {
-        return ADVICE(facts, "an acker that is a delayed replica, so a failover would wait for it: while its master "
+        return ADVICE(facts, "a semi-sync replica that is delayed, so a failover would wait for it: while its master "
                              "runs, ", ADVICE_CHANGE("DELAY = 0", ", "), " there");
     }
-    if (is_acker && facts->mysql.drops_relay_log) return "an acker with relay_log_recovery: " ADVICE_KEEP_RELAY_LOG;
+    if (is_acker && facts->mysql.drops_relay_log) {
+        return "a semi-sync replica with relay_log_recovery: " ADVICE_KEEP_RELAY_LOG;
+    }
     char filters[VIEW_FILTERS_SIZE];
     struct text t = TEXT_ON(filters);
     if (filter_list(cluster, server, facts, &t)) return "leaves data out by a replication filter or a skip setting";

@@ -49,10 +49,10 @@ static void add_manager(struct text *t, const struct fsm_cluster *cluster, const
     }
     if (o->outcome == VIEW_OK && o->facts.set) text_add(t, o->facts.read_only ? ", read-only" : ", writable");
     if (o->outcome == VIEW_OK && evidence_is_foreign(cluster, server, &o->facts)) {
-        text_add(t, ", another server than the one enrolled");
+        text_add(t, ", another server than the one registered");
     }
     if (o->outcome == VIEW_OK && o->facts.wait_sessions > 0) {
-        text_addf(t, ", %u commits wait, %u ackers", o->facts.wait_sessions, o->facts.source_clients);
+        text_addf(t, ", %u commits wait, %u semi-sync replicas", o->facts.wait_sessions, o->facts.source_clients);
         if (o->facts.stalled_ms > 0)
             text_addf(t, ", none acknowledged for %lld ms", (long long)o->facts.stalled_ms);
     }
@@ -66,13 +66,13 @@ static void add_manager(struct text *t, const struct fsm_cluster *cluster, const
 
 static void add_channel(struct text *t, const char *name, const struct view_channel *ch, int64_t age_ms)
 {
-    text_addf(t, "%s receiver: %s", name, io_text(ch->io));
+    text_addf(t, "%s IO thread: %s", name, io_text(ch->io));
     if (ch->io != VIEW_IO_YES && ch->io_errno != 0) text_addf(t, ", errno %u", ch->io_errno);
     if (ch->idle_ms >= 0) text_addf(t, ", idle %lld ms", (long long)ch->idle_ms);
     add_age(t, age_ms);
     text_add(t, "\n");
     if (ch->applier) return;
-    text_addf(t, "%s applier: stopped", name);
+    text_addf(t, "%s SQL thread: stopped", name);
     if (ch->sql_errno != 0) text_addf(t, ", errno %u", ch->sql_errno);
     text_add(t, " (no reason to replace the master)\n");
 }
@@ -130,13 +130,13 @@ static const char *change_of_row(enum diagnosis_row row)
         return "a majority of the managers reads it writable; a replica that is ahead of it, settings that are not "
                "durable, or the third restart in ten minutes call for a failover";
     case DIAGNOSIS_BLOCKED:
-        return "an acker attaches to the master, a commit is acknowledged, or the waiting commits end";
+        return "a semi-sync replica attaches to the master, a commit is acknowledged, or the waiting commits end";
     case DIAGNOSIS_UNUSABLE:
         return "a commit ends on the master: space was freed on its disk, the disk works again, or the lock is gone";
-    case DIAGNOSIS_ALARM: return "the alarm is cured (account, connection limit), or the master stops answering";
-    case DIAGNOSIS_GONE: return "one reachable follower still connected to the master, or an answer to a majority";
-    case DIAGNOSIS_SILENT: return "an event or heartbeat at one reachable follower, or an answer to a majority";
-    case DIAGNOSIS_RECEIVERS_ALIVE: return "all reachable followers lose the master, or hear nothing for the timeout";
+    case DIAGNOSIS_ALARM: return "the error is corrected (account, connection limit), or the master stops answering";
+    case DIAGNOSIS_GONE: return "a replica is connected to the master, or a majority of the managers reaches it";
+    case DIAGNOSIS_SILENT: return "a replica hears from the master, or a majority of the managers reaches it";
+    case DIAGNOSIS_RECEIVERS_ALIVE: return "all reachable replicas lose the master, or hear nothing for the timeout";
     case DIAGNOSIS_BLIND: return "a majority of the managers reports on the master";
     case DIAGNOSIS_OK:
     case DIAGNOSIS_CLOSED:
@@ -157,17 +157,17 @@ void diagnosis_change(const struct fsm_cluster *cluster, const struct view *view
     } else if (text != NULL) {
         text_add(t, text);
     } else if (row == DIAGNOSIS_CLOSED) {
-        text_addf(t, "an operator opens it again (SET GLOBAL read_only = 0), or replaces it: regent failover %s",
+        text_addf(t, "an operator makes it writable (SET GLOBAL read_only = 0), or replaces it: regent failover %s",
                   cluster->name);
     } else if (row == DIAGNOSIS_PROMOTED) {
         promoted_report_change(cluster, view, t);
     } else if (row == DIAGNOSIS_WAITING) {
-        text_addf(t, "two refusals %u ms apart at %u managers, or no answer for %u ms; and a readable follower that "
-                     "has lost the master", cluster->refused_ms != 0 ? cluster->refused_ms : DIAGNOSE_REFUSED_MS,
-                  evidence_majority(view), cluster->timeout_ms);
+        text_addf(t, "%u managers are refused twice, %u ms apart, or get no answer for %u ms; and a replica confirms "
+                     "that it has lost the master", evidence_majority(view),
+                  cluster->refused_ms != 0 ? cluster->refused_ms : DIAGNOSE_REFUSED_MS, cluster->timeout_ms);
     } else {
-        text_addf(t, "%u of %u managers refused twice or without an answer for %u ms, and no reachable follower that "
-                     "still hears the master", evidence_majority(view), view->managers_n, cluster->timeout_ms);
+        text_addf(t, "%u of %u managers are refused by the master or cannot reach it for %u ms, and no replica still "
+                     "hears it", evidence_majority(view), view->managers_n, cluster->timeout_ms);
     }
 }
 

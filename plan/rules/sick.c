@@ -150,8 +150,8 @@ void sick_add_outlook(const struct fsm_cluster *cluster, const struct view *view
     } else if (unit_prevents_fence(cluster, reign)) {
         unit_add_advice(cluster, t);
     } else if (lacks_fence(cluster)) {
-        text_addf(t, "it cannot be closed, and no acker can fence it: repair its disk, or stop its host, then regent "
-                     "failover %s --accept-loss", cluster->name);
+        text_addf(t, "it cannot be made read-only, and no replica can fence it: repair its disk, or stop its host, "
+                     "then regent failover %s --accept-loss", cluster->name);
     } else {
         const struct view_commits *c = &o->facts.commits;
         text_addf(t, "a failover is due when %u managers have seen a commit hang for %lld s (detect.write_timeout, "
@@ -167,7 +167,7 @@ static void add_blocked_outlook(const struct work *w, struct text *t)
                      "(detect.write_timeout)", fsm_write_timeout_ms(w->cluster->write_timeout_ms) / 1000);
         return;
     }
-    text_add(t, "after 2 s another replica becomes its acker; if none can, ");
+    text_add(t, "after 2 s another replica acknowledges its commits; if none can, ");
     if (w->cluster->durability == DURABILITY_LOSSLESS) text_add(t, "commits wait");
     else text_add(t, w->cluster->acks_n > 1 ? "it continues with fewer" : "it continues without one");
 }
@@ -177,7 +177,6 @@ void sick_say_next(struct work *w)
     enum diagnosis_row row = w->update->diagnosis.row;
     if (w->in->state->version < 2 || (row != DIAGNOSIS_UNUSABLE && row != DIAGNOSIS_BLOCKED)) return;
     struct text why = work_why(w);
-    text_addf(&why, "%s: %s; ", diagnosis_name(row), diagnosis_text(row));
     if (row == DIAGNOSIS_UNUSABLE) sick_add_outlook(w->cluster, w->in->view, &why);
     else add_blocked_outlook(w, &why);
     work_look_again(w); /* No event reports that the time is over. */

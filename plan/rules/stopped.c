@@ -210,8 +210,8 @@ void stopped_add_ackers(const struct work *w, struct text *t)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(choose_ackers(w->cluster), i) || !stopped_by_hand(w, i)) continue;
-        text_addf(t, "%s: stopped by hand, but an acker: its relay log has acknowledged writes, and is executed\n",
-                  work_name(w, i));
+        text_addf(t, "%s: stopped by hand, but a semi-sync replica: its relay log has acknowledged writes, and "
+                     "is executed\n", work_name(w, i));
     }
 }
 
@@ -220,13 +220,13 @@ void stopped_add_warning(const struct work *w, uint8_t server, struct text *t)
     const struct fsm_cluster *c = w->cluster;
     if (!stopped_by_hand(w, server)) return;
     if (!stopped_is_spared(w, server)) {
-        text_add(t, "; until another replica replaces it as acker, a failover would execute its relay log");
+        text_add(t, "; until another replica replaces it as semi-sync replica, a failover would execute its relay log");
         return;
     }
     uint8_t to = choose_candidate(w, c->backup, choose_reached(w));
     if (to == FSM_SERVER_NONE || c->durability == DURABILITY_ASYNC) return;
     if (facts_of(w, server)->channels[0].delay_s > 0) return; /* It would be no acker if it ran. */
     if (choose_acker(w, to, 0) != FSM_SERVER_NONE && !ackers_are_too_few(w, to, 0)) return;
-    text_addf(t, "; it is the only possible acker of the successor %s, so until then %s", work_name(w, to),
-              c->durability == DURABILITY_LOSSLESS ? "no failover is possible" : "that one would open unprotected");
+    text_addf(t, "; it is the only possible semi-sync replica of the successor %s, so until then %s", work_name(w, to),
+              c->durability == DURABILITY_LOSSLESS ? "no failover is possible" : "that one would be unprotected");
 }

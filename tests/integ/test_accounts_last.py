@@ -74,7 +74,8 @@ def test_a_password_lifetime(scene):
     probe, own = findings(cluster, group, "password lifetime")
     wait_for("the alarm is raised", 60, has_alarm, 0.2)
     cluster.master.type(probe["sql"])
-    group.wait_cluster(lambda c: any(a.startswith("db3: passwords") for a in c["advice"]), "db3 alone is named", 60)
+    group.wait_cluster(lambda c: any(p["what"].startswith("db3: passwords") for p in c["problems"]),
+                       "db3 alone is named", 60)
     cluster.master.type(own["sql"])
     wait_for("the alarm is resolved", 60, lambda: not has_alarm(), 0.2)
 

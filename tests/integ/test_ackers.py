@@ -180,8 +180,8 @@ def fail_over_after_ack(stage, master):
     assert [brake["name"] for brake in stage.group.status_now()["brakes"]] == ["too-many-failovers"]
     master.kill()
     wait_for("the brake refuses the failover", 30, refusals)
-    for command in ("status", "explain"):
-        assert "regent ack shop" in stage.group.regent(command, "shop")[1]
+    assert "regent failover shop" in stage.group.regent("status")[1]
+    assert "regent brake release shop" in stage.group.regent("explain", "shop")[1]
     assert not stage.cluster.writable()
     assert "is released" in stage.group.regent("ack", "shop")[1]
     stage.write(20)

@@ -169,7 +169,8 @@ def test_the_page(scene, monkeypatch):
     assert "regent cluster confirm shop" in reader.type("cluster add")
     os.rename(reader.credentials, "away.cnf")  # As on other hosts: the failover needs the managers' copies.
     status = group.wait_cluster(lambda c: c["lossless"] and c["failover"], "it is lossless", 40)
-    assert status["state"] == "degraded" and "on command only" in status["text"] and not status["failover"]["possible"]
+    assert status["state"] == "degraded" and "only on your command" in status["text"]
+    assert not status["failover"]["possible"]
     assert_settings_are_kept(stage)
     for server in cluster.servers:
         server.append_option(OPTIONS[scene.flavour].replace("replica", "slave"))  # The stage renames it by version.

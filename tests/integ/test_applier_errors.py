@@ -50,7 +50,7 @@ def test_advice_for_appliers_that_the_data_stopped(scene):
     stage.fault("kill")
     advice = master.dialect.worded("correct the cause, then START SLAVE SQL_THREAD there")
     wait_for("status says why nobody takes over, and what to do", 15,
-             lambda: "db1 must be replaced" in stage.group.regent("status")[1]
+             lambda: "db1 must be replaced" in stage.group.regent("explain", "shop")[1]
              and advice in stage.group.regent("status")[1])
     for replica in replicas:
         replica.force("DELETE FROM shop.t WHERE id = 1", logged=False)

@@ -59,7 +59,8 @@ def test_a_master_in_offline_mode_takes_no_writes(scene, probe):
     stage.group.add_cluster(stage.cluster.file())
     stage.group.wait_ok(master.name, 40)
     master.sql("SET GLOBAL offline_mode = ON")
-    for command in (["status"], ["alarm", "list"]):
-        wait_said(stage, "no_master: offline_mode is ON", *command)
+    wait_said(stage, "CRITICAL  offline_mode is ON", "status")
+    wait_said(stage, "no_writes shop: offline_mode is ON", "alarm", "list")
+    assert stage.group.status_now()["state"] == "no_master"
     master.sql("SET GLOBAL offline_mode = OFF")
     assert stage.group.wait_ok(master.name, 60)["epoch"] == 1

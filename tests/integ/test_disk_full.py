@@ -43,7 +43,7 @@ def test_full_disk_of_the_master_is_reported(scene, small_disk):
     stage.set_up()
     fill(small_disk + "/filler")
     threading.Thread(target=write, args=(master,), daemon=True).start()
-    why = {"mariadb": "disk is full", "mysql": "check its disk and its error log"}[scene.flavour]
+    why = {"mariadb": "disk is full", "mysql": "Check its disk and its error log"}[scene.flavour]
     status = stage.group.wait_cluster(lambda c: c["state"] == "unusable" and why in c["text"],
                                       "the master is unusable, and why", 10)
     assert "db1" in status["text"]

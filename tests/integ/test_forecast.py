@@ -47,7 +47,7 @@ def test_backlog_over_the_budget_alarms_and_throttles(scene):
     load = SlowLoad(stage.cluster, [db2], cost_s=0.2, per_s=10)
     load.start()
     wait_answers(429, "&lag=1h")
-    wait_status("expected outage: about ", "db2 has ", "over the failover_budget of 1.5 s")
+    wait_status("expected outage is about ", "db2 has ", "would be slow: failover_budget is 1.5 s")
     wait_for("the metric", 60, lambda: read_metric("forecast") > read_metric("budget") == 1.5, 0.1)
     wait_for("the reason", 60, lambda: "db2 has" in json.loads(api.plain(group.managers[0], THROTTLE)[1])["reason"])
     db3.sql("STOP SLAVE SQL_THREAD")  # It stays behind, and must not throttle.

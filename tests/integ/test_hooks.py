@@ -90,7 +90,7 @@ def test_hooks_around_a_failover(scene):
     assert "REGENT_MASTER=db2\n" in hooks.read("dns.env") and "ASAN_OPTIONS" not in hooks.read("dns.env")
     assert hooks.read("dns.fds").split() == ["0", "1", "2", "3"]
     hooks.wait_event("hook.failed", "cannot execute /no/such/program")
-    wait_for("that is an alarm", 20, lambda: "warning hook shop: a hook has failed" in group.regent("alarm", "list")[1])
+    wait_for("that is an alarm", 20, lambda: "warning hook shop: A hook has failed" in group.regent("alarm", "list")[1])
 
     hooks.let("dns", "exit 75")  # The next leader runs what the last one has not finished, and retries.
     group.regent("member", "transfer")
@@ -167,7 +167,7 @@ def test_alarm_comes_once_and_is_resolved(scene):
     leader = group.wait_leader()
     leader.stop()
     wait_states(f"manager {leader.name}", "raised")
-    assert "warning server shop/db3: db3: down" in group.regent("alarm", "list")[1]
+    assert "warning server shop/db3: db3 is down" in group.regent("alarm", "list")[1]
     leader.start()
     db3.start()
     wait_states("server shop/db3", "raised", "resolved")
@@ -265,7 +265,8 @@ class Web(http.server.BaseHTTPRequestHandler):
         pass
 
 
-HOSTILE = {"cluster": "shop\r\nBcc: x@example.com", "severity": "warning", "state": "raised",
+HOSTILE = {"cluster": "shop\r\nBcc: x@example.com", "severity": "warning", "state": "raised", "server": "db3",
+           "title": "replication stopped", "runbook": "replication-is-stopped",
            "text": "é\r\n.\r\nRCPT TO:<x@example.com>\n<!channel> @all ```" + "x" * 1200}
 
 
@@ -280,11 +281,13 @@ def test_mail_keeps_text_in_its_body(scene):
     mail = ("mail", "--server", f"smtp://127.0.0.1:{smtp.port}", "--from", "regent@example.com", "--to")
     assert [notify(*mail, "dba@example.com")[0] for _ in range(3)] == [75, 1, 0]
     got, = smtp.got
-    assert "Bcc" not in got and got["To"] == "dba@example.com" and got["Subject"].endswith("warning raised")
+    assert "Bcc" not in got and got["To"] == "dba@example.com"
+    assert got["Subject"] == "[Regent] WARNING shop??Bcc: x@example.com/db3: replication stopped"
+    assert "Runbook: docs/operate/runbook.md#replication-is-stopped" in got.get_body().get_content()
     assert HOSTILE["text"].replace("\r", "") in got.get_body().get_content().replace("\r", "")
     assert notify(*mail, "dba@example.com", "--critical")[0] == 0 and len(smtp.got) == 1
     smtp.server.codes += [250, 550]
-    code, said = notify(*mail, "dba@example.com,left@example.com")
+    code, said = notify(*mail, "dba@example.com, left@example.com")
     assert code == 1 and "sent, but not to all: 550" in said and len(smtp.got) == 2
     code, said = notify(*mail, "a@example.com", "--login-file", scene.write("login", "user:secret\n"))
     assert code == 1 and "STARTTLS" in said  # The password is not sent in the clear.

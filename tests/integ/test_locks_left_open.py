@@ -45,7 +45,7 @@ def test_master_that_a_backup_locked(stage):
 
     status = stage.group.wait_cluster(is_named, "the lock is named", 10)
     assert status["master"] == "db1" and not status["plan"] and not ended
-    advised = re.search(r"KILL (\d+) there", status["text"])
+    advised = re.search(r"KILL (\d+);", status["text"])
     assert advised and int(advised[1]) == job.thread_id(), status["text"]
     master.sql(f"KILL {advised[1]}")
     wait_for("the write ends", 10, lambda: ended)

@@ -56,7 +56,7 @@ def test_failover_starts_no_stopped_replica(stage):
     db1, db2, db3, db4 = stage.cluster.servers
     stop_and_drop(stage, {db3: "", db4: "SQL_THREAD"})
     wait_spared(stage, db1, db3, db4)
-    assert "only possible acker" in str(stage.group.status_now())
+    assert "only possible semi-sync replica" in str(stage.group.status_now())
     wait_recorded(stage, db3, db4)
     restart(db3)
     wait_spared(stage, db1, db3, db4)
@@ -116,7 +116,7 @@ def test_relay_log_of_a_stopped_acker_is_executed(stage):
         db1.kill()
         stage.group.wait_cluster(lambda c: c["servers"][0]["read_only"] is None, "the master is not read any more")
     stage.wait_replaced()
-    assert "db2: stopped by hand, but an acker" in str(stage.group.events())
+    assert "db2: stopped by hand, but a semi-sync replica" in str(stage.group.events())
     assert stage.finish_under(db2) == []
 
 

@@ -686,7 +686,7 @@ def test_grants_schedule_policy_and_alarms(scene):
     assert "the master may be the one that was changed" in result["notes"][0]
     assert [s.value("(SELECT v FROM lab.t WHERE id = 2)") for s in (lab.db2, lab.db3)] == ["v1", "v1"]
     wait_for("an alarm names db3", 30,
-             lambda: "db3: attention: its data differs" in lab.group.regent("alarm", "list")[1])
+             lambda: "shop/db3: db3: its data differs" in lab.group.regent("alarm", "list")[1])
     lab.group.stop()
 
 

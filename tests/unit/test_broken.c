@@ -235,7 +235,7 @@ static void lost_master_is_neither_replaced_nor_started_and_is_critical(void **s
     hosts[DB1].down_ms = 60000;
     run_broken(5000);
     find_alarms();
-    assert_non_null(strstr(alarms[ALARM_NO_WRITES].text, "no_master: the master's process is gone; by a fault"));
+    assert_non_null(strstr(alarms[ALARM_NO_WRITES].text, "the master's process is gone. Regent cannot help"));
 }
 
 static void master_keeps_its_lease(void **state)

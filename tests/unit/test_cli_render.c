@@ -230,7 +230,8 @@ static void colours_only_when_asked(void **unused)
     json_t *status = status_of(h);
     char *plain = render_one_status(status, false), *colour = render_one_status(status, true);
     assert_null(strchr(plain, '\033'));
-    assert_non_null(strstr(colour, "\033[1;31m"));
+    assert_non_null(strstr(colour, "\033[31mdown"));
+    assert_non_null(strstr(colour, "\033[33mWARNING"));
     free(plain);
     free(colour);
     json_decref(status);

@@ -106,7 +106,7 @@ static void test_ok(void **state)
     assert_false(d.acts);
     assert_false(d.suspicious);
     assert_says("m1 -> db1: answered, writable");
-    assert_says("db2 receiver: connected");
+    assert_says("db2 IO thread: connected");
     assert_true(d.change[0] != '\0');
 }
 
@@ -129,7 +129,7 @@ static void test_gone(void **state)
     assert_true(d.acts);
     assert_true(d.suspicious);
     assert_says("m1 -> db1: refused 2x in 23 ms");
-    assert_says("db2 receiver: connecting, errno 2003, idle 30 ms");
+    assert_says("db2 IO thread: connecting, errno 2003, idle 30 ms");
 }
 
 static void test_silent(void **state)
@@ -193,14 +193,14 @@ static void test_blocked(void **state)
     commits_wait(3, 0, 0);
     assert_row(BLOCKED); /* Who could acknowledge is not there: that tells at once. */
     assert_false(d.acts);
-    assert_says("3 commits wait, 0 ackers");
+    assert_says("3 commits wait, 0 semi-sync replicas");
     /* Commits that wait for an acker that is there are the normal case, */
     commits_wait(3, 999, 1);
     assert_row(OK);
     /* but not for longer than the time-out, whatever the cause. */
     commits_wait(3, 5000, 1);
     assert_row(BLOCKED);
-    assert_says("3 commits wait, 1 ackers, none acknowledged for 5000 ms");
+    assert_says("3 commits wait, 1 semi-sync replicas, none acknowledged for 5000 ms");
 }
 
 /* The connection of an acker that lost its power is counted for minutes; the managers do not reach it. */
@@ -634,7 +634,7 @@ static void test_another_server_is_an_alarm(void **state)
     assert_row(OK);
     (void)TEXT_COPY(seen(M2, DB1)->facts.identity, "somebody-else");
     assert_row(ALARM);
-    assert_says("m1 -> db1: answered, writable, another server than the one enrolled");
+    assert_says("m1 -> db1: answered, writable, another server than the one registered");
     read_only(M1, 9);
     read_only(M2, 9);
     assert_row(ALARM);
@@ -686,8 +686,8 @@ static void test_appliers_never_matter(void **state)
     }
     assert_row(OK);
     assert_false(d.suspicious);
-    assert_says("db3 applier: stopped, errno 1062 (no reason to replace the master)");
-    assert_string_equal(diagnose_server(world_cluster(w), w->view, DB3), "applier stopped on an error");
+    assert_says("db3 SQL thread: stopped, errno 1062 (no reason to replace the master)");
+    assert_string_equal(diagnose_server(world_cluster(w), w->view, DB3), "SQL thread stopped on an error");
 }
 
 /* --- diagnose_server --- */
@@ -699,12 +699,13 @@ static void test_servers(void **state)
     (void)state;
     for (uint8_t i = DB1; i <= DB4; i++) assert_null(diagnose_server(world_cluster(w), w->view, i));
     receiver(DB2, VIEW_IO_NO, 10, 3);
-    assert_server(DB2, "receiver stopped");
+    assert_server(DB2, "IO thread stopped");
     receiver(DB2, VIEW_IO_YES, 10, 3);
     for (uint8_t m = 0; m < WORLD_MANAGERS; m++) seen(m, DB2)->facts.replica_on = false;
-    assert_server(DB2, "an acker that does not acknowledge");
+    assert_server(DB2, "a semi-sync replica that does not acknowledge");
     for (uint8_t m = 0; m < WORLD_MANAGERS; m++) seen(m, DB3)->facts.replica_enabled = true;
-    assert_server(DB3, "may acknowledge, but is no acker: SET GLOBAL rpl_semi_sync_slave_enabled = 0, STOP SLAVE"
+    assert_server(DB3, "may acknowledge, but is no semi-sync replica: "
+                       "SET GLOBAL rpl_semi_sync_slave_enabled = 0, STOP SLAVE"
                        " IO_THREAD, START SLAVE IO_THREAD there");
     for (uint8_t m = 0; m < WORLD_MANAGERS; m++) seen(m, DB3)->facts.read_only = false;
     assert_server(DB3, "writable, but not the master");

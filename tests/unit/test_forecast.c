@@ -106,7 +106,7 @@ static void unknown_alarms_only_when_the_backlog_is_old(void **state)
 {
     (void)state;
     facts(DB2)->backlog = (struct view_backlog){1, 0, VIEW_UNBOUNDED_MS, 9000, BASIS_STALLED};
-    assert_non_null(strstr(describe(), "unknown: db2 has 1 transaction to execute, and its applier is in a long"));
+    assert_non_null(strstr(describe(), "unknown: db2 has 1 transaction to execute, and its SQL thread is in a long"));
     assert_false(alarms(false));
     assert_true(alarms(true));
     facts(DB2)->backlog.age_ms = 11000;

@@ -288,7 +288,8 @@ static void lossless_cluster_waits_for_k(void **state)
     assert_reign(DB1, 2, A2 | A3 | A4);
     assert_int_equal(events("plan.begin"), plans_n);
     plan_report_stalled(w->state, 0, w->view, &t);
-    assert_string_equal(said, "each commit needs 2 ackers: lower `ackers` in the cluster file, or bring back db3, db4");
+    assert_string_equal(said, "each commit needs 2 semi-sync replicas: lower `ackers` in the cluster file, or "
+                              "bring back db3, db4");
 }
 
 static void k_falls_with_the_ackers_and_rises_again(void **state)

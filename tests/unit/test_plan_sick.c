@@ -99,7 +99,8 @@ static void majority_must_agree_with_the_newest_reading(void **state)
     show(stuck);
     for (uint8_t m = 1; m < WORLD_MANAGERS; m++) w->view->managers[m].servers[DB1].age_ms += 500;
     seen(0, DB1)->yes_tx++;
-    expect_stays("unusable");
+    expect_stays("a failover is due when");
+    assert_int_equal(w->update->diagnosis.row, DIAGNOSIS_UNUSABLE);
 }
 
 static void group_of_version_1_only_reports(void **state)
@@ -107,7 +108,8 @@ static void group_of_version_1_only_reports(void **state)
     (void)state;
     w = world_begin(4, DURABILITY_LOSSLESS);
     show(stuck);
-    expect_stays("unusable");
+    expect_stays("no action");
+    assert_int_equal(w->update->diagnosis.row, DIAGNOSIS_UNUSABLE);
 }
 
 static void failover_ends_when_the_disk_recovers_first(void **state)

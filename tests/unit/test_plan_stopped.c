@@ -91,7 +91,7 @@ static void the_only_possible_acker_is_named(void **state)
     w = world_begin(3, DURABILITY_LOSSLESS);
     w->servers[DB3].receiving = w->servers[DB3].applier = false;
     world_run(w, 1000);
-    assert_reported(DB3, "only possible acker of the successor db2");
+    assert_reported(DB3, "only possible semi-sync replica of the successor db2");
     write_and_kill_master();
     world_run(w, 30000);
     assert_true(w->servers[DB2].read_only && !w->servers[DB3].applier);

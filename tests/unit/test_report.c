@@ -228,7 +228,7 @@ static const struct state_row state_rows[] = {
     ROW(master_gone, NO_MASTER, "db1: the master's process is gone"),
     ROW(master_silent_and_last_failed, NO_MASTER, "(failover 117) failed: db2 is not reachable: start it"),
     ROW(master_restarted, NO_MASTER, "read-only"),
-    ROW(master_closed, NO_MASTER, "it stays so until an operator opens it again"),
+    ROW(master_closed, NO_MASTER, "it stays so until an operator makes it writable"),
     ROW(master_dead_without_witness, NO_MASTER, "bring it back, or regent failover shop"),
     ROW(master_waited_for, DEGRADED, "db1: evidence against the master is not complete"),
     ROW(master_closed_for_one, NO_MASTER, "db1 is read-only for the managers that read it"),

@@ -161,7 +161,9 @@ static void render_failover(const struct style *s, json_t *cluster)
     if (!json_is_object(now)) return;
     if (flag_at(now, "possible")) {
         fprintf(s->out, "  failover: possible now, %s would take over\n", field(now, "to"));
-        render_forecast(s, json_object_get(now, "forecast"));
+        json_t *forecast = json_object_get(now, "forecast");
+        bool is_problem = lists_problems(cluster) && flag_at(forecast, "over_budget");
+        if (!is_problem) render_forecast(s, forecast);
         return;
     }
     fprintf(s->out, "  failover: %snot possible now%s", colour_of(s, "no_master"), colour_end(s));

@@ -66,12 +66,12 @@ static void advise(const struct report_cluster *c, uint8_t server, struct proble
 {
     char buffer[REPORT_TEXT_SIZE];
     struct text advice = TEXT_ON(buffer);
-    enum plan_stop stop = plan_report_stopped(c->state, fsm_cluster_index(c->state, c->cluster), c->view, server,
+    enum replica_stop stop = plan_report_stopped(c->state, fsm_cluster_index(c->state, c->cluster), c->view, server,
                                               &advice);
     if (advice.len == 0) return;
     text_addf(detail, "; %s", buffer);
     switch (stop) {
-    case PLAN_STOP_BY_HAND:
+    case REPLICA_STOP_BY_HAND:
         problem_doing(p, "Regent does not start it: it was stopped by hand, perhaps to keep its data.");
         if (!observed_master_answers(c)) {
             problem_next(p, KEEP_RELAY_LOG);
@@ -80,15 +80,15 @@ static void advise(const struct report_cluster *c, uint8_t server, struct proble
         problem_next(p, "When the reason for the stop is over, start replication on %s.", p->subject);
         (void)TEXT_COPY(p->command, ADVICE(report_facts(c->view, server), "", ADVICE_START, ";"));
         break;
-    case PLAN_STOP_AWAITS_MASTER:
+    case REPLICA_STOP_AWAITS_MASTER:
         problem_doing(p, "Regent leaves it as it is while it cannot read both it and the master.");
         problem_next(p, KEEP_RELAY_LOG);
         break;
-    case PLAN_STOP_IS_REPAIRED:
+    case REPLICA_STOP_IS_REPAIRED:
         problem_doing(p, "%s.", buffer);
         problem_next(p, "%s", "");
         break;
-    case PLAN_STOP_OTHER:
+    case REPLICA_STOP_OTHER:
         problem_doing(p, "Regent has not been able to repair it.");
         problem_next(p, "Look at %s: %s.", p->subject, buffer);
         break;
