@@ -29,5 +29,5 @@ void broken_report(const struct fsm_state *state, const struct fsm_cluster *clus
     broken_add_problem(rule, t);
     text_add(t, "; ");
     broken_add_next_step(state, cluster, t);
-    text_add(t, " (docs/reference/limits.md, \"A broken invariant\")");
+    text_add(t, " (docs/operate/runbook.md#internal-fault)");
 }

@@ -1,4 +1,4 @@
-/* JSON for operators and programs. Shapes: docs/reference/regent.md; keys are added, none is changed. */
+/* JSON for operators and programs. Shapes: cmd/regent/schemas.c; keys are added, none is changed. */
 #include "manager/ops/report.h"
 
 #include <string.h>

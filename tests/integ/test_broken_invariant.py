@@ -1,5 +1,5 @@
 """Managers start on a state with a broken invariant, stop the plans of that cluster alone, and name a way out that
-works: docs/reference/limits.md, "A broken invariant"."""
+works: docs/operate/runbook.md#internal-fault."""
 import json
 import os
 import subprocess

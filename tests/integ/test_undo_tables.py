@@ -26,7 +26,7 @@ def set_up(scene, statements, option=""):
         server.append_option(f"default_time_zone='+09:00'\n{option}")
     stage.set_up()
     if scene.flavour == "mariadb" and stage.cluster.master.value("@@version") >= "11":
-        # It leaves generated columns out of the binary log, so their tables are not undone (docs/reference/limits.md).
+        # It leaves generated columns out of the binary log, so their tables are not undone (docs/internals/repairs.md).
         statements = [statement.replace(" AS (", " DEFAULT (") for statement in statements]
     stage.cluster.master.sql(*statements)
     return stage

@@ -268,7 +268,7 @@ static void print_cost(const char *what, const struct fsm_state *s)
     print_message("    %s: %zu KiB, %d us\n", what, size / 1024, (int)best);
 }
 
-/* Printed, not judged: sanitizers and a busy machine. The figures are in docs/reference/limits.md. */
+/* Printed, not judged: sanitizers and a busy machine. The figures are in docs/internals/performance.md. */
 static void test_cost_of_a_digest(void **state)
 {
     (void)state;

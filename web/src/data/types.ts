@@ -1,4 +1,4 @@
-// The answers of the API, as far as the dashboard reads them (docs/reference/regent.md, "JSON").
+// The answers of the API, as far as the dashboard reads them (docs/openapi.yaml).
 
 export type Role = "viewer" | "operator" | "admin";
 
