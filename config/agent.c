@@ -71,9 +71,9 @@ static const struct schema_key agent_keys[] = {
     SCHEMA_KEY(agent_config, "mysqld", "option_file", config_type_path, option_file, ""),
     SCHEMA_KEY(agent_config, "mysqld", "templates", config_type_path, templates, "/etc/regent"),
     SCHEMA_KEY(agent_config, "mysqld", "login", config_type_path, login, ""),
-    SCHEMA_KEY(agent_config, "copy", "listen", config_type_address, listen, "0.0.0.0:7402"),
+    SCHEMA_KEY(agent_config, "copy", "listen", ADDRESS(7402), listen, "0.0.0.0:7402"),
     SCHEMA_KEY(agent_config, "copy", "limit", type_limit, limit, "none"),
-    SCHEMA_KEY(agent_config, "lease", "listen", config_type_address, lease_listen, "0.0.0.0:7406"),
+    SCHEMA_KEY(agent_config, "lease", "listen", ADDRESS(7406), lease_listen, "0.0.0.0:7406"),
     SCHEMA_KEY(agent_config, "vip", "address", type_vip, vip_address, ""),
     SCHEMA_KEY(agent_config, "vip", "interface", type_interface, vip_interface, ""),
     SCHEMA_KEY(agent_config, "log", "level", config_type_log_level, log_level, "info"),
@@ -95,7 +95,7 @@ int config_read_agent(struct agent_config *config, const char *path, struct err 
     if (rv != 0) return rv;
     memset(config, 0, sizeof *config);
     rv = schema_read(&agent_schema, &file, config, e);
-    if (rv == 0) rv = config_check_unique(&file, "group", e);
+    if (rv == 0) rv = config_check_unique(&file, &group_list, e);
     if (rv == 0 && config->vip_interface[0] != '\0' && config->vip_address[0] == '\0') {
         rv = yaml_file_error(e, path, config_line_of(&file, "vip", "interface"), "key \"vip.address\" is missing");
     }

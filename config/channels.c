@@ -62,7 +62,7 @@ static int take_channels(struct fsm_cmd_channels *to, struct yaml_file *file, st
     struct channel_file read = {0};
     int rv = schema_read(&file_schema, file, &read, e);
 
-    if (rv == 0) rv = config_check_unique(file, "channels", e);
+    if (rv == 0) rv = config_check_unique(file, &entry_list, e);
     for (uint8_t i = 0; rv == 0 && i < read.entries_n; i++) rv = settle_ends(&read.entries[i], file, i, e);
     yaml_file_free(file);
     memset(to, 0, sizeof *to);

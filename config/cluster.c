@@ -1,5 +1,6 @@
 /* Cluster files: an operator's declaration of one cluster. */
 #include <string.h>
+#include <strings.h>
 
 #include "config/config.h"
 #include "config/types.h"
@@ -16,7 +17,8 @@ static bool is_one_digit(const char *number)
 }
 
 static const char *const roles[] = {FSM_ROLES(FSM_ENUM_TEXT)};
-static const struct schema_type type_role = {.kind = SCHEMA_ENUM, .choices = roles, .choices_n = ROLE_REPLICA};
+static const struct schema_type type_role = {
+    .kind = SCHEMA_ENUM, .choices = roles, .choices_n = ROLE_REPLICA, .aliases = config_role_aliases};
 static const struct schema_type type_acks = {
     .kind = SCHEMA_NUMBER, .expected = "a number from 1 to 7", .max = FSM_ACKS_MAX, .check = is_one_digit};
 static const struct schema_type type_node_id = {
@@ -50,7 +52,7 @@ static const struct schema_key spec_keys[] = {
 
 static const struct schema_key server_keys[] = {
     SCHEMA_KEY(fsm_server_spec, "", "name", config_type_name, name, NULL),
-    SCHEMA_KEY(fsm_server_spec, "", "address", config_type_address, address, NULL),
+    SCHEMA_KEY(fsm_server_spec, "", "address", ADDRESS(3306), address, NULL),
     SCHEMA_KEY(fsm_server_spec, "", "role", type_role, role, NULL),
 #define SETTING SERVER_KEY
 #include "fsm/server_settings.h"
@@ -75,14 +77,14 @@ static const struct schema_key ndb_keys[] = {
 
 static const struct schema_key sql_node_keys[] = {
     SCHEMA_KEY(fsm_server_spec, "", "name", config_type_name, name, NULL),
-    SCHEMA_KEY(fsm_server_spec, "", "address", config_type_address, address, NULL),
+    SCHEMA_KEY(fsm_server_spec, "", "address", ADDRESS(3306), address, NULL),
 };
 
 static const struct schema_key node_keys[] = {
     SCHEMA_KEY(fsm_node, "", "name", config_type_name, name, NULL),
     SCHEMA_KEY(fsm_node, "", "role", ONE_OF(FSM_NODE_ROLES), role, NULL),
     SCHEMA_KEY(fsm_node, "", "id", type_node_id, id, NULL),
-    SCHEMA_KEY(fsm_node, "", "address", config_type_address, address, ""),
+    SCHEMA_KEY(fsm_node, "", "address", ADDRESS(1186), address, ""),
 };
 
 static const struct schema_list nodes_list = {
@@ -102,7 +104,7 @@ static bool is_ndb(const struct yaml_file *file)
 {
     const struct yaml_node *flavour = file->root != NULL ? yaml_node_find(file->root, "flavour") : NULL;
 
-    return flavour != NULL && flavour->text != NULL && text_equal(flavour->text, fsm_flavour_name(FLAVOUR_NDB));
+    return flavour != NULL && flavour->text != NULL && strcasecmp(flavour->text, fsm_flavour_name(FLAVOUR_NDB)) == 0;
 }
 
 static int take_ndb(struct fsm_cluster_spec *to, const struct yaml_file *file, struct err *e)
@@ -209,7 +211,7 @@ static int take_cluster(struct fsm_cluster_spec *to, struct yaml_file *file, str
 
     memset(to, 0, sizeof *to); /* Padding too: equal files give equal bytes. */
     rv = is_ndb(file) ? take_ndb(to, file, e) : schema_read(&spec_schema, file, to, e);
-    if (rv == 0) rv = config_check_unique(file, "servers", e);
+    if (rv == 0) rv = config_check_unique(file, &servers_list, e);
     if (rv == 0 && to->flavour != FLAVOUR_NDB) rv = check_single(to, file, ROLE_MASTER, e);
     if (rv == 0) rv = check_single(to, file, ROLE_BACKUP, e);
     if (rv == 0) rv = check_detect(to, file, e);
@@ -256,7 +258,7 @@ json_t *config_settings_to_json(const struct fsm_cluster *cluster, json_t *(*str
 /* JSON has one form for all flavours, so here a role may be "sql". */
 static const struct schema_key json_server_keys[] = {
     SCHEMA_KEY(fsm_server_spec, "", "name", config_type_name, name, NULL),
-    SCHEMA_KEY(fsm_server_spec, "", "address", config_type_address, address, NULL),
+    SCHEMA_KEY(fsm_server_spec, "", "address", ADDRESS(3306), address, NULL),
     SCHEMA_KEY(fsm_server_spec, "", "role", ONE_OF(FSM_ROLES), role, NULL),
 #define SETTING SERVER_KEY
 #include "fsm/server_settings.h"

@@ -13,7 +13,7 @@
 /* struct, section, key, type, destination, default (NULL: required; "": may be left out) */
 static const struct schema_key config_keys[] = {
     SCHEMA_KEY(config, "", "node", config_type_name, node, NULL),
-    SCHEMA_KEY(config, "", "listen", config_type_address, listen, NULL),
+    SCHEMA_KEY(config, "", "listen", ADDRESS(7401), listen, NULL),
     SCHEMA_KEY(config, "", "data_dir", config_type_path, data_dir, NULL),
     SCHEMA_KEY(config, "", "socket", config_type_socket, socket, ""),
     SCHEMA_KEY(config, "", "devices_dir", config_type_path, devices_dir, "/etc/regent/devices"),
@@ -26,7 +26,7 @@ static const struct schema_key config_keys[] = {
     SCHEMA_KEY(config, "log", "journal", config_type_bool, log_journal, "false"),
     SCHEMA_KEY(config, "raft", "heartbeat", DURATION(10, 10000), heartbeat_ms, "100ms"),
     SCHEMA_KEY(config, "raft", "election", DURATION(50, 60000), election_ms, "500ms"),
-    SCHEMA_KEY(config, "http", "listen", config_type_address, http.listen, ""),
+    SCHEMA_KEY(config, "http", "listen", ADDRESS(7403), http.listen, ""),
     SCHEMA_KEY(config, "http", "users", config_type_path, http.users, ""),
     SCHEMA_KEY(config, "http", "cert", config_type_path, http.tls.cert, ""),
     SCHEMA_KEY(config, "http", "key", config_type_path, http.tls.key, ""),
@@ -34,8 +34,8 @@ static const struct schema_key config_keys[] = {
     SCHEMA_KEY(config, "http", "client_crl", config_type_path, http.tls.client_crl, ""),
     SCHEMA_KEY(config, "http", "insecure_loopback", config_type_bool, http.insecure_loopback, ""),
     SCHEMA_KEY(config, "http", "host_add", config_type_path, http.host_add, "/run/regent-host-add.sock"),
-    SCHEMA_KEY(config, "http", "plain", config_type_address, http.plain, ""),
-    SCHEMA_KEY(config, "http", "agent_check", config_type_address, http.agent_check, ""),
+    SCHEMA_KEY(config, "http", "plain", ADDRESS(7404), http.plain, ""),
+    SCHEMA_KEY(config, "http", "agent_check", ADDRESS(7405), http.agent_check, ""),
     SCHEMA_KEY(config, "alarms", "after", DURATION(1000, 3600000), alarm_after_ms, "10s"),
     SCHEMA_KEY(config, "alarms", "lag", DURATION(1000, 86400000), alarm_lag_ms, "5m"),
 };
@@ -178,7 +178,7 @@ int config_read(struct config *config, const char *path, struct err *e)
     if (rv != 0) return rv;
     memset(config, 0, sizeof *config); /* Padding too: equal files give equal bytes. */
     rv = schema_read(&config_schema, &file, config, e);
-    if (rv == 0) rv = config_check_unique(&file, "group", e);
+    if (rv == 0) rv = config_check_unique(&file, &group_list, e);
     if (rv == 0) rv = check_group_size(config, &file, e);
     if (rv == 0) rv = check_own_member(config, &file, e);
     if (rv == 0) rv = check_tls(config, &file, e);

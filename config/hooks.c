@@ -67,5 +67,5 @@ int config_check_hooks(const struct config *config, const struct yaml_file *file
                                    "only an operator begins a switchover", hook->name);
         }
     }
-    return config_check_unique(file, "hooks", e);
+    return config_check_unique(file, &config_hook_list, e);
 }

@@ -131,7 +131,7 @@ static int check_users(const struct config_users *users, const struct yaml_file 
                                    "own", u->name, other->name);
         }
     }
-    return config_check_unique(file, "users", e);
+    return config_check_unique(file, &user_list, e);
 }
 
 int config_read_users(struct config_users *users, const char *path, struct err *e)

@@ -15,12 +15,26 @@ enum {
     HOST_SIZE = FSM_ADDRESS_SIZE,
 };
 
-static bool address_is_right(const char *s)
+bool config_address_is_right(const char *address)
 {
     char host[HOST_SIZE];
     uint16_t port;
 
-    return strlen(s) < FSM_ADDRESS_SIZE && address_split(s, host, sizeof host, &port) == 0;
+    return strlen(address) < FSM_ADDRESS_SIZE && address_split(address, host, sizeof host, &port) == 0;
+}
+
+/* "plain: off" means no host of that name. */
+static bool is_no_host(const char *typed)
+{
+    bool flag;
+
+    return schema_parse_bool(typed, &flag) || strcasecmp(typed, "none") == 0 || strcasecmp(typed, "null") == 0;
+}
+
+void config_add_port(const struct schema_type *type, const char *typed, struct text *to)
+{
+    text_add(to, typed);
+    if (!config_address_is_right(typed) && !is_no_host(typed)) text_addf(to, ":%u", type->port);
 }
 
 static bool path_is_right(const char *s)
@@ -42,11 +56,6 @@ const struct schema_type config_type_name = {
     .expected = "a name of at most 63 letters, digits, \".\", \"_\" and \"-\" that begins with a letter or digit",
     .check = tls_name_is_valid, /* No name looks like an option or a path. */
 };
-const struct schema_type config_type_address = {
-    .kind = SCHEMA_TEXT,
-    .expected = "host:port, like 127.0.0.1:7401, db1.example:3306 or \"[::1]:7401\"",
-    .check = address_is_right,
-};
 const struct schema_type config_type_path = {
     .kind = SCHEMA_TEXT,
     .expected = "an absolute path of at most 255 characters",
@@ -59,13 +68,18 @@ const struct schema_type config_type_socket = {
 };
 const struct schema_type config_type_bool = {.kind = SCHEMA_BOOL};
 
+const struct schema_alias config_role_aliases[] = {
+    {"primary", "master"}, {"source", "master"}, {"backup master", "backup"}, {"backup-master", "backup"},
+    {"slave", "replica"},  {"secondary", "replica"}, {NULL, NULL}};
+
+static const struct schema_alias log_aliases[] = {{"error", "err"}, {"warning", "warn"}, {NULL, NULL}};
 static const char *const log_levels[] = {"err", "warn", "info", "debug"};
 const struct schema_type config_type_log_level = {
-    .kind = SCHEMA_WORD, .choices = log_levels, .choices_n = ARRAY_LEN(log_levels)};
+    .kind = SCHEMA_WORD, .choices = log_levels, .choices_n = ARRAY_LEN(log_levels), .aliases = log_aliases};
 
 const struct schema_key config_member_keys[] = {
     SCHEMA_KEY(config_member, "", "name", config_type_name, name, NULL),
-    SCHEMA_KEY(config_member, "", "address", config_type_address, address, NULL),
+    SCHEMA_KEY(config_member, "", "address", ADDRESS(7401), address, NULL),
 };
 
 bool config_address_equal(const char *a, const char *b)
@@ -103,9 +117,22 @@ static int refuse_repeated(const struct yaml_file *file, const char *what, const
                            before->line);
 }
 
-int config_check_unique(const struct yaml_file *file, const char *list, struct err *e)
+/* Either may be typed without its port. */
+static bool is_same_address(const struct schema_list *list, const char *typed_a, const char *typed_b)
 {
-    const struct yaml_node *items = yaml_node_find(file->root, list);
+    char a[FSM_ADDRESS_SIZE], b[FSM_ADDRESS_SIZE];
+
+    for (const struct schema_key *key = list->keys; key < list->keys + list->keys_n; key++) {
+        if (!text_equal(key->key, "address")) continue;
+        return schema_parse_text(key->type, typed_a, a, sizeof a) &&
+               schema_parse_text(key->type, typed_b, b, sizeof b) && config_address_equal(a, b);
+    }
+    return false;
+}
+
+int config_check_unique(const struct yaml_file *file, const struct schema_list *list, struct err *e)
+{
+    const struct yaml_node *items = yaml_node_find(file->root, list->key);
 
     if (items == NULL) return 0;
     for (const struct yaml_node *a = items->first; a != NULL; a = a->next) {
@@ -115,7 +142,7 @@ int config_check_unique(const struct yaml_file *file, const char *list, struct e
             const struct yaml_node *name_b = yaml_node_find(b, "name"), *address_b = yaml_node_find(b, "address");
 
             if (text_equal(name->text, name_b->text)) return refuse_repeated(file, "name", name, name_b, e);
-            if (address == NULL || !config_address_equal(address->text, address_b->text)) continue;
+            if (address == NULL || !is_same_address(list, address->text, address_b->text)) continue;
             return refuse_repeated(file, "address", address, address_b, e);
         }
     }

@@ -16,9 +16,19 @@
                           .choices_n = sizeof((const char *[]){__VA_ARGS__}) / sizeof(const char *)})
 #define EITHER(no, yes) CHOICES(SCHEMA_EITHER, no, yes)
 #define ONE_OF(LIST) CHOICES(SCHEMA_ENUM, LIST(FSM_ENUM_TEXT))
+#define ADDRESS(usual_port)                                                                                           \
+    ((struct schema_type){SCHEMA_TEXT, .check = config_address_is_right, .normalise = config_add_port,                \
+                          .port = (usual_port),                                                                       \
+                          .expected = "host:port, like 10.0.0.1:" #usual_port " or \"[::1]:" #usual_port "\", or "    \
+                                      "only the host"})
 
+/* True for host:port. */
+bool config_address_is_right(const char *address);
+/* Completes a host by the port of 'type'. */
+void config_add_port(const struct schema_type *type, const char *typed, struct text *to);
+
+extern const struct schema_alias config_role_aliases[];
 extern const struct schema_type config_type_name;
-extern const struct schema_type config_type_address;
 extern const struct schema_type config_type_path;
 extern const struct schema_type config_type_socket;
 extern const struct schema_type config_type_bool;
@@ -40,7 +50,7 @@ bool config_address_is_loopback(const char *address);
 
 /* Refuses two entries of the list with equal "name" or, if they have one, "address".
  * Returns 0 or -EINVAL with 'e' set. */
-int config_check_unique(const struct yaml_file *file, const char *list, struct err *e) MUST_CHECK;
+int config_check_unique(const struct yaml_file *file, const struct schema_list *list, struct err *e) MUST_CHECK;
 
 /* The line of 'key' below 'section' ("" or NULL: root); that of the section, of the root when it is not in the file. */
 unsigned config_line_of(const struct yaml_file *file, const char *section, const char *key);

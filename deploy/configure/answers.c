@@ -81,6 +81,15 @@ static bool version_is_right(const char *s)
     return major_n >= 1 && major_n <= 2 && minor_n >= 1 && minor_n <= 2 && s[major_n + 1 + minor_n] == '\0';
 }
 
+/* "10.11.6-MariaDB" is of the series 10.11. The release within it is that of apt, or of server_tree. */
+static void keep_series(const struct schema_type *type, const char *typed, struct text *to)
+{
+    const char *first = strchr(typed, '.'), *second = first != NULL ? strchr(first + 1, '.') : NULL;
+    bool has_release = second != NULL && isdigit((unsigned char)second[1]);
+    (void)type;
+    text_add_bytes(to, typed, has_release ? (size_t)(second - typed) : strlen(typed));
+}
+
 static bool port_is_right(const char *s)
 {
     uint64_t port;
@@ -116,12 +125,15 @@ const struct schema_type answers_type_name = TEXT_TYPE(
 const struct schema_type answers_type_address = TEXT_TYPE(
     address_is_right, "an IP address or a name in DNS at which the other hosts reach it, without a port");
 const struct schema_type answers_type_flavour = CHOICE_TYPE(SCHEMA_EITHER, flavours);
-const struct schema_type answers_type_version = TEXT_TYPE(version_is_right, "two numbers, like 10.11 or 8.4");
+const struct schema_type answers_type_version = {
+    .kind = SCHEMA_TEXT, .expected = "two numbers, like 10.11 or 8.4", .check = version_is_right,
+    .normalise = keep_series};
 const struct schema_type answers_type_size = TEXT_TYPE(size_is_right, "a size with its unit, like 500MB or 1.5TB");
 const struct schema_type answers_type_memory = TEXT_TYPE(memory_is_right, "1GB to 64TB with its unit, like 16GB");
 const struct schema_type answers_type_workload = CHOICE_TYPE(SCHEMA_ENUM, workloads);
 static const struct schema_type type_durability = CHOICE_TYPE(SCHEMA_WORD, durabilities);
-static const struct schema_type type_role = CHOICE_TYPE(SCHEMA_ENUM, roles);
+static const struct schema_type type_role = {
+    .kind = SCHEMA_ENUM, .choices = roles, .choices_n = ARRAY_LEN(roles), .aliases = config_role_aliases};
 static const struct schema_type type_port = TEXT_TYPE(port_is_right, "1024 to 65535, but not Regent's 7401 to 7406");
 static const struct schema_type type_data_dir = TEXT_TYPE(
     data_dir_is_right, "an absolute path like /srv/mysql, of letters, digits, \".\", \"_\" and \"-\", without a \"/\" "

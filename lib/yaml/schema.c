@@ -4,12 +4,15 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "lib/base/text.h"
 #include "lib/suggest.h"
 #include "lib/yaml/yaml_text.h"
 
 enum { NAMES_MAX = 32, LABEL_SIZE = 64, NAMES_TEXT_SIZE = 256 };
+
+#define DIGITS "0123456789"
 
 struct reader {
     const struct schema *schema;
@@ -72,22 +75,57 @@ void schema_print_duration(uint32_t ms, char *to)
     else text_addf(&t, "%ums", ms);
 }
 
-bool schema_parse_duration(const char *text, uint64_t *ms)
+/* 0: there is no such unit. */
+static uint64_t unit_ms(const char *text)
 {
     static const struct {
         const char *unit;
         uint64_t ms;
-    } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
-    size_t digits_n = strspn(text, "0123456789");
-    uint64_t each = 0;
+    } units[] = {{"ms", 1}, {"s", 1000}, {"sec", 1000}, {"m", 60000}, {"min", 60000}, {"h", 3600000}, {"d", 86400000}};
 
-    if (digits_n == 0 || digits_n > 11) return false;
     for (size_t i = 0; i < ARRAY_LEN(units); i++) {
-        if (text_equal(text + digits_n, units[i].unit)) each = units[i].ms;
+        if (text_equal(text, units[i].unit)) return units[i].ms;
     }
-    if (each == 0) return false;
-    *ms = strtoull(text, NULL, 10) * each; /* At most 11 digits: no overflow. */
+    return 0;
+}
+
+bool schema_parse_duration(const char *text, uint64_t *ms)
+{
+    size_t whole_n = strspn(text, DIGITS);
+    const char *fraction = text + whole_n + (text[whole_n] == '.');
+    const char *end = fraction + strspn(fraction, DIGITS);
+    uint64_t each_ms = unit_ms(end + (*end == ' '));
+
+    if (whole_n == 0 || whole_n > 11 || each_ms == 0) return false;
+    uint64_t sum_ms = strtoull(text, NULL, 10) * each_ms; /* At most 11 digits: no overflow. */
+    for (const char *digit = fraction; digit < end; digit++) {
+        if (each_ms % 10 != 0) return false; /* Finer than a millisecond; "1.000ms" may also mean a thousand. */
+        each_ms /= 10;
+        sum_ms += (uint64_t)(*digit - '0') * each_ms;
+    }
+    *ms = sum_ms;
     return true;
+}
+
+bool schema_parse_bool(const char *text, bool *to)
+{
+    static const char *const yes[] = {"true", "yes", "on", "1"}, *const no[] = {"false", "no", "off", "0"};
+
+    for (size_t i = 0; i < ARRAY_LEN(yes); i++) {
+        if (strcasecmp(text, yes[i]) != 0 && strcasecmp(text, no[i]) != 0) continue;
+        *to = strcasecmp(text, yes[i]) == 0;
+        return true;
+    }
+    return false;
+}
+
+bool schema_parse_text(const struct schema_type *type, const char *typed, char *to, size_t size)
+{
+    struct text t = text_on(to, size);
+
+    if (type->normalise != NULL) type->normalise(type, typed, &t);
+    else text_add(&t, typed);
+    return !t.cut && type->check(to);
 }
 
 static bool parse_duration(const struct schema_type *type, const char *text, uint32_t *ms)
@@ -113,23 +151,24 @@ unsigned schema_find_choice(const struct schema_type *type, const char *text)
 {
     unsigned i = 0;
 
-    while (i < type->choices_n && !text_equal(type->choices[i], text)) i++;
+    for (const struct schema_alias *alias = type->aliases; alias != NULL && alias->word != NULL; alias++) {
+        if (strcasecmp(alias->word, text) == 0) text = alias->choice;
+    }
+    while (i < type->choices_n && strcasecmp(type->choices[i], text) != 0) i++;
     return i;
 }
 
-/* Parses 'text' into the destination. Returns false when it is not right; the destination is then untouched. */
+/* Parses 'text' into the destination. Returns false when it is not right. */
 static bool parse_value(const struct schema_key *key, const char *text, void *to)
 {
     const struct schema_type *type = key->type;
     unsigned choice;
 
     switch (type->kind) {
-    case SCHEMA_TEXT:
-        if (!type->check(text) || strlen(text) >= key->size) return false;
-        return text_copy(to, key->size, text);
+    case SCHEMA_TEXT: return schema_parse_text(type, text, to, key->size);
     case SCHEMA_WORD:
-        if (schema_find_choice(type, text) == type->choices_n) return false;
-        return text_copy(to, key->size, text);
+        choice = schema_find_choice(type, text);
+        return choice < type->choices_n && text_copy(to, key->size, type->choices[choice]);
     case SCHEMA_EITHER:
         choice = schema_find_choice(type, text);
         *(bool *)to = choice == 1;
@@ -141,10 +180,7 @@ static bool parse_value(const struct schema_key *key, const char *text, void *to
         MUST(key->size == sizeof choice);
         memcpy(to, &choice, sizeof choice);
         return true;
-    case SCHEMA_BOOL:
-        if (!text_equal(text, "true") && !text_equal(text, "false")) return false;
-        *(bool *)to = text_equal(text, "true");
-        return true;
+    case SCHEMA_BOOL: return schema_parse_bool(text, to);
     case SCHEMA_DURATION: return parse_duration(type, text, to);
     case SCHEMA_NUMBER: return parse_number(type, text, to);
     case SCHEMA_OMITTED:

@@ -17,6 +17,7 @@
 #include <stdio.h>
 
 #include "lib/base/err.h"
+#include "lib/base/text.h"
 #include "lib/yaml/yaml.h"
 
 enum schema_kind {
@@ -24,18 +25,27 @@ enum schema_kind {
     SCHEMA_WORD,     /* char[]; one of 'choices'. */
     SCHEMA_ENUM,     /* enum; 'choices' number i from 0 is the value i + 1 (0 is "none", never in a file). */
     SCHEMA_EITHER,   /* bool: false for the first of two 'choices', true for the second. */
-    SCHEMA_BOOL,     /* bool; "true" or "false". */
+    SCHEMA_BOOL,     /* bool; see schema_parse_bool(). */
     SCHEMA_DURATION, /* uint32_t in ms; "500ms", "1s", "2m", between 'min_ms' and 'max_ms'. */
     SCHEMA_NUMBER,   /* uint32_t, from 1 to 'max'. */
     SCHEMA_OMITTED,  /* uint32_t; a list of some 'choices'. Bit i is set when number i is not in it. */
+};
+
+/* Another word for one of the choices. */
+struct schema_alias {
+    const char *word, *choice;
 };
 
 struct schema_type {
     enum schema_kind kind;
     const char *expected; /* Completes "expected ..."; NULL: the choices. */
     bool (*check)(const char *text);
+    /* Writes the form of 'typed' that is checked and stored. NULL: the text as it is. */
+    void (*normalise)(const struct schema_type *type, const char *typed, struct text *to);
     const char *const *choices;
     unsigned choices_n;
+    const struct schema_alias *aliases; /* Up to one without a word. May be NULL. */
+    uint16_t port;                      /* Of an address that is typed without one. */
     uint32_t min_ms, max_ms;
     uint32_t max;
 };
@@ -89,10 +99,16 @@ void schema_print(const struct schema *schema, const void *from, FILE *out);
 /* True when 'key' may stay empty or zero, and is so in the struct at 'from'. */
 bool schema_is_unset(const struct schema_key *key, const void *from);
 
-/* Number of 'text' among the choices, or choices_n. */
+/* Number of 'text' among the choices, or choices_n. Case does not matter, and aliases count. */
 unsigned schema_find_choice(const struct schema_type *type, const char *text);
 
-/* Reads "500ms", "1s" or "2m", and also "1h" and "7d". False for any other text. */
+/* Writes the normal form of a SCHEMA_TEXT into 'to' of 'size' bytes. False: it is wrong, or does not fit. */
+bool schema_parse_text(const struct schema_type *type, const char *typed, char *to, size_t size) MUST_CHECK;
+
+/* Reads true, yes, on, 1 and their opposites, in any case. False for any other text. */
+bool schema_parse_bool(const char *text, bool *to);
+
+/* Reads "500ms", "1.5s", "2 min", "1h" or "7d". False for any other text. */
 bool schema_parse_duration(const char *text, uint64_t *ms);
 
 /* Writes 'ms' as a duration in its largest whole unit ("500ms", "1s") into 'to' of at least 16 bytes. */

@@ -106,6 +106,11 @@ static struct yaml_node *add_node(struct builder *b, enum yaml_kind kind, unsign
 
 static int take_key(struct builder *b, char *key, unsigned line)
 {
+    if (text_equal(key, "flavor")) {
+        free(key);
+        key = strdup("flavour");
+        MUST(key != NULL);
+    }
     const struct yaml_node *before = yaml_node_find(top(b), key);
 
     b->key = key;

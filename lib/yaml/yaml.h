@@ -4,7 +4,7 @@
  * YAML ("no" stays text). Refused, each with its line: anchors and aliases, tags, a second document, a key that is not
  * text, a key given twice, more than YAML_DEPTH_MAX levels, more than YAML_NODES_MAX nodes. Independent of the rest of
  * Regent. libyaml exports yaml_free() and more that its header does not declare, so our names are yaml_file_* and
- * yaml_node_*. */
+ * yaml_node_*. The key "flavor" is read as "flavour". */
 #ifndef REGENT_YAML_H
 #define REGENT_YAML_H
 

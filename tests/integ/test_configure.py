@@ -71,7 +71,7 @@ def test_wrong_answers_get_one_line_and_leave_nothing(scene):
     many = "".join(f"  - {{name: r{n}, address: 10.0.1.{n}, role: replica}}\n" for n in range(13))
     for old, new, said in (
             ("16GB", "16", "expected 1GB to 64TB"), ("16GB", "512MB", "expected 1GB"), ("50GB", "1,5TB", "a size"),
-            ("version: 11.8", "version: 10.6", "expected 10.11"), ("version: 11.8", "version: 11.8.2", "two numbers"),
+            ("version: 11.8", "version: 10.6", "expected 10.11"), ("version: 11.8", "version: 11.8.x", "two numbers"),
             ("flavour: mariadb", "flavour: mariadb\nserver_tree: /x", "server_tree is for mysql"),
             ("role: backup", "role: master", "db2 has the role of db1"), ("role: backup", "role: replica", "backup"),
             ("name: db2", "name: DB1", "has the name of db1"), ("10.0.0.2", "10.0.0.1", "has the address of db1"),

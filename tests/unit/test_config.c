@@ -15,6 +15,7 @@
 
 #include "config/config.h"
 #include "config/types.h"
+#include "deploy/configure/answers.h"
 #include "lib/base/text.h"
 #include "lib/file.h"
 #include "lib/net/address.h"
@@ -378,6 +379,56 @@ static void a_full_cluster_survives_its_normal_form(void **state)
     reread_cluster(&s);
 }
 
+static void a_cluster_as_people_type_it(void **state)
+{
+    struct fsm_cluster_spec typed, normal;
+
+    (void)state;
+    read_cluster_text(&typed, "cluster: Shop\nflavor: MariaDB\nallow_unfenced: Yes\nfence: {assume_no_pause: False}\n"
+                              "credentials: {defaults_file: /c}\n"
+                              "detect: {probe: 0.25s, timeout: 1.5 s, write_timeout: 1.5min}\n"
+                              "servers: [{name: a, address: h, role: Primary}, {name: b, address: '[::1]', "
+                              "role: slave}, {name: c, address: 10.0.0.1, role: backup master}]\n");
+    read_cluster_text(&normal, "cluster: Shop\nflavour: mariadb\nallow_unfenced: true\n"
+                               "credentials: {defaults_file: /c}\n"
+                               "detect: {probe: 250ms, timeout: 1500ms, write_timeout: 90s}\n"
+                               "servers: [{name: a, address: h:3306, role: master}, {name: b, address: '[::1]:3306', "
+                               "role: replica}, {name: c, address: 10.0.0.1:3306, role: backup}]\n");
+    assert_memory_equal(&typed, &normal, sizeof typed);
+    read_cluster_text(&typed, "cluster: c\nflavor: NDB\ncredentials: {defaults_file: /c}\n"
+                              "servers: [{name: a, address: h}]\n"
+                              "nodes: [{name: m, role: management, id: 1, address: h}, {name: d, role: data, id: 2}]");
+    assert_string_equal(typed.nodes.list[0].address, "h:1186");
+}
+
+static void a_manager_as_people_type_it(void **state)
+{
+    struct config typed, normal;
+
+    (void)state;
+    read_config_text(&typed, "node: m1\nlisten: localhost\ndata_dir: /d\ninsecure_loopback: on\n"
+                             "log: {level: WARNING, journal: no}\ngroup: [{name: m1, address: localhost}]\n"
+                             "http: {listen: localhost, users: /u, plain: h, agent_check: h}\n");
+    read_config_text(&normal, "node: m1\nlisten: localhost:7401\ndata_dir: /d\ninsecure_loopback: true\n"
+                              "log: {level: warn}\ngroup: [{name: m1, address: localhost:7401}]\n"
+                              "http: {listen: localhost:7403, users: /u, plain: h:7404, agent_check: h:7405}\n");
+    assert_memory_equal(&typed, &normal, sizeof typed);
+}
+
+static void answers_as_people_type_them(void **state)
+{
+    static const char text[] = "cluster: c\nflavor: MariaDB\nversion: 10.11.6\ndatabase_size: 1GB\nmemory: 4GB\n"
+                               "hosts: [{name: a, address: a, role: source, manager: yes}, {name: b, address: b, "
+                               "role: backup, manager: True}, {name: c, address: c, role: manager}]\n";
+    struct answers a;
+    struct err e = {0};
+
+    (void)state;
+    if (answers_parse(&a, "answers", text, &e) != 0) fail_msg("%s", e.text);
+    assert_string_equal(a.version, "10.11");
+    assert_int_equal(a.hosts[0].role, HOST_MASTER);
+}
+
 static void addresses_are_split(void **state)
 {
     static const char *const bad[] = {"",      ":",       ":1",     "a",      "a:",    "a:+1", "a: 1",   "a:1 ",
@@ -444,6 +495,9 @@ int main(void)
         cmocka_unit_test(groups_of_1_3_5_and_7_are_accepted),
         cmocka_unit_test(clusters_of_every_flavour_are_well_formed),
         cmocka_unit_test(a_full_cluster_survives_its_normal_form),
+        cmocka_unit_test(a_cluster_as_people_type_it),
+        cmocka_unit_test(a_manager_as_people_type_it),
+        cmocka_unit_test(answers_as_people_type_them),
         cmocka_unit_test(addresses_are_split),
         cmocka_unit_test(loopback_is_told_from_the_rest),
         cmocka_unit_test(suggestions_are_near_or_absent),

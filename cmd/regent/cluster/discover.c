@@ -23,7 +23,7 @@ static void add(struct looked *l, const char *host, uint16_t port, fsm_set *gues
     char address[FSM_ADDRESS_SIZE];
     struct text t = TEXT_ON(address);
     text_addf(&t, "%s%s%s:%u", is_v6 ? "[" : "", host, is_v6 ? "]" : "", port);
-    if (host[0] == '\0' || port == 0 || t.cut || !config_type_address.check(address)) return;
+    if (host[0] == '\0' || port == 0 || t.cut || !config_address_is_right(address)) return;
     for (uint8_t i = 0; i < c->servers_n; i++)
         if (text_equal(c->servers[i].address, address)) return;
     if (c->servers_n == FSM_SERVERS_MAX) return;

@@ -70,6 +70,7 @@ static json_t *spec_json(const struct fsm_cluster_spec *spec)
 struct report {
     struct fsm_cluster_spec spec;
     bool is_found;    /* By looking around from one server: there is no file. */
+    char address[FSM_ADDRESS_SIZE]; /* Of that server. */
     json_t *accounts;
     const char *why;  /* The servers were not looked at; NULL: they were. */
     json_t *findings; /* NULL: none. */
@@ -117,14 +118,13 @@ static int look_at_file(const struct cli *cli, struct report *r, struct looked *
     return rv;
 }
 
-static int look_from_address(const struct cli *cli, struct fsm_cluster_spec *spec, struct looked **looked,
-                             struct err *e)
+static int look_from_address(const struct cli *cli, struct report *r, struct looked **looked, struct err *e)
 {
     static struct db_endpoint reader; /* Holds a secret. */
     int rv = read_credentials(&reader, cli->credentials, "regent", e);
 
-    set_defaults(spec, cli->write);
-    if (rv == 0) *looked = look_around(spec, cli->args[0], &reader, e);
+    set_defaults(&r->spec, cli->write);
+    if (rv == 0) *looked = look_around(&r->spec, r->address, &reader, e);
     explicit_bzero(&reader, sizeof reader);
     return *looked != NULL ? 0 : e->code;
 }
@@ -191,10 +191,15 @@ static void print_as_json(const struct report *r)
     json_decref(json);
 }
 
-/* An address, unless there is a file of that name. */
-static bool is_server(const char *argument)
+/* True when the argument names a server. A file of that name wins, and a mistyped one must not be taken for a host. */
+static bool read_address(const struct cli *cli, char address[FSM_ADDRESS_SIZE])
 {
-    return access(argument, F_OK) != 0 && strchr(argument, '/') == NULL && config_type_address.check(argument);
+    const char *argument = cli->args[0], *ending = strrchr(argument, '.');
+
+    if (access(argument, F_OK) == 0) return false;
+    if (ending != NULL && (text_equal(ending, ".yaml") || text_equal(ending, ".yml"))) return false;
+    if (cli->credentials == NULL && !config_address_is_right(argument)) return false;
+    return schema_parse_text(&ADDRESS(3306), argument, address, FSM_ADDRESS_SIZE);
 }
 
 static int look(const struct cli *cli, struct report *r, struct err *e)
@@ -204,7 +209,7 @@ static int look(const struct cli *cli, struct report *r, struct err *e)
 
     r->accounts = json_array();
     if (rv == 0 && !r->is_found) rv = check_accounts(&r->spec, r->accounts, e);
-    if (rv == 0) rv = r->is_found ? look_from_address(cli, &r->spec, &looked, e) : look_at_file(cli, r, &looked, e);
+    if (rv == 0) rv = r->is_found ? look_from_address(cli, r, &looked, e) : look_at_file(cli, r, &looked, e);
     if (looked != NULL) looked_cluster(looked)->untested_version = cli->untested;
     if (looked != NULL) r->findings = findings_json(looked);
     looked_free(looked);
@@ -216,7 +221,7 @@ enum client_code run_cluster_check(const struct cli *cli)
     static struct report r;
     struct err e = {0};
 
-    r.is_found = is_server(cli->args[0]);
+    r.is_found = read_address(cli, r.address);
     if (r.is_found && cli->credentials == NULL) {
         return refuse(CLIENT_USAGE, "an address wants --credentials FILE, an option file with user and password in "
                       "[client]");

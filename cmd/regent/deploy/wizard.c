@@ -29,7 +29,7 @@ struct question {
 static bool ask_text(const struct question *q, char *to, size_t size)
 {
     for (const char *answer; (answer = read_answer(q->text, q->usual)) != NULL;) {
-        if (q->type->check(answer) && text_copy(to, size, answer)) return true;
+        if (schema_parse_text(q->type, answer, to, size)) return true;
         fprintf(stderr, "  Expected %s.\n", q->type->expected);
     }
     return false;

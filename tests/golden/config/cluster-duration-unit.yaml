@@ -4,4 +4,4 @@ credentials: {defaults_file: /etc/regent/my.cnf}
 servers:
   - {name: db1, address: 127.0.0.1:3311, role: master}
   - {name: db2, address: 127.0.0.1:3312, role: backup}
-detect: {probe: 500 ms}
+detect: {probe: 500 us}

@@ -3,4 +3,4 @@ flavour: mariadb
 credentials: {defaults_file: /etc/regent/my.cnf}
 servers:
   - {name: db1, address: 127.0.0.1:3311, role: master}
-  - {name: db2, address: 127.0.0.1:3312, role: slave}
+  - {name: db2, address: 127.0.0.1:3312, role: standby}

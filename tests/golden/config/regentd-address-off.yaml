@@ -1,5 +1,5 @@
 node: m1
-listen: 127.0.0.1:7401
+listen: off
 data_dir: /var/lib/regent
 group: [{name: m1, address: 127.0.0.1:7401}]
-insecure_loopback: yes
+insecure_loopback: true
