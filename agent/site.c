@@ -168,7 +168,7 @@ int site_read(struct site *site, const struct agent_config *config, struct err *
     (void)TEXT_COPY(site->login.host, socket != NULL ? socket : "/run/mysqld/mysqld.sock");
     if (config->login[0] == '\0') return 0;
     struct db_endpoint given = {0}; /* Its keys for TLS are not for a socket. */
-    rv = db_endpoint_read(&given, config->login, "client", e);
+    rv = db_endpoint_read_client(&given, config->login, e);
     (void)TEXT_COPY(site->login.user, given.user);
     (void)TEXT_COPY(site->login.password, given.password);
     explicit_bzero(&given, sizeof given);

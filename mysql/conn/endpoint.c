@@ -3,12 +3,14 @@
  * The syntax is that of the servers: "[group]", "key = value" with or without quotes, escapes \b \t \n \r \\ \s, and
  * \" \' inside quotes, comments with # or ; at the start of a line and with # behind a value, dash and underscore alike
  * in keys, "loose-" before keys that a client may not know; a later value of a key replaces an earlier one.
- * Two rules are stricter. !include is refused: an account comes from one file, whose owner is known. An unknown key in
- * the group is an error: otherwise a misspelt "password" would show only as a refused login. Keys by which clients find
- * servers (PASSED_OVER) are ignored: the addresses are in the cluster file. */
+ * Two rules are stricter. An !include that cannot be followed, or that a stranger could change, is an error. So is an
+ * unknown key in the group: otherwise a misspelt "password" would show only as a refused login. Keys by which clients
+ * find servers (PASSED_OVER) are ignored: the addresses are in the cluster file. */
 #include <ctype.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -19,28 +21,45 @@
 #include "lib/file.h"
 #include "lib/log.h"
 #include "lib/text_file.h"
+#include "lib/yaml/schema.h"
 #include "mysql/conn/db.h"
 
 enum {
     FILE_BYTES_MAX = 64 << 10,
     KEY_SIZE = 64,
+    INCLUDE_DEPTH_MAX = 4,
+    INCLUDES_MAX = 64,
+};
+
+/* Where in one file the reader is. */
+struct place {
+    const char *path;
+    unsigned line;       /* From 1. */
+    unsigned depth;      /* Of !include. */
+    uid_t owner;
+    bool others_read;
+    const char *group;   /* That of the current line, if it is one that is read. */
 };
 
 struct reader {
     struct db_endpoint *to;
-    const char *path, *group;
+    const char *group;
+    bool as_client; /* All CLIENT_GROUPS are read in its place. */
     struct err *e;
-    unsigned line;       /* Of the file, from 1. */
-    unsigned group_line; /* The last line that begins 'group'; 0: none yet. */
-    bool is_our_group;   /* The current line is in 'group'. */
-    struct text others;  /* Names of the other groups, for an error. */
+    struct place at;
+    unsigned includes_n;
+    char last_group[ERR_TEXT_SIZE]; /* "PATH:LINE: group [NAME]" of the last one that was read; empty: none yet. */
+    struct text others;             /* Names of the other groups, for an error. */
 };
 
-static const char *const PASSED_OVER[] = {"host", "port", "socket", "protocol", "default-character-set"};
+/* What the programs mariadb and mysql read. */
+static const char *const CLIENT_GROUPS[] = {"client", "client-server", "client-mariadb", "mysql", "mariadb-client"};
+static const char *const PASSED_OVER[] = {"host", "port", "socket", "protocol", "database", "default-character-set"};
 
 /* Reads the whole file into malloc'd memory with a NUL behind. */
-static int read_file(const char *path, char **data, size_t *size, struct err *e)
+static int read_file(struct place *at, char **data, size_t *size, struct err *e)
 {
+    const char *path = at->path;
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* Non-blocking: 'path' may name a FIFO. */
     if (fd < 0) {
         int error = errno;
@@ -55,10 +74,8 @@ static int read_file(const char *path, char **data, size_t *size, struct err *e)
         (void)close(fd);
         return err_set(e, -EINVAL, "%s: not a regular file of at most %d bytes", path, FILE_BYTES_MAX);
     }
-    if ((st.st_mode & (S_IRGRP | S_IROTH)) != 0) {
-        log_limited(LOG_LEVEL_WARN, "credentials.mode", "file=%s text=\"other users than the owner can read the "
-                    "password: chmod 600\"", path);
-    }
+    at->owner = st.st_uid;
+    at->others_read = (st.st_mode & (S_IRGRP | S_IROTH)) != 0;
     *data = malloc(FILE_BYTES_MAX + 1);
     MUST(*data != NULL);
     ssize_t n = file_read_all(fd, *data, FILE_BYTES_MAX);
@@ -70,7 +87,7 @@ static int read_file(const char *path, char **data, size_t *size, struct err *e)
 
 static int fail(const struct reader *r, const char *what, const char *key)
 {
-    return err_set(r->e, -EINVAL, "%s:%u: %s%s%s", r->path, r->line, what, key[0] == '\0' ? "" : " ", key);
+    return err_set(r->e, -EINVAL, "%s:%u: %s%s%s", r->at.path, r->at.line, what, key[0] == '\0' ? "" : " ", key);
 }
 
 static char *trim(char *s)
@@ -153,24 +170,11 @@ static char *read_value(const struct reader *r, const char *key, char *raw)
         *end = '\0';
     } else if (text_file_wrapping(value) != NULL) {
         (void)err_set(r->e, -EINVAL, "%s:%u: %s around the value of %s: type it again, or put plain quotes around all "
-                      "of it if it belongs to the value", r->path, r->line, text_file_wrapping(value), key);
+                      "of it if it belongs to the value", r->at.path, r->at.line, text_file_wrapping(value), key);
         return NULL;
     }
     unescape(value);
     return value;
-}
-
-static bool read_bool(const char *value, bool *to)
-{
-    static const char *const YES[] = {"1", "on", "true", "yes"};
-    static const char *const NO[] = {"0", "off", "false", "no"};
-    for (size_t i = 0; i < ARRAY_LEN(YES); i++) {
-        if (strcasecmp(value, YES[i]) == 0 || strcasecmp(value, NO[i]) == 0) {
-            *to = strcasecmp(value, YES[i]) == 0;
-            return true;
-        }
-    }
-    return false;
 }
 
 /* A text key and its place in the endpoint. */
@@ -194,8 +198,21 @@ static bool is_passed_over(const char *key)
     return false;
 }
 
+/* The groups of the interactive client have its own keys, such as "prompt". A demand for TLS is never ignored. */
+static bool is_for_terminal(const struct reader *r, const char *key)
+{
+    if (!r->as_client || strncmp(key, "ssl", 3) == 0 || strncmp(key, "tls", 3) == 0) return false;
+    if (strncasecmp(key, "pas", 3) == 0) return false; /* A misspelt password. */
+    return strcasecmp(r->at.group, "mysql") == 0 || strcasecmp(r->at.group, "mariadb-client") == 0;
+}
+
 static int store(const struct reader *r, const char *key, const char *value)
 {
+    if (text_equal(key, "pass")) key = "password";
+    if (text_equal(key, "password") && r->at.others_read) {
+        log_limited(LOG_LEVEL_WARN, "credentials.mode", "file=%s text=\"other users than the owner can read the "
+                    "password: chmod 600\"", r->at.path);
+    }
     for (size_t i = 0; i < ARRAY_LEN(FIELDS); i++) {
         if (!text_equal(key, FIELDS[i].key)) continue;
         if (value == NULL) return fail(r, "a value is expected for key", key);
@@ -203,12 +220,12 @@ static int store(const struct reader *r, const char *key, const char *value)
         return fail(r, "the value is too long for key", key);
     }
     if (text_equal(key, "ssl-verify-server-cert")) {
-        if (read_bool(value == NULL ? "1" : value, &r->to->tls_verify_host)) return 0;
+        if (schema_parse_bool(value == NULL ? "1" : value, &r->to->tls_verify_host)) return 0;
         return fail(r, "on or off is expected for key", key);
     }
-    if (is_passed_over(key)) return 0;
+    if (is_passed_over(key) || is_for_terminal(r, key)) return 0;
     return err_set(r->e, -EINVAL, "%s:%u: unknown key %s in group [%s]; expected: user, password, ssl-ca, ssl-cert, "
-                   "ssl-key, ssl-verify-server-cert", r->path, r->line, key, r->group);
+                   "ssl-key, ssl-verify-server-cert", r->at.path, r->at.line, key, r->at.group);
 }
 
 /* Reads the key of a line in the form that FIELDS has: with dashes, without "loose-". */
@@ -244,64 +261,145 @@ static int read_pair(const struct reader *r, char *line)
     return store(r, key, value);
 }
 
+static bool is_wanted(const struct reader *r, const char *group)
+{
+    for (size_t i = 0; r->as_client && i < ARRAY_LEN(CLIENT_GROUPS); i++) {
+        if (strcasecmp(group, CLIENT_GROUPS[i]) == 0) return true;
+    }
+    return text_equal(group, r->group);
+}
+
 static int read_group(struct reader *r, char *line)
 {
     char *end = strchr(line, ']');
     if (end == NULL) return fail(r, "\"]\" is expected behind the name of a group", "");
     *end = '\0';
     const char *name = trim(line + 1);
-    r->is_our_group = text_equal(name, r->group);
-    if (r->is_our_group) r->group_line = r->line;
+    r->at.group = is_wanted(r, name) ? name : NULL;
+    if (r->at.group != NULL) TEXT_FORMAT(r->last_group, "%s:%u: group [%s]", r->at.path, r->at.line, name);
     else text_addf(&r->others, "%s[%s]", r->others.len == 0 ? "" : ", ", name);
     return 0;
+}
+
+static int read_lines(struct reader *r);
+
+/* Never -ENOENT: callers take that for a missing group, and would continue with another account. */
+static int fail_to_include(const struct reader *r, const char *path, int error)
+{
+    int code = error == EACCES || error == EMFILE || error == ENFILE ? -error : -EINVAL;
+    return err_set(r->e, code, "%s:%u: cannot include %s: %s", r->at.path, r->at.line, path, strerror(error));
+}
+
+/* A user that can change what is included chooses the account, and the CA that is trusted. */
+static int check_included(struct reader *r, const char *path, mode_t type)
+{
+    struct stat st;
+    if (r->at.depth == INCLUDE_DEPTH_MAX) return fail(r, "includes are nested too deeply, or in a circle, at", path);
+    if (++r->includes_n > INCLUDES_MAX) return fail(r, "too many files are included, at", path);
+    if (path[0] != '/') return fail(r, "an absolute path is expected in place of", path);
+    if (stat(path, &st) != 0) return fail_to_include(r, path, errno);
+    if ((st.st_mode & S_IFMT) != type) return fail(r, "!include takes a file, !includedir a directory, not", path);
+    if ((st.st_mode & S_IWOTH) != 0) return fail(r, "every user may change what is included: chmod o-w", path);
+    if (st.st_uid == 0 || st.st_uid == geteuid() || st.st_uid == r->at.owner) return 0;
+    return fail(r, "root or the owner of this file is expected to own", path);
+}
+
+static int include_file(struct reader *r, const char *path)
+{
+    int rv = check_included(r, path, S_IFREG);
+    if (rv != 0) return rv;
+    const struct place outer = r->at;
+    r->at = (struct place){.path = path, .depth = outer.depth + 1};
+    rv = read_lines(r);
+    r->at = outer;
+    return rv == -ENOENT ? fail_to_include(r, path, ENOENT) : rv;
+}
+
+static int is_option_file(const struct dirent *entry)
+{
+    const char *ending = strrchr(entry->d_name, '.');
+    return ending != NULL && text_equal(ending, ".cnf");
+}
+
+static int include_directory(struct reader *r, const char *directory)
+{
+    struct dirent **entries;
+    int rv = check_included(r, directory, S_IFDIR);
+    if (rv != 0) return rv;
+    int n = scandir(directory, &entries, is_option_file, alphasort);
+    if (n < 0) return fail_to_include(r, directory, errno);
+    for (int i = 0; i < n; i++) {
+        char path[PATH_MAX + NAME_MAX + 1];
+        TEXT_FORMAT(path, "%s/%s", directory, entries[i]->d_name);
+        if (rv == 0) rv = include_file(r, path);
+        free(entries[i]);
+    }
+    free(entries);
+    return rv;
+}
+
+static int read_directive(struct reader *r, char *line)
+{
+    const char *word = strsep(&line, " \t");
+    if (line != NULL && text_equal(word, "!include")) return include_file(r, trim(line));
+    if (line != NULL && text_equal(word, "!includedir")) return include_directory(r, trim(line));
+    return fail(r, "\"!include FILE\" or \"!includedir DIRECTORY\" is expected", "");
 }
 
 static int read_line(struct reader *r, char *raw)
 {
     char *line = trim(raw);
     if (line[0] == '\0' || line[0] == '#' || line[0] == ';') return 0;
-    if (line[0] == '!') return fail(r, "expected no !include: the account must be in this file itself", "");
+    if (line[0] == '!') return read_directive(r, line);
     if (line[0] == '[') return read_group(r, line);
     if (text_file_lookalike(line) != NULL && strchr(line, '[') != NULL) {
         return fail(r, "expected \"[\" at the start of the line, and there is", text_file_lookalike(line));
     }
-    return r->is_our_group ? read_pair(r, line) : 0;
+    return r->at.group != NULL ? read_pair(r, line) : 0;
 }
 
-static int read_lines(struct reader *r, char *data)
-{
-    for (char *line; (line = strsep(&data, "\n")) != NULL;) {
-        r->line++;
-        int rv = read_line(r, line);
-        if (rv != 0) return rv;
-    }
-    if (r->group_line == 0) {
-        return err_set(r->e, -ENOENT, "%s: there is no group [%s]%s%s", r->path, r->group,
-                       r->others.len == 0 ? " and no other" : ", only ", r->others.base);
-    }
-    if (r->to->user[0] == '\0') {
-        return err_set(r->e, -EINVAL, "%s:%u: group [%s] has no key user", r->path, r->group_line, r->group);
-    }
-    return 0;
-}
-
-int db_endpoint_read(struct db_endpoint *to, const char *path, const char *group, struct err *e)
+static int read_lines(struct reader *r)
 {
     char *data = NULL;
     size_t size = 0;
-    int rv = read_file(path, &data, &size, e);
-    if (rv == 0) rv = text_file_decode(path, &data, &size, e);
+    int rv = read_file(&r->at, &data, &size, r->e);
+    if (rv == 0) rv = text_file_decode(r->at.path, &data, &size, r->e);
     if (rv != 0) return rv;
     MUST(data != NULL);
+    for (char *rest = data; rv == 0 && rest != NULL;) {
+        r->at.line++;
+        rv = read_line(r, strsep(&rest, "\n"));
+    }
+    explicit_bzero(data, size);
+    free(data);
+    return rv;
+}
+
+static int read_account(struct db_endpoint *to, const char *path, const char *group, bool as_client, struct err *e)
+{
     struct db_endpoint whole = *to;
     whole.user[0] = whole.password[0] = whole.tls_ca[0] = whole.tls_cert[0] = whole.tls_key[0] = '\0';
     whole.tls_verify_host = true; /* Unless the file says off. No effect without ssl-ca. */
     char others[160];
-    struct reader r = {.to = &whole, .path = path, .group = group, .e = e, .others = TEXT_ON(others)};
-    rv = read_lines(&r, data);
+    struct reader r = {.to = &whole, .group = group, .as_client = as_client, .e = e, .at = {.path = path},
+                       .others = TEXT_ON(others)};
+    int rv = read_lines(&r);
+    if (rv == 0 && r.last_group[0] == '\0') {
+        rv = err_set(e, -ENOENT, "%s: there is no group [%s]%s%s", path, group,
+                     r.others.len == 0 ? " and no other" : ", only ", others);
+    }
+    if (rv == 0 && whole.user[0] == '\0') rv = err_set(e, -EINVAL, "%s has no key user", r.last_group);
     if (rv == 0) *to = whole;
-    explicit_bzero(data, size);
     explicit_bzero(&whole, sizeof(whole));
-    free(data);
     return rv;
+}
+
+int db_endpoint_read(struct db_endpoint *to, const char *path, const char *group, struct err *e)
+{
+    return read_account(to, path, group, false, e);
+}
+
+int db_endpoint_read_client(struct db_endpoint *to, const char *path, struct err *e)
+{
+    return read_account(to, path, "client", false, NULL) == 0 ? 0 : read_account(to, path, "client", true, e);
 }

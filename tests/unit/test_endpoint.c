@@ -13,6 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/base/text.h"
+#include "lib/file.h"
 #include "lib/log.h"
 #include "mysql/conn/db.h"
 
@@ -114,6 +116,7 @@ static void values(void **state)
     password_is("password='a\\'b#c'", "a'b#c");
     password_is("password=a=b", "a=b");
     password_is("password='it's'", "it's");
+    password_is("pass=a", "a");
     password_is("loose_password=a", "a");
     password_is("password=a\\\\b", "a\\b");
     password_is("password=a\\sb\\tc", "a b\tc");
@@ -138,8 +141,6 @@ static void mistakes(void **state)
     (void)state;
     char text[1024];
     refuses("[regent]\nuser=u\npasword=s3cret\n", -EINVAL, 3, "pasword");
-    refuses("!include /etc/other.cnf\n[regent]\nuser=u\n", -EINVAL, 1, "!include");
-    refuses("[regent]\nuser=u\n  !includedir /etc/x\n", -EINVAL, 3, "!include");
     refuses("[regent\nuser=u\n", -EINVAL, 1, "]");
     refuses("[regent]\nuser=u\npassword=\"s3cret\n", -EINVAL, 3, "password");
     refuses("[regent]\nuser=u\npassword=\"s3cret\" more\n", -EINVAL, 3, "password");
@@ -174,6 +175,76 @@ static void files(void **state)
     assert_int_equal(mkfifo(path, 0600), 0);
     assert_int_equal(db_endpoint_read(&endpoint, path, "regent", &err), -EINVAL); /* And does not wait for a writer. */
     unlink(path);
+}
+
+/* "user:password", or the error behind its path. */
+static void client_is(const char *content, const char *expected)
+{
+    char got[512];
+    write_file(content, strlen(content));
+    if (db_endpoint_read_client(&endpoint, path, &err) != 0) (void)TEXT_COPY(got, err.text + strlen(path));
+    else TEXT_FORMAT(got, "%s:%s", endpoint.user, endpoint.password);
+    got[strcspn(got, ";")] = '\0';
+    assert_string_equal(got, expected);
+}
+
+static void groups_of_clients(void **state)
+{
+    (void)state;
+    client_is("[Client]\nuser=u\npass=p\n", "u:p");
+    client_is("[client-mariadb]\nuser=u\npassword=p\n[mysqld]\nuser=mysql\n", "u:p");
+    client_is("[client]\npassword=p\n[mysql]\nuser=u\nno-auto-rehash\nprompt='\\u> '\n", "u:p");
+    client_is("[client]\nuser=u\n[mysql]\nuser=other\npassword=other\n", "u:");
+    client_is("[mysql]\nuser=u\nssl-mode=REQUIRED\n", ":3: unknown key ssl-mode in group [mysql]");
+    client_is("[mysql]\nuser=u\npasword=p\n", ":3: unknown key pasword in group [mysql]");
+    client_is("[mysqld]\nuser=mysql\n", ": there is no group [client], only [mysqld]");
+}
+
+static void write_beside(char to[128], const char *name, const char *content)
+{
+    snprintf(to, 128, "%s/%s", dir, name);
+    assert_int_equal(file_write_atomic(to, content, strlen(content), 0600, NULL), 0);
+}
+
+static void includes(void **state)
+{
+    (void)state;
+    char folder[128], a[128], b[128], old[128], text[512];
+    TEXT_FORMAT(folder, "%s/d", dir);
+    assert_int_equal(mkdir(folder, 0700), 0);
+    write_beside(b, "d/b.cnf", "[client]\npassword=b\n");
+    write_beside(a, "d/a.cnf", "[client]\nuser=a\npassword=a\n[mysqld]\n");
+    write_beside(old, "d/c.cnf.old", "[client]\npassword=old\n");
+    TEXT_FORMAT(text, "!includedir %s/\n", folder);
+    client_is(text, "a:b");
+    TEXT_FORMAT(text, "[client]\n!include %s\nuser=outer\n", a);
+    client_is(text, "outer:a");
+    assert_int_equal(unlink(a) + unlink(b) + unlink(old) + rmdir(folder), 0);
+}
+
+static void refuses_include(const char *included, unsigned times, const char *what)
+{
+    char content[8192];
+    struct text t = TEXT_ON(content);
+    for (unsigned i = 0; i < times; i++) text_addf(&t, "!include %s\n", included);
+    refuses(content, -EINVAL, times, what);
+}
+
+static void refused_includes(void **state)
+{
+    (void)state;
+    char other[128];
+    write_beside(other, "other.cnf", "[regent]\nuser=u\npassword=s3cret\n");
+    refuses_include("", 1, "!include FILE");
+    refuses_include("other.cnf", 1, "absolute path");
+    refuses_include(path, 1, "circle");
+    refuses_include(dir, 1, "takes a file");
+    refuses_include(other, 65, "too many");
+    if (chown(other, geteuid() + 1, getegid()) == 0) refuses_include(other, 1, "expected to own"); /* Only root may. */
+    assert_int_equal(chmod(other, 0602), 0);
+    refuses_include(other, 1, "chmod o-w");
+    assert_int_equal(unlink(other), 0);
+    refuses_include(other, 1, "No such file");
 }
 
 /* Too open a file is read, and warned about. */
@@ -228,6 +299,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(groups),   cmocka_unit_test(values), cmocka_unit_test(verification),
         cmocka_unit_test(mistakes), cmocka_unit_test(files),  cmocka_unit_test(open_file_warns),
+        cmocka_unit_test(groups_of_clients), cmocka_unit_test(includes), cmocka_unit_test(refused_includes),
     };
     return cmocka_run_group_tests(tests, make_dir, remove_dir);
 }

@@ -169,7 +169,7 @@ static bool ask_line(const char *question, bool is_secret, char *answer, size_t 
 /* From --credentials, or asked for; kept nowhere. */
 static int take_administrator(const struct cli *cli, struct db_endpoint *admin, struct err *e)
 {
-    if (cli->credentials != NULL) return db_endpoint_read(admin, cli->credentials, "client", e);
+    if (cli->credentials != NULL) return db_endpoint_read_client(admin, cli->credentials, e);
     if (!ask_line("Administrator of the servers [root]: ", false, admin->user, sizeof admin->user) ||
         !ask_line("Password: ", true, admin->password, sizeof admin->password)) {
         return err_set(e, -EINVAL, "--apply needs an administrator's login: from a terminal, or by --credentials FILE, "

@@ -82,7 +82,7 @@ static int read_credentials(struct db_endpoint *reader, const char *path, const 
     struct err first = {0};
     int rv = db_endpoint_read(reader, path, group, &first);
 
-    if (rv == -ENOENT) rv = db_endpoint_read(reader, path, "client", e);
+    if (rv == -ENOENT) rv = db_endpoint_read_client(reader, path, e);
     else if (rv != 0) *e = first;
     return rv;
 }

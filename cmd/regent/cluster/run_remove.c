@@ -33,7 +33,7 @@ static int read_account(struct job *job, struct err *e)
     const char *given = job->cli->credentials, *path = given != NULL ? given : job->spec.defaults_file;
     int rv = credentials_read_for(&job->account, path, job->spec.group, "-control", e);
     if (rv == -ENOENT) rv = credentials_read_for(&job->account, path, job->spec.group, "", e);
-    return rv == -ENOENT ? credentials_read_for(&job->account, path, "client", "", e) : rv;
+    return rv == -ENOENT ? db_endpoint_read_client(&job->account, path, e) : rv;
 }
 
 /* --- one server --- */

@@ -18,7 +18,7 @@ static int read_account(struct sql_nodes *nodes, const struct cli *cli, struct e
     char control[FSM_NAME_SIZE + 32];
     struct text name = TEXT_ON(control);
     struct err first = {0};
-    if (cli->credentials != NULL) return db_endpoint_read(&nodes->account, cli->credentials, "client", e);
+    if (cli->credentials != NULL) return db_endpoint_read_client(&nodes->account, cli->credentials, e);
     text_addf(&name, "%s-control", nodes->spec.group);
     if (db_endpoint_read(&nodes->account, nodes->spec.defaults_file, control, &first) == 0) return 0;
     return err_set(e, first.code, "%s; --credentials FILE gives another account, in [client]", first.text);
