@@ -42,28 +42,31 @@ static const struct schema_type type_filters = {
 
 static const struct schema_key spec_keys[] = {
 #define SETTING(type, member, field, since, ...) SETTING_PART(member, __VA_ARGS__)
-#define SETTING_PART(member, section, key, values, fallback)                                                          \
-    SCHEMA_KEY(fsm_cluster_spec, section, key, values, member, fallback),
+#define SETTING_PART(member, section, key, values, fallback, about)                                                   \
+    SCHEMA_KEY(fsm_cluster_spec, section, key, values, member, fallback, about),
 #include "fsm/settings.h"
 };
 
-#define SERVER_KEY(type, member, field, since, section, key, values, fallback)                                        \
-    SCHEMA_KEY(fsm_server_spec, section, key, values, member, fallback),
+#define SERVER_KEY(type, member, field, since, section, key, values, fallback, about)                                 \
+    SCHEMA_KEY(fsm_server_spec, section, key, values, member, fallback, about),
 
 static const struct schema_key server_keys[] = {
-    SCHEMA_KEY(fsm_server_spec, "", "name", config_type_name, name, NULL),
-    SCHEMA_KEY(fsm_server_spec, "", "address", ADDRESS(3306), address, NULL),
-    SCHEMA_KEY(fsm_server_spec, "", "role", type_role, role, NULL),
+    SCHEMA_KEY(fsm_server_spec, "", "name", config_type_name, name, NULL, "Its name in commands."),
+    SCHEMA_KEY(fsm_server_spec, "", "address", ADDRESS(3306), address, NULL, "Where managers and replicas reach it."),
+    SCHEMA_KEY(fsm_server_spec, "", "role", type_role, role, NULL,
+               "Exactly one master. At most one backup master, which acknowledges commits and is promoted first."),
 #define SETTING SERVER_KEY
 #include "fsm/server_settings.h"
 };
 
 static const struct schema_list servers_list = {
     .key = "servers",
+    .about = "The master and its replicas.",
     SCHEMA_ENTRIES(server_keys, fsm_cluster_spec, servers, servers_n),
 };
 
-static const struct schema spec_schema = {.keys = spec_keys, .keys_n = ARRAY_LEN(spec_keys), .list = &servers_list};
+const struct schema config_cluster_schema = {
+    .keys = spec_keys, .keys_n = ARRAY_LEN(spec_keys), .list = &servers_list};
 
 /* An NDB cluster has few of those keys, SQL nodes without roles, and its data and management nodes. */
 static const struct schema_key ndb_keys[] = {
@@ -210,7 +213,7 @@ static int take_cluster(struct fsm_cluster_spec *to, struct yaml_file *file, str
     int rv;
 
     memset(to, 0, sizeof *to); /* Padding too: equal files give equal bytes. */
-    rv = is_ndb(file) ? take_ndb(to, file, e) : schema_read(&spec_schema, file, to, e);
+    rv = is_ndb(file) ? take_ndb(to, file, e) : schema_read(&config_cluster_schema, file, to, e);
     if (rv == 0) rv = config_check_unique(file, &servers_list, e);
     if (rv == 0 && to->flavour != FLAVOUR_NDB) rv = check_single(to, file, ROLE_MASTER, e);
     if (rv == 0) rv = check_single(to, file, ROLE_BACKUP, e);
@@ -243,7 +246,7 @@ void config_print_cluster(const struct fsm_cluster_spec *from, FILE *out)
     struct fsm_cluster_spec shown = *from;
 
     show_defaults(&shown);
-    schema_print(from->flavour == FLAVOUR_NDB ? &ndb_schema : &spec_schema, &shown, out);
+    schema_print(from->flavour == FLAVOUR_NDB ? &ndb_schema : &config_cluster_schema, &shown, out);
 }
 
 json_t *config_settings_to_json(const struct fsm_cluster *cluster, json_t *(*string)(const char *text))
@@ -252,7 +255,7 @@ json_t *config_settings_to_json(const struct fsm_cluster *cluster, json_t *(*str
 
     fsm_settings_get(cluster, &shown);
     show_defaults(&shown);
-    return schema_to_json(&spec_schema, &shown, string);
+    return schema_to_json(&config_cluster_schema, &shown, string);
 }
 
 /* JSON has one form for all flavours, so here a role may be "sql". */
@@ -281,7 +284,7 @@ bool config_settings_from_json(struct fsm_cluster_spec *to, const json_t *json)
 
     memset(to, 0, sizeof *to);
     if (json_array_size(servers) > FSM_SERVERS_MAX || json_array_size(nodes) > FSM_NODES_MAX) return false;
-    if (!schema_from_json(&spec_schema, json, to)) return false;
+    if (!schema_from_json(&config_cluster_schema, json, to)) return false;
     store_defaults(to);
     to->servers_n = (uint8_t)json_array_size(servers);
     for (uint8_t i = 0; i < to->servers_n; i++) {

@@ -10,44 +10,68 @@
 #include "lib/yaml/schema.h"
 #include "lib/yaml/yaml.h"
 
-/* struct, section, key, type, destination, default (NULL: required; "": may be left out) */
+/* struct, section, key, type, destination, default (NULL: required; "": may be left out), text for the manual */
 static const struct schema_key config_keys[] = {
-    SCHEMA_KEY(config, "", "node", config_type_name, node, NULL),
-    SCHEMA_KEY(config, "", "listen", ADDRESS(7401), listen, NULL),
-    SCHEMA_KEY(config, "", "data_dir", config_type_path, data_dir, NULL),
-    SCHEMA_KEY(config, "", "socket", config_type_socket, socket, ""),
-    SCHEMA_KEY(config, "", "devices_dir", config_type_path, devices_dir, "/etc/regent/devices"),
-    SCHEMA_KEY(config, "", "insecure_loopback", config_type_bool, insecure_loopback, "false"),
-    SCHEMA_KEY(config, "tls", "ca", config_type_path, tls.ca, ""),
-    SCHEMA_KEY(config, "tls", "cert", config_type_path, tls.cert, ""),
-    SCHEMA_KEY(config, "tls", "key", config_type_path, tls.key, ""),
-    SCHEMA_KEY(config, "tls", "crl", config_type_path, tls.crl, ""),
-    SCHEMA_KEY(config, "log", "level", config_type_log_level, log_level, "info"),
-    SCHEMA_KEY(config, "log", "journal", config_type_bool, log_journal, "false"),
-    SCHEMA_KEY(config, "raft", "heartbeat", DURATION(10, 10000), heartbeat_ms, "100ms"),
-    SCHEMA_KEY(config, "raft", "election", DURATION(50, 60000), election_ms, "500ms"),
-    SCHEMA_KEY(config, "http", "listen", ADDRESS(7403), http.listen, ""),
-    SCHEMA_KEY(config, "http", "users", config_type_path, http.users, ""),
-    SCHEMA_KEY(config, "http", "cert", config_type_path, http.tls.cert, ""),
-    SCHEMA_KEY(config, "http", "key", config_type_path, http.tls.key, ""),
-    SCHEMA_KEY(config, "http", "client_ca", config_type_path, http.tls.client_ca, ""),
-    SCHEMA_KEY(config, "http", "client_crl", config_type_path, http.tls.client_crl, ""),
-    SCHEMA_KEY(config, "http", "insecure_loopback", config_type_bool, http.insecure_loopback, ""),
-    SCHEMA_KEY(config, "http", "host_add", config_type_path, http.host_add, "/run/regent-host-add.sock"),
-    SCHEMA_KEY(config, "http", "plain", ADDRESS(7404), http.plain, ""),
-    SCHEMA_KEY(config, "http", "agent_check", ADDRESS(7405), http.agent_check, ""),
-    SCHEMA_KEY(config, "alarms", "after", DURATION(1000, 3600000), alarm_after_ms, "10s"),
-    SCHEMA_KEY(config, "alarms", "lag", DURATION(1000, 86400000), alarm_lag_ms, "5m"),
+    SCHEMA_KEY(config, "", "node", config_type_name, node, NULL, "This manager's name."),
+    SCHEMA_KEY(config, "", "listen", ADDRESS(7401), listen, NULL,
+               "Its address in `group`. With `tls` the host may be `0.0.0.0` or `[::]`. A name is resolved once, at "
+               "the start."),
+    SCHEMA_KEY(config, "", "data_dir", config_type_path, data_dir, NULL,
+               "Its Raft log and identity. Never copy or share it."),
+    SCHEMA_KEY(config, "", "socket", config_type_socket, socket, "", "A Unix socket for clients on this host."),
+    SCHEMA_KEY(config, "", "devices_dir", config_type_path, devices_dir, "/etc/regent/devices",
+               "Has a file for each [power device](../operate/fencing.md#devices)."),
+    SCHEMA_KEY(config, "", "insecure_loopback", config_type_bool, insecure_loopback, "false",
+               "In place of `tls`, for trials on loopback addresses. Every local process can then control the "
+               "manager."),
+    SCHEMA_KEY(config, "tls", "ca", config_type_path, tls.ca, "",
+               "The [CA](../operate/tls.md). Changed TLS files are read without a restart."),
+    SCHEMA_KEY(config, "tls", "cert", config_type_path, tls.cert, "",
+               "This manager's certificate. Its id is its place in `group`, from 1, or that of its join token."),
+    SCHEMA_KEY(config, "tls", "key", config_type_path, tls.key, "", "Its private key."),
+    SCHEMA_KEY(config, "tls", "crl", config_type_path, tls.crl, "", "The revoked certificates."),
+    SCHEMA_KEY(config, "log", "level", config_type_log_level, log_level, "info", "What is logged."),
+    SCHEMA_KEY(config, "log", "journal", config_type_bool, log_journal, "false",
+               "To journald (fields `REGENT_NODE`, `REGENT_EVENT`), not stderr."),
+    SCHEMA_KEY(config, "raft", "heartbeat", DURATION(10, 10000), heartbeat_ms, "100ms",
+               "Time between the leader's heartbeats."),
+    SCHEMA_KEY(config, "raft", "election", DURATION(50, 60000), election_ms, "500ms",
+               "Silence before an election: at least two heartbeats, the same on all managers. Only `500ms` grows "
+               "with their distance."),
+    SCHEMA_KEY(config, "http", "listen", ADDRESS(7403), http.listen, "",
+               "The [API](api.md) and [dashboard](../operate/dashboard.md), with TLS."),
+    SCHEMA_KEY(config, "http", "users", config_type_path, http.users, "",
+               "The file of their users; required with `http.listen`."),
+    SCHEMA_KEY(config, "http", "cert", config_type_path, http.tls.cert, "",
+               "That port's certificate, if not `tls.cert`."),
+    SCHEMA_KEY(config, "http", "key", config_type_path, http.tls.key, "", "Its private key."),
+    SCHEMA_KEY(config, "http", "client_ca", config_type_path, http.tls.client_ca, "",
+               "The CA of users who log in by certificate."),
+    SCHEMA_KEY(config, "http", "client_crl", config_type_path, http.tls.client_crl, "", "Its revoked certificates."),
+    SCHEMA_KEY(config, "http", "insecure_loopback", config_type_bool, http.insecure_loopback, "",
+               "No TLS on a loopback `http.listen`, for a proxy or tunnel."),
+    SCHEMA_KEY(config, "http", "host_add", config_type_path, http.host_add, "/run/regent-host-add.sock",
+               "The socket by which the dashboard adds hosts."),
+    SCHEMA_KEY(config, "http", "plain", ADDRESS(7404), http.plain, "",
+               "[Checks](../operate/traffic.md#the-checks), `/throttle` and [metrics](../operate/monitoring.md), "
+               "without TLS and login."),
+    SCHEMA_KEY(config, "http", "agent_check", ADDRESS(7405), http.agent_check, "", "HAProxy's agent check."),
+    SCHEMA_KEY(config, "alarms", "after", DURATION(1000, 3600000), alarm_after_ms, "10s",
+               "Delay before an [alarm](../operate/hooks.md#alarms) is raised or resolved."),
+    SCHEMA_KEY(config, "alarms", "lag", DURATION(1000, 86400000), alarm_lag_ms, "5m",
+               "The replica lag that raises one."),
 };
 
 static const struct schema_list group_list = {
     .key = "group",
+    .about = "The first 1, 3, 5 or 7 managers, in the same order on each. One that joins later needs none.",
     SCHEMA_ENTRIES(config_member_keys, config, group, group_n),
     .optional = true, /* Only first members need it. */
     .next = &config_hook_list,
 };
 
-static const struct schema config_schema = {.keys = config_keys, .keys_n = ARRAY_LEN(config_keys), .list = &group_list};
+const struct schema config_manager_schema = {
+    .keys = config_keys, .keys_n = ARRAY_LEN(config_keys), .list = &group_list};
 
 /* An even group needs one more vote than the odd one below it and survives no more failures. */
 static int check_group_size(const struct config *config, const struct yaml_file *file, struct err *e)
@@ -177,7 +201,7 @@ int config_read(struct config *config, const char *path, struct err *e)
 
     if (rv != 0) return rv;
     memset(config, 0, sizeof *config); /* Padding too: equal files give equal bytes. */
-    rv = schema_read(&config_schema, &file, config, e);
+    rv = schema_read(&config_manager_schema, &file, config, e);
     if (rv == 0) rv = config_check_unique(&file, &group_list, e);
     if (rv == 0) rv = check_group_size(config, &file, e);
     if (rv == 0) rv = check_own_member(config, &file, e);
@@ -192,5 +216,5 @@ int config_read(struct config *config, const char *path, struct err *e)
 
 void config_print(const struct config *config, FILE *out)
 {
-    schema_print(&config_schema, config, out);
+    schema_print(&config_manager_schema, config, out);
 }

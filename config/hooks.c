@@ -27,19 +27,20 @@ static const struct schema_type type_run = {
                 "them: put quotes, variables and pipes into a script",
     .check = run_is_right};
 
-#define ROW(key, type, member, fallback) SCHEMA_KEY(config_hook, "", key, type, member, fallback)
+#define ROW(key, type, member, ...) SCHEMA_KEY(config_hook, "", key, type, member, __VA_ARGS__)
 
 static const struct schema_key hook_keys[] = {
-    ROW("name", config_type_name, name, NULL),
-    ROW("at", type_point, point, NULL),
-    ROW("run", type_run, run, NULL),
-    ROW("timeout", DURATION(100, 600000), timeout_ms, "10s"),
-    ROW("retry", DURATION(0, 86400000), retry_ms, "60m"),
-    ROW("veto", type_veto, veto, "never"),
+    ROW("name", config_type_name, name, NULL, "Shown in events."),
+    ROW("at", type_point, point, NULL, "When it runs."),
+    ROW("run", type_run, run, NULL, "An absolute path and arguments; no shell."),
+    ROW("timeout", DURATION(100, 600000), timeout_ms, "10s", "Then it is killed."),
+    ROW("retry", DURATION(0, 86400000), retry_ms, "60m", "How long it is repeated after exit code 75."),
+    ROW("veto", type_veto, veto, "never", "What exit code 1 of a `pre-` hook stops."),
 };
 
 const struct schema_list config_hook_list = {
     .key = "hooks",
+    .about = "[Programs](../operate/hooks.md) that the leader runs.",
     SCHEMA_ENTRIES(hook_keys, config, hooks, hooks_n),
     .optional = true,
     .may_be_empty = true,

@@ -53,16 +53,19 @@ static bool socket_is_right(const char *s)
 
 const struct schema_type config_type_name = {
     .kind = SCHEMA_TEXT,
+    .noun = "name",
     .expected = "a name of at most 63 letters, digits, \".\", \"_\" and \"-\" that begins with a letter or digit",
     .check = tls_name_is_valid, /* No name looks like an option or a path. */
 };
 const struct schema_type config_type_path = {
     .kind = SCHEMA_TEXT,
+    .noun = "path",
     .expected = "an absolute path of at most 255 characters",
     .check = path_is_right,
 };
 const struct schema_type config_type_socket = {
     .kind = SCHEMA_TEXT,
+    .noun = "path",
     .expected = "an absolute path of at most 107 characters (the kernel's limit for a socket)",
     .check = socket_is_right,
 };
@@ -78,8 +81,8 @@ const struct schema_type config_type_log_level = {
     .kind = SCHEMA_WORD, .choices = log_levels, .choices_n = ARRAY_LEN(log_levels), .aliases = log_aliases};
 
 const struct schema_key config_member_keys[] = {
-    SCHEMA_KEY(config_member, "", "name", config_type_name, name, NULL),
-    SCHEMA_KEY(config_member, "", "address", ADDRESS(7401), address, NULL),
+    SCHEMA_KEY(config_member, "", "name", config_type_name, name, NULL, "A manager."),
+    SCHEMA_KEY(config_member, "", "address", ADDRESS(7401), address, NULL, "Where it is reached."),
 };
 
 bool config_address_equal(const char *a, const char *b)

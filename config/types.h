@@ -36,6 +36,8 @@ extern const struct schema_type config_type_log_level;
 extern const struct schema_type config_type_probe, config_type_timeout;
 extern const struct schema_key config_member_keys[2]; /* Of an entry of the list "group". */
 
+extern const struct schema config_manager_schema, config_agent_schema, config_cluster_schema;
+
 /* The parts of regentd.yaml that have files of their own: hooks.c and http.c. */
 struct config;
 extern const struct schema_list config_hook_list;

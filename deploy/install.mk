@@ -37,18 +37,14 @@ HARNESS_FILES := $(HARNESS_SCRIPTS) deploy/regentd.service.in deploy/regent-agen
 $(B)/regentd.8: $(B)/regentd
 	$(call short,MAN)$< --man >$@
 
-$(B)/regentd.yaml.5: deploy/config-page $(B)/gen/version docs/reference/config.md docs/regentd.yaml.example
-	@mkdir -p $(@D)
-	$(call short,MAN)$< regentd.yaml regentd.yaml 'configuration of a manager of Regent' $(VERSION) $(lastword $^) >$@
+$(B)/config-manual: $(B)/obj/cmd/config-manual/main.o $(LIB)
+	$(call short,LINK)$(CC) $(ALL_CFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
 
-$(B)/regent-cluster.yaml.5: deploy/config-page $(B)/gen/version docs/reference/config.md docs/cluster.yaml.example
-	@mkdir -p $(@D)
-	$(call short,MAN)$< regent-cluster.yaml 'Cluster files' 'declaration of a cluster for Regent' $(VERSION) \
-	    $(lastword $^) >$@
-
-$(B)/regent-agent.yaml.5: deploy/config-page $(B)/gen/version docs/reference/config.md docs/agent.yaml.example
-	@mkdir -p $(@D)
-	$(call short,MAN)$< regent-agent.yaml agent.yaml 'configuration of an agent of Regent' $(VERSION) $(lastword $^) >$@
+$(B)/regentd.yaml.5: docs/regentd.yaml.example
+$(B)/regent-cluster.yaml.5: docs/cluster.yaml.example
+$(B)/regent-agent.yaml.5: docs/agent.yaml.example
+$(B)/%.yaml.5: $(B)/config-manual
+	$(call short,MAN)$< $*.yaml $(filter %.example,$^) >$@
 
 $(COMPLETIONS): $(B)/regent.%: $(B)/regent
 	$(call short,GEN)$< --completion $* >$@

@@ -14,3 +14,8 @@ docs-openapi: $(B)/regent
 docs: docs-reference
 docs-reference: $(B)/tests/unit/test_reference
 	GOLDEN=write $<
+
+.PHONY: docs-config
+docs: docs-config
+docs-config: $(B)/config-manual
+	$< >docs/reference/config.md

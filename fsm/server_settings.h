@@ -3,7 +3,7 @@
  *
  * All are optional, and their default must be zero: that is what SQL nodes have, and servers that a command adds. */
 
-/* It powers off the host (F4); empty: there is none. */
-SETTING(char[FSM_NAME_SIZE], device, 71, 2, "", "device", config_type_name, "")
+SETTING(char[FSM_NAME_SIZE], device, 71, 2, "", "device", config_type_name, "",
+        "The [device](../operate/fencing.md#devices) that powers off its host, and no other.")
 
 #undef SETTING

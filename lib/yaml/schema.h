@@ -39,6 +39,7 @@ struct schema_alias {
 struct schema_type {
     enum schema_kind kind;
     const char *expected; /* Completes "expected ..."; NULL: the choices. */
+    const char *noun;     /* Of a SCHEMA_TEXT, in the manual; NULL: "text". */
     bool (*check)(const char *text);
     /* Writes the form of 'typed' that is checked and stored. NULL: the text as it is. */
     void (*normalise)(const struct schema_type *type, const char *typed, struct text *to);
@@ -56,10 +57,11 @@ struct schema_key {
     const struct schema_type *type;
     size_t offset, size;  /* Of the destination in the struct, in bytes. */
     const char *fallback; /* Default, as a file would have it; "": it stays empty or zero; NULL: required. */
+    const char *about;    /* For the manual, in Markdown. NULL in a file that has no generated page. */
 };
 
 struct schema_list {
-    const char *key;
+    const char *key, *about;
     const struct schema_key *keys;
     unsigned keys_n;
     size_t offset, item_size;        /* Of the array in the struct; of one entry. */
@@ -70,10 +72,10 @@ struct schema_list {
     const struct schema_list *next;  /* Another list of the same file; may be NULL. */
 };
 
-/* A struct schema_key for 'member' of the struct 'owner'. */
+/* A struct schema_key for 'member' of the struct 'owner'. Then come 'fallback' and, if there is one, 'about'. */
 #define SCHEMA_SIZE(owner, member) sizeof(((struct owner *)0)->member)
-#define SCHEMA_KEY(owner, section, key, type, member, fallback)                                                       \
-    {section, key, &type, offsetof(struct owner, member), SCHEMA_SIZE(owner, member), fallback}
+#define SCHEMA_KEY(owner, section, key, type, member, ...)                                                            \
+    {section, key, &type, offsetof(struct owner, member), SCHEMA_SIZE(owner, member), .fallback = __VA_ARGS__}
 
 /* The fields of a struct schema_list that follow from the keys of an entry, and from two members of 'owner'. */
 #define SCHEMA_ENTRIES(entry_keys, owner, array, count)                                                               \

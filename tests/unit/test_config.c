@@ -14,6 +14,7 @@
 #include <cmocka.h>
 
 #include "config/config.h"
+#include "config/manual.h"
 #include "config/types.h"
 #include "deploy/configure/answers.h"
 #include "lib/base/text.h"
@@ -21,7 +22,6 @@
 #include "lib/net/address.h"
 #include "lib/suggest.h"
 
-static const char golden_path[] = "tests/golden/config_bad.txt";
 static const char bad_files[] = "tests/golden/config/*.yaml";
 
 static char dir[64];
@@ -66,7 +66,7 @@ static int read_any(const char *path, struct err *e)
 }
 
 /* Reads the golden file, or writes 'transcript' to it when asked, and compares. */
-static void compare_golden(const char *transcript, size_t size)
+static void compare_golden(const char *golden_path, const char *transcript, size_t size)
 {
     const char *mode = getenv("GOLDEN");
     size_t golden_size;
@@ -103,7 +103,7 @@ static void every_bad_file_is_refused_with_its_line(void **state)
         (void)fprintf(out, "%s\n", e.text + strlen("tests/golden/config/"));
     }
     assert_int_equal(fclose(out), 0);
-    compare_golden(transcript, size);
+    compare_golden("tests/golden/config_bad.txt", transcript, size);
     free(transcript);
     globfree(&files);
 }
@@ -237,6 +237,20 @@ static void the_examples_are_right(void **state)
     assert_int_equal(spec.servers[1].role, ROLE_BACKUP);
     assert_string_equal(spec.defaults_file, "/etc/regent/my.cnf");
     reread_cluster(&spec);
+}
+
+/* If not: make docs */
+static void the_reference_is_current(void **state)
+{
+    char *page = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&page, &size);
+
+    (void)state;
+    config_print_markdown(out);
+    assert_int_equal(fclose(out), 0);
+    compare_golden("docs/reference/config.md", page, size);
+    free(page);
 }
 
 static void defaults_of_a_manager(void **state)
@@ -488,6 +502,7 @@ int main(void)
         cmocka_unit_test(unreadable_files_are_told),
         cmocka_unit_test(long_paths_keep_the_message),
         cmocka_unit_test(the_examples_are_right),
+        cmocka_unit_test(the_reference_is_current),
         cmocka_unit_test(defaults_of_a_manager),
         cmocka_unit_test(tls_takes_any_address_and_a_listener_for_all),
         cmocka_unit_test(odd_values_are_kept_by_the_normal_form),
