@@ -2,7 +2,8 @@
  *
  * One finding for each server and point: also for what is as it should be. The conditions of an enrolment are those of
  * plan/due/admit.h; plan/check/recommend.c adds what only a survey knows. Statements in findings are safe to run at
- * that moment, in the order of the list: a replica is attached before its master waits for it. */
+ * that moment, in the order of the list. It has stages: the master's waits are limited, each server is corrected, other
+ * replicas stop acknowledging, the master waits for the backup. Within a stage only the order on one server matters. */
 #ifndef REGENT_PLAN_CHECK_H
 #define REGENT_PLAN_CHECK_H
 
@@ -15,22 +16,19 @@ enum { CHECK_TEXT_SIZE = 320, CHECK_SQL_SIZE = 512 };
 #define CHECK_BOOTS_OPEN "read_only after a start"
 #define CHECK_UNIT "systemd unit"
 
-/* X(id, text) */
-#define CHECK_LEVELS(X)                                                                                               \
-    X(OK, "ok")                                                                                                       \
-    X(REGENT, "Regent sets it") /* At the enrolment, or soon after it. */                                             \
-    X(YOU, "needs you")                                                                                               \
-    X(UNKNOWN, "unknown") /* The account may not read it; 'sql' grants that. */
+/* The points that the text calls otherwise than JSON. */
+#define CHECK_IO_THREAD "receiver"
+#define CHECK_SQL_THREAD "applier"
+#define CHECK_ACKERS "attached ackers"
+#define CHECK_BACKUP "backup"
 
 enum check_level {
-#define X(id, text) CHECK_##id,
-    CHECK_LEVELS(X)
-#undef X
+    CHECK_OK,
+    CHECK_REGENT, /* Regent sets it at the enrolment, or soon after it. */
+    CHECK_YOU,
+    CHECK_UNKNOWN, /* 'why' says what hides it, and how to find out. */
     CHECK_LEVELS_N
 };
-
-/* "needs you", ... */
-const char *check_level_text(enum check_level level);
 
 struct check_finding {
     uint8_t server; /* FSM_SERVER_NONE: the cluster as a whole. */

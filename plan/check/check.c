@@ -13,16 +13,6 @@
 #include "plan/errant.h"
 #include "plan/evidence.h"
 
-const char *check_level_text(enum check_level level)
-{
-    static const char *const texts[] = {
-#define X(id, text) text,
-        CHECK_LEVELS(X)
-#undef X
-    };
-    return level < CHECK_LEVELS_N ? texts[level] : "?";
-}
-
 const struct view_facts *findings_facts(const struct checked *c, uint8_t server)
 {
     if (server == FSM_SERVER_NONE) return NULL;
@@ -283,7 +273,7 @@ static void follow_backup(struct checked *c)
 /* Where none is declared, Regent chooses the replica that is most fit, unless the cluster is declared lossless. */
 static void judge_backup(struct checked *c)
 {
-    struct check_finding f = {.server = FSM_SERVER_NONE, .level = CHECK_YOU, .hinders = true, .point = "backup",
+    struct check_finding f = {.server = FSM_SERVER_NONE, .level = CHECK_YOU, .hinders = true, .point = CHECK_BACKUP,
                               .is = "none", .should = "one replica with role: backup in the cluster file",
                               .why = "the backup acknowledges writes, and is promoted first"};
     bool is_lossless = c->w->cluster->durability == DURABILITY_LOSSLESS;

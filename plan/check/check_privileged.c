@@ -17,6 +17,7 @@ void recommend_privileged(const struct checked *c)
         struct text sql = TEXT_ON(f.sql);
         f.level = CHECK_UNKNOWN;
         (void)TEXT_COPY(f.is, "the control account may not read them");
+        f.why = "the control account may not read the privileges of others";
         privileged_add_grant(p->denied_to, &sql);
     } else {
         return;

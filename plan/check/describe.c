@@ -148,6 +148,7 @@ static void describe_unlogged(const struct subject *t, struct check_finding *f)
     else if (t->f->unlogged.denied && t->f->binlog_on) f->level = CHECK_UNKNOWN;
     if (f->level != CHECK_UNKNOWN) return;
     put(f->is, "not readable for this account");
+    f->why = "this account may not read it";
     if (t->survey == NULL || t->survey->reader[0] == '\0') return;
     findings_grant(f, words_for(t->f, WORD_BINLOG_MONITOR), "", t->survey->reader);
 }
@@ -446,10 +447,10 @@ static const struct shown {
                     .describe = describe_gtid, .why = "only with GTID does a replica find its place in another master"},
     [ADMIT_HEARTBEAT] = {.point = "MASTER_HEARTBEAT_PERIOD", .describe = describe_heartbeat,
                          .why = "replicas notice a silent master by missing heartbeats"},
-    [ADMIT_RECEIVER] = {.point = "receiver", .is_met = "connected", .should = "connected",
+    [ADMIT_RECEIVER] = {.point = CHECK_IO_THREAD, .is_met = "connected", .should = "connected",
                         .describe = describe_receiver,
                         .why = "a replica that does not receive lacks what its master commits"},
-    [ADMIT_APPLIER] = {.point = "applier", .is_met = "runs", .should = "runs", .describe = describe_applier,
+    [ADMIT_APPLIER] = {.point = CHECK_SQL_THREAD, .is_met = "runs", .should = "runs", .describe = describe_applier,
                        .why = "a replica can be promoted when it has executed what it received"},
     [ADMIT_OUTSIDE] = {.point = "other channel", .should = "with GTID, from a known source, in a domain of its own",
                        .describe = describe_problem, .only_problems = true,
@@ -477,9 +478,9 @@ static const struct shown {
     [ADMIT_WAIT_POINT] = {.setting = SETTING_WAIT_POINT, .is_not = "AFTER_COMMIT"},
     [ADMIT_WAIT_ALONE] = {.setting = SETTING_WAIT_ALONE, .is_not = "OFF", .describe = describe_wait},
     [ADMIT_TIMEOUT] = {.setting = SETTING_WAIT_TIMEOUT, .describe = describe_timeout},
-    [ADMIT_NO_ACKER] = {.point = "attached ackers", .should = "1", .describe = describe_ackers, .only_problems = true,
+    [ADMIT_NO_ACKER] = {.point = CHECK_ACKERS, .should = "1", .describe = describe_ackers, .only_problems = true,
                         .why = "no replica acknowledges what the master commits"},
-    [ADMIT_ACKERS] = {.point = "attached ackers", .should = "1", .describe = describe_ackers, .only_problems = true,
+    [ADMIT_ACKERS] = {.point = CHECK_ACKERS, .should = "1", .describe = describe_ackers, .only_problems = true,
                       .why = "an acknowledgement proves only that one of them has the write: only the backup may be "
                              "attached for semi-sync"},
     [ADMIT_DURABLE] = {.point = "sync_binlog, innodb_flush_log_at_trx_commit", .is_met = "1 and 1",

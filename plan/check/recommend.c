@@ -60,14 +60,13 @@ static void judge_boots_open(const struct checked *c, uint8_t server)
     const struct survey_value closed = find_closed(&c->surveys[server]), *v = &closed;
     struct check_finding f = {.server = server, .level = is_on(v) ? CHECK_OK : CHECK_YOU, .point = CHECK_BOOTS_OPEN,
                               .should = "ON",
-                              .why = "a master that comes back must not accept writes beside its successor. Put these "
-                                     "lines into the option file of every server; no restart is needed, and this point "
-                                     "stays listed until one. Failovers begin on command only, until you have run "
-                                     "`regent cluster confirm CLUSTER`"};
+                              .why = "a restarted master must not take writes. Correct my.cnf on every server, then "
+                                     "allow automatic failovers by `regent cluster confirm CLUSTER`. This stays "
+                                     "listed until a restart, but needs none"};
     if (!v->known) return;
     if (v->origin == SURVEY_ORIGIN_RUN_TIME) {
         f.level = CHECK_UNKNOWN;
-        f.why = "SET GLOBAL hides what the option file says: make sure that it has these lines";
+        f.why = "it was set at run time, so Regent cannot see what my.cnf says; please check";
     } else if (server != c->master && !is_on(&c->surveys[server].settings[SETTING_READ_ONLY])) {
         return; /* A writable replica has a finding of its own. */
     }
@@ -325,7 +324,7 @@ static void judge_tables(const struct checked *c, const struct survey_tables *ta
     (void)TEXT_COPY(f->should, "none");
     if (!s->tables_known) {
         f->level = CHECK_UNKNOWN;
-        f->why = "an account that reads all tables can be named with --credentials";
+        f->why = "repeat with --credentials FILE of an account that can read all tables";
         text_addf(&is, "not readable for %s", s->reader[0] != '\0' ? s->reader : "this account");
     } else if (tables->n == 0) {
         text_add(&is, "none");
@@ -381,7 +380,7 @@ void recommend_replicas(const struct checked *c)
     }
     struct check_finding skip = {.server = FSM_SERVER_NONE, .level = CHECK_UNKNOWN, .point = "skip_slave_start",
                                  .should = "in the option file of every server", .option = "skip_slave_start = 1",
-                                 .why = "a replica that starts by itself may acknowledge writes of a replaced master"};
+                                 .why = "the servers do not show it; please check that each has it"};
     (void)TEXT_COPY(skip.is, traits_of(c->w->cluster)->hides_skip_start);
     if (s != NULL && !s->settings[SETTING_SKIP_START].known) c->each(c->arg, &skip);
 }

@@ -7,6 +7,7 @@ import time
 from pathlib import Path
 
 import pytest
+from check_list import steps
 from jepsen.stage import outage
 from jepsen.stage.cluster import TABLES, Writer
 from jepsen.nemesis.faults import Stage
@@ -67,7 +68,7 @@ class Reader:
         out = self.type("cluster check 127", 5)
         file, cluster = Path("shop.yaml"), self.stage.cluster
         worded = cluster.master.dialect.worded
-        assert re.search(worded(r"Regent sets it: \S+ slave_net_timeout: 60"), out)
+        assert re.search(worded("Regent sets these itself: .* slave_net_timeout"), out)
         assert worded("skip_slave_start = 1") in out and f"flavour: {cluster.scene.flavour}\n" in file.read_text()
         file.write_text(file.read_text().replace("/etc/regent/my.cnf", str(self.credentials)))
         for name, address, role in re.findall(r"name: (\S+), address: \W?([\d.:]+)\W?, role: (\w+)", file.read_text()):
@@ -76,20 +77,20 @@ class Reader:
                 cluster.servers[1:] = cluster.servers[:0:-1]
         self.obey(out)
         if cluster.scene.flavour == "mysql":
-            assert "    unit: KillSignal=SIGKILL\n    unit: Restart=no\n" in out and "cluster confirm shop" in out
+            assert "-- unit: KillSignal=SIGKILL\n      -- unit: Restart=no\n" in out and "cluster confirm shop" in out
             wait_for("the steps to gtid_mode end", 90, self.check_again, 0.2)
-        assert "nothing hinders a failover on command" in self.type("cluster check shop")
+        assert "Nothing blocks a failover on command" in self.type("cluster check shop")
 
     def check_again(self):
         code, out, _ = self.stage.group.regent(*shlex.split(self.commands[0]), check=False, seconds=60)
-        print(out.partition("# advice")[0])
-        self.obey(re.sub("^# ", "", out, flags=re.M))
+        print(out.partition("# Advice")[0])
+        self.obey(out)
         return code == 0
 
     def obey(self, out):
-        for name, lines in re.findall(r"^needs you: (?!cluster)(\w+): .*\n((?: .*\n)+)", out, re.M):
-            self.servers[name].type(*re.findall(r"\w> (.*)", lines))
-            self.servers[name].append_option("\n".join(re.findall(r"option file: (.*)", lines)))
+        for step in steps(out):
+            self.servers[step.server].type(*filter(None, [step.sql]))
+            self.servers[step.server].append_option(step.option)
 
     def create_accounts(self):
         assert self.type("cluster accounts").count("has the passwords") == 3
@@ -217,7 +218,8 @@ def test_untested_versions_fail_over_on_command(scene):
     cluster.master.wait_ready()
     cluster.wait_followers(cluster.master, cluster.servers[1:])
     code, out, _ = group.regent("cluster", "check", cluster.file(), check=False)
-    assert code == 5 and out.count("never run with this version") == 3 and "gtid_strict_mode" in out, out
+    assert code == 5 and re.search("db1, db2, db3: version: 10.6.*11.4.*12.1.*never run with this version", out), out
+    assert "gtid_strict_mode" in group.regent("--json", "cluster", "check", cluster.file(), check=False)[1]
     group.add_cluster(cluster.file(), "--anyway")
     group.wait_cluster(lambda c: "--untested-version" in c["text"], "status names the option")
     assert not any(s.has_schema("regent") for s in cluster.servers)

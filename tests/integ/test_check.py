@@ -6,6 +6,7 @@ import re
 import subprocess
 
 import pytest
+from check_list import steps
 from fixtures import variant
 from jepsen.stage import accounts
 from jepsen.stage.cluster import TABLES, Cluster
@@ -15,8 +16,7 @@ from jepsen.stage.scene import binary, wait_for
 ADMIN = ("CREATE USER admin@'%' IDENTIFIED BY 'adm1n'", "GRANT ALL ON *.* TO admin@'%'")
 FILTER = {"mariadb": "SET GLOBAL replicate_ignore_db='billing'",
           "mysql": "CHANGE REPLICATION FILTER REPLICATE_IGNORE_DB = (billing)"}
-# A point, and the statement below it.
-FIXES = re.compile(r"^# [\w ]+: db\d: ([^:]+): .*\n# +(db\d)> (.*)$", re.M)
+IN_JSON = {"IO thread": "receiver", "SQL thread": "applier"}
 
 
 def check(*arguments):
@@ -40,6 +40,10 @@ def wanting(*arguments):
     _, out, said = check("--json", "cluster", "check", *arguments)
     assert out, said
     return {(f["server"], f["point"]) for f in json.loads(out)["findings"] if f["level"] == "needs_you"}
+
+
+def statements(out, server):
+    return [step.sql for step in steps(out) if step.server == server]
 
 
 class Ordinary(Cluster):
@@ -103,12 +107,19 @@ def test_ordinary_cluster(scene, ordinary, terminal, durability):
     by_lossless = (semi_sync | channel) & needs
     assert expected <= needs and by_lossless == (semi_sync | channel if durability == "lossless" else set())
     assert check("cluster", "check", scene.write("again.yaml", out))[1] == out, "stdout is a cluster file"
-    for finding, name, statements in FIXES.findall(out):
-        ordinary.server(name).type(statements)
-        wait_for(f"the line is gone: {finding}", 20, lambda p=(name, finding): p not in wanting(path), 0.2)
+    assert out.count("binlog_format: ") == 1 and "db1, db2, db3, db4: binlog_format: MIXED" in out
+    assert re.search("Not checked: .*tables without a primary key.*--credentials", out) and "SELECT ON *.*" not in out
+    for step in (s for s in steps(out) if s.sql):
+        ordinary.server(step.server).type(step.sql)
+        point = (step.server, IN_JSON.get(step.point, step.point))
+        assert point in needs
+        wait_for(f"the line is gone: {point}", 20, lambda p=point: p not in wanting(path), 0.2)
     ordinary.wait_followers(ordinary.master, ordinary.servers[1:])
     code, out, _ = check("cluster", "check", path)
     assert code == 0, out
+    ours, theirs = terminal
+    subprocess.run([binary("regent"), "cluster", "check", path], stdout=theirs, timeout=60, check=True)
+    assert os.read(ours, 100).startswith(b"Nothing blocks a failover"), "a person gets the list alone"
     group.add_cluster(path)
     group.regent("cluster", "confirm", "shop")
     group.wait_cluster(lambda c: c["state"] == "ok" and c["lossless"] and not c["plan"], "it is lossless", 30)
@@ -143,7 +154,7 @@ def test_from_an_address(scene, ordinary):
         server.kill()
         server.process.wait()
     code, out, _ = check("cluster", "check", path, "--credentials", credentials)
-    assert code == 0 and "no server answers this host" in out and "nothing hinders" not in out
+    assert code == 0 and "No server answers this host" in out and "Nothing blocks" not in out
 
 
 def test_accounts_that_lack_something(scene):
@@ -157,11 +168,11 @@ def test_accounts_that_lack_something(scene):
     path = cluster.file()
     code, out, _ = check("cluster", "check", path)
     assert code == 5
-    assert "db1> GRANT RELOAD ON *.* TO 'regent-control'@'%';" in out
-    assert "db1> GRANT BINLOG MONITOR ON *.* TO 'regent'@'%';" in out
+    assert "GRANT RELOAD ON *.* TO 'regent-control'@'%';" in statements(out, "db1")
+    assert "GRANT BINLOG MONITOR ON *.* TO 'regent'@'%';" in statements(out, "db1")
     credentials = scene.write("poor.cnf", "[client]\nuser=poor\npassword=x\n", 0o600)
     code, out, _ = check("cluster", "check", path, "--credentials", credentials)
-    assert code == 5 and "db1> GRANT SLAVE MONITOR, BINLOG MONITOR, PROCESS ON *.* TO 'poor'@'%';" in out
+    assert code == 5 and "GRANT SLAVE MONITOR, BINLOG MONITOR, PROCESS ON *.* TO 'poor'@'%';" in statements(out, "db1")
     credentials = scene.write("admin.cnf", "[client]\nuser=admin\npassword=adm1n\n", 0o600)
     code, out, _ = check("cluster", "check", path, "--credentials", credentials)
     line = next(i for i in out.split("\n") if "ALTER TABLE" in i)
@@ -182,9 +193,9 @@ def test_chain(scene):
     wait_for("db3 follows db2", 10, lambda: cluster.follows(last, cluster.backup))
     path = cluster.file()
     code, out, _ = check("cluster", "check", path)
-    fixes = FIXES.findall(out)
-    assert code == 5 and fixes[0][0] == "source", out
-    last.type(fixes[0][2])
+    first = next(steps(out))
+    assert code == 5 and (first.server, first.point) == ("db3", "source"), out
+    last.type(first.sql)
     wait_for("db3 follows db1", 10, lambda: cluster.follows(last, cluster.master))
     code, out, _ = check("cluster", "check", path)
     assert code == 0, out

@@ -5,16 +5,25 @@
 #include "cmd/regent/render/render.h"
 #include "cmd/regent/survey.h"
 
-/* All findings, those that hinder a failover first: "findings" of `cluster check --json`. */
+enum findings_group {
+    FINDINGS_BLOCKING,
+    FINDINGS_ADVICE,
+    FINDINGS_REGENT,
+    FINDINGS_UNKNOWN,
+    FINDINGS_OK,
+    FINDINGS_GROUPS_N
+};
+
+/* All findings, in the order of their groups: "findings" of `cluster check --json`. */
 json_t *findings_json(const struct looked *looked);
 
-/* How many need an operator; 'only_hindering': and hinder a failover. */
-unsigned findings_count(json_t *findings, bool only_hindering);
-/* True when the master would accept writes after a restart. */
-bool findings_boot_open(json_t *findings);
+/* Those of one group, as a new array; their number. */
+json_t *findings_of_group(json_t *findings, enum findings_group group);
+unsigned findings_count(json_t *findings, enum findings_group group);
+/* True when 'point' needs an operator on some server. */
+bool findings_need(json_t *findings, const char *point);
 
-/* As text, each line behind 'prefix' ("# " inside a cluster file). 'only_hindering': those that need an operator and
- * hinder a failover, no others. */
-void render_findings(const struct style *s, json_t *findings, const char *prefix, bool only_hindering);
+/* As text, without what is in order. Each line stands behind 'prefix' ("# " inside a cluster file). */
+void render_findings(const struct style *s, json_t *findings, const char *prefix, bool only_blocking);
 
 #endif

@@ -1,9 +1,9 @@
 /* `regent cluster check`: a cluster file as the managers would understand it, the accounts of its option file, and all
  * that hinders a failover of the servers. Changes nothing, and needs no manager.
  *
- * Happy path: the servers are read from this host (survey.h) and judged (plan/check.h). The output is a
- * cluster file again: the list stands in comments. Failure modes: the file with the credentials is not on this host, or
- * no server answers: then the cluster file alone is checked, and a line says so. */
+ * Happy path: the servers are read from this host (survey.h) and judged (plan/check.h).
+ * Failure modes: the file with the credentials is not on this host, or no server answers: then the cluster file
+ * alone is checked, and a line says so. */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -164,19 +164,33 @@ static void print_accounts(const struct report *r)
     }
 }
 
-/* The cluster file, unless it was written elsewhere, and the list in comments. */
+static void print_written(const struct fsm_cluster_spec *spec, const char *path)
+{
+    printf("%s is written", path);
+    for (uint8_t i = 0; i < spec->servers_n; i++) {
+        const struct fsm_server_spec *s = &spec->servers[i];
+
+        printf("%s%s is %s%s", i > 0 ? ", " : ": ", s->name, s->address, s->role == ROLE_MASTER ? " (master)" : "");
+    }
+    puts(".");
+}
+
+/* Redirected, it is a cluster file with the list in comments. A person is not shown the file that they have named. */
 static void print_text(const struct cli *cli, const struct report *r)
 {
     struct style s = style_stdout();
-    const char *prefix = cli->write != NULL ? "" : "# ";
+    bool is_redirected = !isatty(STDOUT_FILENO);
+    const char *prefix = cli->write == NULL && is_redirected ? "# " : "";
 
     if (cli->write != NULL) {
-        printf("%s is written\n", cli->write);
-    } else {
+        print_written(&r->spec, cli->write);
+    } else if (is_redirected || r->is_found || r->findings == NULL) {
         config_print_cluster(&r->spec, stdout);
         print_accounts(r);
+    } else if (json_array_size(r->accounts) == 0) {
+        printf("Not checked: Regent's accounts. %s is not on this host.\n", r->spec.defaults_file);
     }
-    if (r->why != NULL) printf("%sthe servers were not looked at: %s\n", prefix, r->why);
+    if (r->why != NULL) printf("%sThe servers were not checked: %s.\n", prefix, r->why);
     if (r->findings != NULL) render_findings(&s, r->findings, prefix, false);
 }
 
@@ -230,11 +244,12 @@ enum client_code run_cluster_check(const struct cli *cli)
     if (rv == 0 && cli->write != NULL) rv = write_file(&r.spec, cli->write, &e);
     if (rv == 0 && cli->json) print_as_json(&r);
     else if (rv == 0) print_text(cli, &r);
-    bool is_hindered = findings_count(r.findings, true) > 0;
+    bool is_hindered = findings_count(r.findings, FINDINGS_BLOCKING) > 0;
     json_decref(r.findings);
     json_decref(r.accounts);
-    if (rv != 0) fprintf(stderr, "regent: %s\n", e.text);
-    return rv != 0 ? CLIENT_FAILED : is_hindered ? CLIENT_REFUSED : CLIENT_OK;
+    if (rv != 0) return refuse(CLIENT_FAILED, "%s", e.text);
+    if (is_hindered && cli->json) return refuse(CLIENT_REFUSED, "some findings block a failover");
+    return is_hindered ? CLIENT_REFUSED : CLIENT_OK;
 }
 
 /* ---- before `cluster add` ---- */
@@ -270,15 +285,15 @@ bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec
     else r.findings = findings_json(looked);
     looked_free(looked);
     drop_local(r.findings);
-    unsigned n = findings_count(r.findings, true);
+    unsigned n = findings_count(r.findings, FINDINGS_BLOCKING);
     /* Programs that declare clusters were never refused, and continue to work. */
     bool is_person = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO), is_hindered = n > 0 && !is_declared(cli, spec);
     if (is_hindered) {
         render_findings(&s, r.findings, "", true);
-        fprintf(stderr, "regent: %u %s a failover of %s; `regent cluster check %s` lists all. %s, and a server becomes "
-                "a member when it is ready\n", n, n == 1 ? "point hinders" : "points hinder", spec->name, cli->args[0],
-                is_person ? "It is not declared: with --anyway it is" : "It is declared all the same");
-    } else if (findings_boot_open(r.findings)) {
+        (void)refuse(CLIENT_REFUSED, "%s cannot fail over yet; `regent cluster check %s` lists all points. %s, and a "
+                     "server is managed once it is ready", spec->name, cli->args[0],
+                     is_person ? "It is not declared: with --anyway it is" : "It is declared all the same");
+    } else if (findings_need(r.findings, CHECK_BOOTS_OPEN)) {
         fprintf(stderr, "regent: the master would accept writes after a restart, so failovers begin on command only. "
                 "Put %s into the option file of every server (no restart is needed), then: regent cluster confirm "
                 "%s\n", traits_of_flavour(spec->flavour)->boot_lines, spec->name);
