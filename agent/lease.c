@@ -126,7 +126,7 @@ void lease_stop(struct agent *a)
     while (shared->is_leaving && mono_before(clock_mono(), until)) (void)usleep(AGENT_TICK_MS * 1000);
     if (shared->token != 0) {
         log_warn("agent.lease", "text=\"the agent stops while mysqld has a lease: unless it is started again before "
-                                "that runs out, the ports of mysqld are closed\"");
+                                "that runs out, the ports of mysqld are blocked\"");
     }
 }
 

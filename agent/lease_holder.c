@@ -156,7 +156,7 @@ static bool lift(struct holder *h, const char *why)
     set_problem(h, e.text);
     if (!is_removed) return false;
     (void)unlink(GUARDED_PATH(h));
-    if (was_guarded) log_info("agent.lease", "text=\"the lease is over, and the ports are open: %s\"", why);
+    if (was_guarded) log_info("agent.lease", "text=\"the lease is over, and the ports are not blocked: %s\"", why);
     line_close(&h->line);
     memset(&h->lease, 0, sizeof(h->lease));
     h->is_killed = h->is_alone = false;

@@ -94,7 +94,7 @@ static int find_of_dump(const struct site *site, struct text *why, struct err *e
         text_addf(why, "a dump would compute the generated columns of %s in another time zone: %s", zoned, by_files);
     } else if (unlocked[0] != '\0') {
         text_addf(why, "a dump of %s needs a lock that would stop the master's writes: convert them to InnoDB, or "
-                       "choose by --from a replica that is no acker", unlocked);
+                       "choose by --from a replica without semi-sync", unlocked);
     } else if (logged[0] != '\0') {
         text_addf(why, "a dump would open the MEMORY tables %s, which a replica may log as an errant transaction: "
                        "choose the master by --from", logged);

@@ -264,7 +264,8 @@ int mysqld_stop_if_closed(const struct site *site, struct err *e)
     if (rv == 0) rv = read_waiters(site, UNIT_ANSWER_S, &has_waiters, e);
     if (rv != 0) return rv;
     if (!is_closed) return err_set(e, -EBUSY, "it takes writes"); /* A commit could begin to wait in the shutdown. */
-    if (has_waiters) return err_set(e, -EBUSY, "commits wait for an acker"); /* MySQL would answer them with OK. */
+    /* MySQL would answer them with OK. */
+    if (has_waiters) return err_set(e, -EBUSY, "commits wait for a semi-sync replica");
     (void)kill(process.pid, SIGTERM);
     await_end(process, MONO_NEVER); /* The unit has the time limit. */
     return 0;

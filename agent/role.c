@@ -69,7 +69,7 @@ static int compose(const struct site *site, bool is_master, const char *once, st
     text_addf(t, "# Written by regent-agent, again at each change of the role. Put your settings into %s.\n", template);
     int rv = add_file(t, HOST_LINES(site), e);
     if (rv == 0) rv = add_file(t, template, e);
-    text_add(t, "\n# Every start is closed, silent and durable: only Regent opens a server.\n[mysqld]\n");
+    text_add(t, "\n# It starts read-only, durable and without replication: only Regent makes it writable.\n[mysqld]\n");
     for (const struct server_setting *s = server_settings; s->name != NULL; s++) {
         const char *names[2];
         for (unsigned i = 0, n = find_names(site, s, names); i < n; i++) {

@@ -98,7 +98,7 @@ static int serve(struct task *task, struct line *line, struct err *e)
     static struct manifest offer;
     struct losses losses;
     struct frame_header h = {0};
-    if (!copy_is_peer(task, line)) return err_set(e, -EACCES, "%s is not the receiver of this copy", line->peer.name);
+    if (!copy_is_peer(task, line)) return err_set(e, -EACCES, "%s is not the target of this copy", line->peer.name);
     int rv = line_receive(line, HANDSHAKE_MS, &h, NULL, e);
     if (rv == 0 && (h.type != COPY_ASK || h.request != task->order->id)) rv = err_set(e, -EPROTO, "another job");
     if (rv == 0 && !task->site->is_mariadb) rv = copy_install_clone(task->site, e);
@@ -121,7 +121,7 @@ int task_donate(struct task *task, struct err *e)
     while (port >= 0) {
         struct line line;
         int fd = accept4(port, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-        if (fd < 0 && errno != ECONNABORTED && errno != EINTR) return err_errno(e, -errno, "accepting the receiver");
+        if (fd < 0 && errno != ECONNABORTED && errno != EINTR) return err_errno(e, -errno, "accepting the target");
         line_init(&line, HANDSHAKE_MS);
         if (fd < 0 || (line_accept(&line, task->tls, fd, e) == 0 && serve(task, &line, e) == 0)) {
             line_close(&line);

@@ -25,7 +25,8 @@ static const struct schema_type type_node_id = {
     .kind = SCHEMA_NUMBER, .expected = "its NodeId in config.ini, from 1 to 255", .max = FSM_NODE_ID_MAX};
 static const struct schema_type type_layers = {.kind = SCHEMA_OMITTED, .choices = fsm_fence_layers,
                                                .choices_n = FSM_LAYERS_N,
-                                               .expected = "some of [acks, lease, device] (closed always suffices)"};
+                                               .expected = "some of [acks, lease, device] (a master that was made "
+                                                           "read-only always suffices)"};
 
 /* A probe cuts what is longer. */
 static bool fits_one_line(const char *filters)

@@ -78,7 +78,7 @@ static int check_group_size(const struct config *config, const struct yaml_file 
 {
     if (config->group_n == 0 || config->group_n % 2 == 1) return 0; /* None: the file of a member that joins. */
     return yaml_file_error(e, file->path, config_line_of(file, NULL, "group"),
-                           "group has %u members, expected 1, 3, 5 or 7: %u survive no more failures than %u do",
+                           "group has %u managers, expected 1, 3, 5 or 7: %u survive no more failures than %u do",
                            config->group_n, config->group_n, config->group_n - 1);
 }
 
@@ -128,7 +128,7 @@ static int check_own_member(const struct config *config, const struct yaml_file 
     if (own == NULL) {
         near = suggest(config->node, names, config->group_n);
         return yaml_file_error(e, file->path, config_line_of(file, NULL, "node"),
-                               "node \"%s\" is not in group, expected the name of one of its members%s%s%s",
+                               "node \"%s\" is not in group, expected the name of one of its managers%s%s%s",
                                config->node, near == NULL ? "" : ", did you mean \"", near == NULL ? "" : near,
                                near == NULL ? "" : "\"?");
     }

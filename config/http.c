@@ -47,8 +47,8 @@ int config_check_http(const struct config *config, const struct yaml_file *file,
         return 0;
     }
     return yaml_file_error(e, file->path, config_line_of(file, "http", "listen"),
-                           "http.listen is \"%s\", expected a loopback address, or http.cert and http.key: tokens must "
-                           "not cross a network without TLS", h->listen);
+                           "http.listen is \"%s\", expected a loopback address, or http.cert and http.key: API tokens "
+                           "must not cross a network without TLS", h->listen);
 }
 
 /* --- users --- */
@@ -67,7 +67,8 @@ static const char *const roles[] = {"viewer", "operator", "admin"};
 static const struct schema_type type_role = {.kind = SCHEMA_ENUM, .choices = roles, .choices_n = ARRAY_LEN(roles)};
 static const struct schema_type type_hash = {
     .kind = SCHEMA_TEXT,
-    .expected = "the SHA-256 of a token as 64 digits 0-9 and a-f, not the token itself: `regent api token` makes both",
+    .expected = "the SHA-256 of an API token as 64 digits 0-9 and a-f, not the secret itself: `regent api token` makes "
+                "both",
     .check = hash_is_right};
 static const struct schema_type type_common_name = {
     .kind = SCHEMA_TEXT,
@@ -127,8 +128,8 @@ static int check_users(const struct config_users *users, const struct yaml_file 
         }
         for (const struct config_user *other = users->all; other < u; other++) {
             if (!is_shared(u->hash, other->hash) && !is_shared(u->common_name, other->common_name)) continue;
-            return yaml_file_error(e, file->path, line, "user %s has the token or the certificate of %s, expected its "
-                                   "own", u->name, other->name);
+            return yaml_file_error(e, file->path, line, "user %s has the API token or the certificate of %s, expected "
+                                                        "its own", u->name, other->name);
         }
     }
     return config_check_unique(file, &user_list, e);

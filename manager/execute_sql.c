@@ -232,7 +232,7 @@ static void send_statement(struct sql_party *s, struct mono now)
     if (left <= 0) {
         MARK(verb_deadline);
         drop_session(s);
-        fail(s, s->sent_n ? VERB_STATE_UNKNOWN : VERB_STATE_FAILED, "the verb's deadline passed");
+        fail(s, s->sent_n ? VERB_STATE_UNKNOWN : VERB_STATE_FAILED, "the time for this step ran out");
         return;
     }
     char error[VIEW_ERROR_SIZE] = "";
@@ -281,7 +281,7 @@ static void send_aside(struct sql_party *s, struct mono now)
 {
     const struct party_task *task = s->task;
     int64_t left = party_left_ms(task, now);
-    char error[VIEW_ERROR_SIZE] = "its sessions are busy until the verb's deadline";
+    char error[VIEW_ERROR_SIZE] = "its sessions are busy until the time for this step is over";
     struct port_request request = {task->cluster, task->server, PORT_REIGN, s->run->sql,
                                    (uint32_t)(left > 1 ? left : 1), answered_aside, s, error};
     drop_aside(s);

@@ -351,8 +351,8 @@ int shell_bootstrap(const struct config *config, struct err *e)
     memset(members, 0, sizeof members);
     fill_node_config(config, &node);
     if (config->group_n == 0)
-        return err_set(e, -EINVAL, "--bootstrap needs `group`, the list of the first members; to join an existing "
-                       "group use --join");
+        return err_set(e, -EINVAL, "--bootstrap needs `group`, the list of the first managers; to join an existing "
+                                   "group use --join");
     for (unsigned i = 0; i < config->group_n; i++) {
         members[i].id = i + 1;
         TEXT_COPY(members[i].name, config->group[i].name);

@@ -45,7 +45,7 @@ static const char *why_kept(const struct release *release, enum word word, const
                       (word == WORD_WAIT_COUNT && awaits_acks && !text_equal(was, "1"));
     bool is_needed = word == WORD_REPLICA_ENABLED && release_keeps_acker(release);
 
-    if (waits_more) return "commits could wait for an acker that is not there";
+    if (waits_more) return "that could block commits when no semi-sync replica is attached";
     return is_needed && text_equal(was, "OFF") ? "the master still waits for its acknowledgements" : NULL;
 }
 

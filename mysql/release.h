@@ -53,7 +53,7 @@ bool release_read(const struct db_result *result, struct release *release);
 
 #define RELEASE_NOT_OURS "it is managed again, or is another server: look at that first"
 /* A replaced master would answer OK to its waiting commits when semi-sync is switched off. */
-#define RELEASE_IS_OPEN "it is writable, and not the master: close it first"
+#define RELEASE_IS_OPEN "it is writable, and not the master: make it read-only first"
 #define RELEASE_IS_HELD "a manager still controls it"
 #define RELEASE_IS_BEHIND "it has not caught up with the master, and needs the tables until then"
 

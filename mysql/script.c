@@ -20,7 +20,7 @@ bool script_may_act(struct script *s)
     if (is_stale && !MUTANT(ignore_token)) {
         script_fail_stale(s);
     } else if (is_enrolled && facts->identity[0] == '\0') {
-        script_fail(s, "the server has no fence row: it is not enrolled");
+        script_fail(s, "the server has no fence row: it is not registered");
     } else if (is_enrolled && !text_equal(facts->identity, run->verb.identity)) {
         script_fail(s, "another server answers at this address: its identity is %s, expected %s", facts->identity,
                     run->verb.identity);

@@ -57,7 +57,7 @@ void files_print_manager(const struct answers *a, const struct answers_host *hos
     files_print_line(out, "for managers, agents and operators, by TLS", "listen: '%s:7401'", all_addresses(host));
     files_print_line(out, "its part of the Raft log; never copy it", "data_dir: /var/lib/regent");
     files_print_line(out, "for the command regent on this host", "socket: /run/regent/regentd.sock");
-    print_group(a, "the first members, in the same order on each", out);
+    print_group(a, "the first managers, in the same order on each", out);
     print_tls("/etc/regent/tls", host->name, out);
     files_print_line(out, "read it with journalctl -u regentd", "log: {journal: true}");
     fputs("http:\n", out);
@@ -87,9 +87,9 @@ void files_print_agent(const struct answers *a, const struct answers_host *host,
 
 static const char *explain_durability(const char *durability)
 {
-    if (text_equal(durability, "lossless")) return "without an acker writes wait, so none can be lost";
+    if (text_equal(durability, "lossless")) return "without a semi-sync replica writes wait, so none can be lost";
     if (text_equal(durability, "async")) return "commits wait for no replica, so a failover may lose some";
-    return "commits wait for an acker; when none is left they go on, with an alarm";
+    return "commits wait for a semi-sync replica; when none is left they go on, with an alarm";
 }
 
 void files_print_cluster(const struct answers *a, FILE *out)
@@ -99,7 +99,7 @@ void files_print_cluster(const struct answers *a, FILE *out)
     files_print_line(out, "from the answers", "flavour: %s", a->is_mysql ? "mysql" : "mariadb");
     files_print_line(out, explain_durability(a->durability), "durability: %s", a->durability);
     files_print_line(out, "the deployment draws the passwords", "credentials: {defaults_file: /etc/regent/my.cnf}");
-    files_print_line(out, "the backup acknowledges commits, and is promoted first", "servers:");
+    files_print_line(out, "the backup master acknowledges commits, and is promoted first", "servers:");
     for (unsigned i = 0; i < a->hosts_n; i++) {
         if (a->hosts[i].role == HOST_MANAGER) continue;
         print_entry(&a->hosts[i], a->port, out);

@@ -40,7 +40,7 @@ static void print_pool(const struct answers *a, const struct sizes *s, FILE *out
 static void print_sizes(const struct answers *a, FILE *out)
 {
     const struct sizes s = sizes_of(a);
-    fputs("\n# Sizes. They are the same for master, backup and replicas, since each may become master.\n", out);
+    fputs("\n# Sizes. They are the same for all servers, since each may become master.\n", out);
     print_pool(a, &s, out);
     files_print_line(out, "100 for each 2 GB of memory, within 100 and 2000", "max_connections = %" PRIu64,
                      s.connections);
@@ -63,12 +63,12 @@ void files_print_server(const struct answers *a, const struct answers_host *host
     files_print_line(out, "from the answers", "datadir = %s", a->data_dir);
     print_settings(a, PART_ACCESS, out);
     print_sizes(a, out);
-    fputs("\n# Every start is closed and silent: only Regent opens a server.\n", out);
+    fputs("\n# It starts read-only and without replication: only Regent makes it writable.\n", out);
     print_settings(a, PART_START, out);
     fputs("\n# A power failure loses nothing that was acknowledged.\n", out);
     print_settings(a, PART_DURABLE, out);
     fputs("\n# Any server can become master.\n", out);
     print_settings(a, PART_REPLICATION, out);
-    fputs("\n# The backup keeps up: a failover waits for its backlog.\n", out);
+    fputs("\n# The backup master keeps up: a failover waits for its backlog.\n", out);
     print_settings(a, PART_APPLIERS, out);
 }

@@ -46,14 +46,14 @@ enum verb_next maria_adjust(struct script *s)
                               " TO MASTER_USE_GTID = slave_pos, MASTER_HEARTBEAT_PERIOD = 0.25, START SLAVE");
     }
     if ((s->run->stage & STAGE_CHANGED) != 0) {
-        if (channel->io != VIEW_IO_YES) return script_poll(s, "the receiver to connect with GTID");
+        if (channel->io != VIEW_IO_YES) return script_poll(s, "the IO thread to connect with GTID");
         return channel->gtid ? script_done(s) : script_fail(s, "it still replicates without GTID");
     }
     if (!script_contains(s, facts->executed, s->run->verb.target)) {
         return script_poll(s, "its GTID position (gtid_slave_pos) to reach that of the master");
     }
     /* Past the deadline the guards would refuse to start the receiver again. */
-    if (s->run->left_ms < CHANGE_MS) return script_poll(s, "its applier, and too little time was left after that");
+    if (s->run->left_ms < CHANGE_MS) return script_poll(s, "its SQL thread, and too little time was left after that");
     s->run->stage |= STAGE_CHANGED;
     return change_channel(s, channel->name);
 }

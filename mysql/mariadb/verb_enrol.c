@@ -141,7 +141,7 @@ enum verb_next maria_enrol(struct script *s)
     const char *why = refusal(&run->verb, facts);
 
     if (why == NULL) why = script_master_refusal(s);
-    if (why != NULL) return script_fail(s, "not enrolled: %s", why);
+    if (why != NULL) return script_fail(s, "not registered: %s", why);
     if (script_once(s, STAGE_FENCE)) return make_fence(s);
     if (facts->identity[0] == '\0' || !script_is_stored(s)) {
         return script_fail(s, "the fence row does not show after it was written: check whether the table regent.fence "

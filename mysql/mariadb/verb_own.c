@@ -19,7 +19,7 @@ enum {
 /* Not in one statement: MariaDB 10.11 deadlocks when it reads a system variable for this one, and answers no client. */
 static const char begin_log[] = "SET @regent = @@GLOBAL.gtid_slave_pos;\nSET GLOBAL gtid_binlog_state = @regent;\n";
 
-static const char hole[] = "its parallel appliers have skipped a transaction of the master with the same number";
+static const char hole[] = "its parallel workers have skipped a transaction of the master with the same number";
 
 static bool goes_back(const struct script *s)
 {
@@ -158,7 +158,7 @@ enum verb_next maria_forget_own(struct script *s)
     if (has_any(s)) {
         bool is_judged = (s->run->stage & OWN_STAGE_ASKED) != 0;
         if (!is_judged) return script_may_apply(s) ? script_hold_applier(s) : judge_again(s);
-        if (script_may_apply(s)) return script_fail(s, "its applier was started meanwhile");
+        if (script_may_apply(s)) return script_fail(s, "its SQL thread was started meanwhile");
         return script_once(s, STAGE_RESET) ? reset_log(s) : script_fail(s, "it was written to meanwhile");
     }
     if (s->facts->binlog[0] == '\0' && script_once(s, STAGE_STATE)) {

@@ -239,8 +239,8 @@ static enum verb_next drop_relay_log(struct script *s)
 
 static enum verb_next fail_kept(struct script *s, const struct view_channel *channel)
 {
-    return script_fail(s, "its relay log holds transactions up to %s, and its applier stopped at %s (error %u: %s): the"
-                          " relay log is kept, do not start its replication", s->run->relay_log.whole,
+    return script_fail(s, "its relay log holds transactions up to %s, and its SQL thread stopped at %s (error %u: %s): "
+                          "the relay log is kept, do not start its replication", s->run->relay_log.whole,
                        s->facts->executed, channel->sql_errno, channel->error);
 }
 
@@ -281,7 +281,7 @@ enum verb_next maria_salvage(struct script *s)
     }
     if (facts->channels_n == 0) return script_done(s);
     if (facts->channels_n > 1) return script_fail(s, "the server has %u channels, expected one", facts->channels_n);
-    if (channel->io != VIEW_IO_NO) return script_fail(s, "its receiver was started meanwhile");
+    if (channel->io != VIEW_IO_NO) return script_fail(s, "its IO thread was started meanwhile");
     bool is_all = !maria_has_forgotten(s, 0) && script_has_all_received(s);
     if (!channel->applier && channel->gtid && is_all) return script_done(s);
     s->run->outcome.forgotten = true; /* Also when the verb fails: the relay log is not executed yet. */
@@ -300,7 +300,7 @@ enum verb_next maria_salvage(struct script *s)
         if (is_over && script_once(s, STAGE_STOPPED)) {
             return script_send_on_channel(s, "STOP", log->channel, "SQL_THREAD");
         }
-        return script_poll(s, "the applier to execute what the relay log holds");
+        return script_poll(s, "the SQL thread to execute what the relay log holds");
     }
     return log->is_read ? after_reading(s, channel) : ask_page(s);
 }

@@ -151,7 +151,7 @@ enum verb_next my_adjust(struct script *s)
     }
     if ((s->run->stage & STAGE_GIVEN_UP) != 0) return script_refused(s, GUARD_APPLIES);
     if ((s->run->stage & STAGE_CHANGED) != 0) {
-        return channel->io == VIEW_IO_YES ? script_done(s) : script_poll(s, "the receiver to connect with GTID");
+        return channel->io == VIEW_IO_YES ? script_done(s) : script_poll(s, "the IO thread to connect with GTID");
     }
     if (!script_has_executed(s)) {
         return script_poll(s, "its gtid_executed to contain that of the master (a copy needs gtid_purged)");
@@ -162,7 +162,7 @@ enum verb_next my_adjust(struct script *s)
     if (script_once(s, STAGE_STOPPED)) return script_send_on_channel(s, "STOP", channel->name, "IO_THREAD");
     if (script_has_all_received(s)) return change_channel(s, channel);
     bool has_time = script_waited_ms(s) < APPLY_MS && s->run->left_ms > APPLY_MS / 4;
-    if (has_time) return script_poll_applier(s, "the applier to execute what was received");
+    if (has_time) return script_poll_applier(s, "the SQL thread to execute what was received");
     s->run->stage |= STAGE_GIVEN_UP;
     return script_send_on_channel(s, "START", channel->name, "IO_THREAD");
 }

@@ -17,17 +17,17 @@ static bool is_refused(struct script *s)
 
     for (unsigned c = 0; c < script_channels(facts); c++) has_gtid &= facts->channels[c].gtid;
     if (!facts->binlog_on) {
-        text_add(&s->error, "not enrolled: the binary log is off: set log_bin");
+        text_add(&s->error, "not registered: the binary log is off: set log_bin");
     } else if (!facts->log_replica_updates && !verb->takes_as_it_runs) {
-        text_addf(&s->error, "not enrolled: %s is off: set it, a promoted replica needs its binlog",
+        text_addf(&s->error, "not registered: %s is off: set it, a promoted replica needs its binlog",
                   words_for(facts, WORD_LOG_REPLICA_UPDATES));
     } else if (!facts->gtid_strict) {
-        text_add(&s->error, "not enrolled: gtid_mode is not ON: regent cluster check prints the steps");
+        text_add(&s->error, "not registered: gtid_mode is not ON: regent cluster check prints the steps");
     } else if (!has_gtid && !verb->is_to_adjust) {
-        text_addf(&s->error, "not enrolled: a channel replicates without GTID: stop it, and set %s",
+        text_addf(&s->error, "not registered: a channel replicates without GTID: stop it, and set %s",
                   words_for(facts, WORD_USE_GTID));
     } else if (script_master_refusal(s) != NULL) {
-        text_addf(&s->error, "not enrolled: %s", script_master_refusal(s));
+        text_addf(&s->error, "not registered: %s", script_master_refusal(s));
     }
     return s->error.len > 0;
 }
@@ -61,7 +61,7 @@ static enum verb_next judge_and_install(struct script *s)
 
     if (in.set == NULL) return script_fail(s, "its privileges and settings cannot be read");
     if (db_read_u32(&in, 0, "enrol_groups") > 0) {
-        return script_fail(s, "not enrolled: it is set up for Group Replication (group_replication_group_name) or "
+        return script_fail(s, "not registered: it is set up for Group Replication (group_replication_group_name) or "
                               "Galera, which decide by themselves who may write: declare only servers without them");
     }
     if (db_read(&in, 0, "enrol_missing") != NULL) {
@@ -69,14 +69,15 @@ static enum verb_next judge_and_install(struct script *s)
                            db_text(&in, 0, "enrol_account"), db_text(&in, 0, "enrol_missing"));
     }
     if (db_read_u32(&in, 0, "boots_acker") == 1) {
-        return script_fail(s, "not enrolled: it would acknowledge by itself after a restart: remove %s from its option "
-                              "file, or RESET PERSIST it, and set it at run time (docs/reference/servers.md)",
+        return script_fail(s, "not registered: it would acknowledge by itself after a restart: remove %s from its "
+                              "option file, or RESET PERSIST it, and set it at run time (docs/reference/servers.md)",
                            words_for(s->facts, WORD_REPLICA_ENABLED));
     }
     s->run->outcome.boots_open = db_read_u32(&in, 0, "boots_open") == 1;
     if (s->run->outcome.boots_open && !s->run->verb.takes_as_it_runs) {
-        return script_fail(s, "not enrolled: it boots open: put super_read_only=1 and %s into its option file, and "
-                              "restart it (docs/reference/servers.md)", words_for(s->facts, WORD_SKIP_REPLICA_START));
+        return script_fail(s, "not registered: it starts writable: put super_read_only=1 and %s into its option file, "
+                              "and restart it (docs/reference/servers.md)",
+                           words_for(s->facts, WORD_SKIP_REPLICA_START));
     }
     return my_install(s);
 }

@@ -63,10 +63,12 @@ enum verb_next my_commit_empty(struct script *s)
         return script_fail(s, "its gtid_executed cannot be compared");
     }
     if (missing.sids_n == 0) return script_done(s);
-    if (facts->read_only) return script_fail(s, "it is not open");
+    if (facts->read_only) return script_fail(s, "it is read-only");
     if (s->run->aside_error[0] != '\0') return script_fail(s, "%s", s->run->aside_error);
     /* A commit that waits cannot be killed. */
-    if (facts->source_enabled && facts->source_clients < facts->mysql.acks_n) return script_poll(s, "an acker");
+    if (facts->source_enabled && facts->source_clients < facts->mysql.acks_n) {
+        return script_poll(s, "a semi-sync replica");
+    }
     if (gtid_set_count(&missing) != s->run->mark[MARK_MISSING]) return commit_first(s, &missing);
     /* An acker that had the GTID when it connected is not sent it. Only the ack of a later one releases it (MS-8). */
     bool waits = facts->wait_sessions > 0 && s->run->polls >= s->run->mark[MARK_POLLS] + UNACKNOWLEDGED_POLLS;

@@ -60,11 +60,11 @@ enum verb_next my_execute_relay_log(struct script *s)
     bool may_be_torn = relay_log_may_be_torn(channel);
 
     if (may_be_torn && stays_idle(s, channel) && script_once(s, STAGE_DISCARDED)) return discard(s, channel->name);
-    if (channel->applier) return script_poll_applier(s, "the applier to execute what the relay log holds");
+    if (channel->applier) return script_poll_applier(s, "the SQL thread to execute what the relay log holds");
     if (script_once(s, STAGE_STARTED)) return script_send_start_applier(s);
     if (!may_be_torn || channel->sql_errno != 0) {
-        return script_fail(s, "its applier has stopped; the relay log is kept, do not change its source (error %u: %s)",
-                           channel->sql_errno, channel->error);
+        return script_fail(s, "its SQL thread has stopped; the relay log is kept, do not change its source "
+                              "(error %u: %s)", channel->sql_errno, channel->error);
     }
     if (script_once(s, STAGE_SERIAL)) return start_without_workers(s, channel->name);
     /* A reading has the position from before the state of the applier. */
@@ -80,7 +80,7 @@ enum verb_next my_salvage(struct script *s)
 
     if (facts->channels_n == 0) return script_done(s);
     if (facts->channels_n > 1) return script_fail(s, "the server has %u channels, expected one", facts->channels_n);
-    if (channel->io != VIEW_IO_NO) return script_fail(s, "its receiver was started meanwhile");
+    if (channel->io != VIEW_IO_NO) return script_fail(s, "its IO thread was started meanwhile");
     s->run->outcome.forgotten = !script_has_all_received(s);
     if (!s->run->outcome.forgotten) return script_done(s);
     if (!facts->read_only) {

@@ -79,7 +79,7 @@ enum verb_next ndb_unroute(struct script *s)
 
     if (link == NULL) return script_done(s);
     if (!s->run->verb.route.drains || link->sql_errno == VIEW_LOST_EVENTS) return drop_link(s, link);
-    if (link->sql_errno != 0) return script_fail(s, "its applier has error %u: %s", link->sql_errno, link->error);
+    if (link->sql_errno != 0) return script_fail(s, "its SQL thread has error %u: %s", link->sql_errno, link->error);
     if ((link->io != VIEW_IO_NO || !link->applier) && script_once(s, STAGE_STARTED)) {
         my_on_channel(s, "STOP", "", "IO_THREAD");
         if (!link->applier) my_start_applier(s, "");
@@ -87,7 +87,7 @@ enum verb_next ndb_unroute(struct script *s)
     }
     if (link->applier && is_drained(s)) return drop_link(s, link);
     s->run->outcome.busy = link->applier;
-    return script_poll_applier(s, "the applier to execute its relay log");
+    return script_poll_applier(s, "the SQL thread to execute its relay log");
 }
 
 /* --- ROUTE --- */
@@ -180,9 +180,9 @@ static enum verb_next await_receiver(struct script *s, const struct view_channel
     s->run->outcome.until = s->run->ndb.until;
     s->run->outcome.incarnation = s->facts->ndb.incarnation;
     if (link->io == VIEW_IO_YES) return script_done(s);
-    if (link->io_errno != 0) return script_fail(s, "its receiver has error %u: %s", link->io_errno, link->error);
-    if (script_waited_ms(s) >= CONNECT_MS) return script_fail(s, "its receiver does not connect");
-    return script_poll(s, "the receiver to connect");
+    if (link->io_errno != 0) return script_fail(s, "its IO thread has error %u: %s", link->io_errno, link->error);
+    if (script_waited_ms(s) >= CONNECT_MS) return script_fail(s, "its IO thread does not connect");
+    return script_poll(s, "the IO thread to connect");
 }
 
 enum verb_next ndb_route(struct script *s)

@@ -20,7 +20,7 @@ static enum verb_next send_acknowledgement(struct script *s)
 
     bool is_whole = TEXT_COPY(a.user, run->repl_user) && TEXT_COPY(a.password, run->repl_password) &&
                     TEXT_COPY(a.log, run->verb.source_log) && run->verb.source_log_pos <= UINT32_MAX;
-    if (!is_whole) return script_fail(s, "the acker's position does not fit into a request to the master");
+    if (!is_whole) return script_fail(s, "the semi-sync replica's position does not fit into a request to the master");
     acknowledge_write(&a, &s->sql);
     MUST(!s->sql.cut);
     run->outcome.was_needed = true;

@@ -50,7 +50,7 @@ static bool can_start_applier(const struct script *s, const struct view_channel 
 
 static enum verb_next stop_receiver(struct script *s, const struct view_channel *link)
 {
-    if (!script_once(s, STAGE_STOPPED)) return script_poll(s, "the receiver to stop");
+    if (!script_once(s, STAGE_STOPPED)) return script_poll(s, "the IO thread to stop");
     script_block(s);
     if (can_start_applier(s, link)) script_on_channel(s, "START", link->name, "SQL_THREAD");
     script_on_channel(s, "STOP", link->name, "IO_THREAD");
@@ -59,11 +59,11 @@ static enum verb_next stop_receiver(struct script *s, const struct view_channel 
 
 static enum verb_next await_drain(struct script *s, const struct view_channel *link)
 {
-    if (link->applier) return script_poll(s, "the applier of its link to execute what was received");
+    if (link->applier) return script_poll(s, "the SQL thread of its link to execute what was received");
     if (can_start_applier(s, link) && script_once(s, STAGE_APPLIER)) {
         return script_send_on_channel(s, "START", link->name, "SQL_THREAD");
     }
-    return script_fail(s, "the applier of '%s' is stopped, and its relay log has more (error %u: %s)", link->name,
+    return script_fail(s, "the SQL thread of '%s' is stopped, and its relay log has more (error %u: %s)", link->name,
                        link->sql_errno, link->error);
 }
 
@@ -143,13 +143,13 @@ static enum verb_next judge_link(struct script *s, const struct view_channel *li
     if (link == NULL) return script_fail(s, "its link was dropped meanwhile");
     if (until[0] != '\0' && script_contains(s, executed_of(s), until)) return finish(s, link);
     if (link->sql_errno != 0)
-        return script_fail(s, "the applier stopped with error %u: %s", link->sql_errno, link->error);
+        return script_fail(s, "the SQL thread stopped with error %u: %s", link->sql_errno, link->error);
     if (link->io == VIEW_IO_YES || (link->io == VIEW_IO_NO && link->io_errno == 0 && until[0] != '\0')) {
         return finish(s, link);
     }
-    if (link->io_errno == 0) return script_poll(s, "the receiver to connect");
+    if (link->io_errno == 0) return script_poll(s, "the IO thread to connect");
     s->run->outcome.refused = passing_source_refuses(link->io_errno);
-    return script_fail(s, "the receiver has error %u: %s", link->io_errno, link->error);
+    return script_fail(s, "the IO thread has error %u: %s", link->io_errno, link->error);
 }
 
 /* MariaDB refuses two links with the same address, even if one is cut. That one is made again when it is needed. */

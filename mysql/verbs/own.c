@@ -33,7 +33,7 @@ bool script_may_apply(const struct script *s)
 /* Without a receiver it is left to finish: MariaDB would discard the relay log at its next start. */
 enum verb_next script_hold_applier(struct script *s)
 {
-    if (!script_is_receiving(s->facts) || !script_once(s, STAGE_HELD)) return script_poll(s, "the applier to stop");
+    if (!script_is_receiving(s->facts) || !script_once(s, STAGE_HELD)) return script_poll(s, "the SQL thread to stop");
     return script_send_on_channel(s, "STOP", s->facts->channels[0].name, "SQL_THREAD");
 }
 

@@ -41,7 +41,7 @@ enum verb_next script_protect(struct script *s)
     if (facts->read_only) return script_fail(s, "not protected: the master is read-only");
     if (is_set && has_ackers) return script_done(s);
     if (script_must_cut_off(s) && script_once(s, STAGE_CUT_OFF)) return script_cut_off(s);
-    if (!has_ackers || is_settling(s)) return script_poll(s, "exactly its acker to be attached");
+    if (!has_ackers || is_settling(s)) return script_poll(s, "exactly its semi-sync replica to be attached");
     if (!script_once(s, STAGE_SET)) return script_fail(s, "semi-sync does not show as on after it was switched on");
     return switch_on(s);
 }

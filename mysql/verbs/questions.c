@@ -42,7 +42,7 @@ const char *script_master_refusal(const struct script *s)
     if (!s->run->verb.is_master) return NULL;
     if (script_is_receiving(facts)) return "declared master, but it replicates from another server";
     if (facts->source_enabled && facts->source_clients == 0) {
-        return "semi-sync is on and no acker is attached: commits wait; attach the backup first";
+        return "semi-sync is on and no replica acknowledges: commits wait; attach the backup master first";
     }
     return NULL;
 }

@@ -53,15 +53,15 @@ static enum verb_next fail_not_applied(struct script *s)
         const struct view_channel *channel = &s->facts->channels[c];
         if (channel->applier || script_contains(s, s->facts->executed, channel->received)) continue;
         if (s->dialect->keeps_relay_log) {
-            return script_fail(s, "its applier has stopped before it executed all that was received: repair the cause "
-                                  "(error %u: %s)", channel->sql_errno, channel->error);
+            return script_fail(s, "its SQL thread has stopped before it executed all that was received: repair the "
+                                  "cause (error %u: %s)", channel->sql_errno, channel->error);
         }
         return script_fail(s,
-                           "received up to %s, executed %s, and the applier is stopped: starting it would discard the "
-                           "relay log; save the relay log, then repair (error %u: %s)",
+                           "received up to %s, executed %s, and the SQL thread is stopped: starting it would discard "
+                           "the relay log; save the relay log, then repair (error %u: %s)",
                            channel->received, s->facts->executed, channel->sql_errno, channel->error);
     }
-    return script_fail(s, "received transactions are not executed and no applier runs");
+    return script_fail(s, "received transactions are not executed and no SQL thread runs");
 }
 
 static bool is_from_source(const struct view_channel *channel, const struct verb *verb)
@@ -119,7 +119,7 @@ enum verb_next script_revoke(struct script *s)
         if (channel->io != VIEW_IO_NO && is_to_revoke(s, channel)) is_receiving = !MUTANT(keep_receiving);
     }
     if (is_receiving && script_once(s, STAGE_STOPPED)) return stop_receivers(s);
-    if (is_receiving) return script_poll(s, "the receiver to stop");
+    if (is_receiving) return script_poll(s, "the IO thread to stop");
     if (s->facts->replica_enabled) return switch_flag_off(s);
     for (unsigned c = 0; s->dialect->has_forgotten != NULL && c < script_channels(s->facts); c++) {
         s->run->outcome.forgotten |= is_to_revoke(s, &s->facts->channels[c]) && s->dialect->has_forgotten(s, c);
@@ -134,8 +134,8 @@ enum verb_next script_revoke(struct script *s)
         return script_fail(s, "it was restarted, and has not executed its relay log yet: do not change its source");
     }
     return script_fail(s,
-                       "it was restarted and proves nothing until its relay log, which may go beyond %s, is executed:"
-                       " do not start its replication, that would discard the relay log",
+                       "it was restarted and may lack commits until its relay log, which may go beyond %s, is "
+                       "executed: do not start its replication, that would discard the relay log",
                        s->facts->executed);
 }
 
@@ -204,7 +204,7 @@ enum verb_next script_apply(struct script *s)
         MARK(verb_applies_as_source);
         return script_stop_being_source(s);
     }
-    if (s->run->outcome.busy) return await_applier(s, "the applier to execute the target");
+    if (s->run->outcome.busy) return await_applier(s, "the SQL thread to execute the target");
     if (may_be_torn(s)) return s->dialect->execute_relay_log(s);
     bool is_alone = facts->channels_n == 1 && facts->outside_n == 0;
     bool may_start = can_continue(s) || (is_alone && facts->channels[0].io != VIEW_IO_NO);
@@ -233,7 +233,7 @@ enum verb_next script_drain(struct script *s)
 
     if (script_contains(s, position, verb->target)) return script_done(s);
     if (script_has_holder(s) && !script_may_end_holder(s)) {
-        script_name_holder(s, "its applier");
+        script_name_holder(s, "its SQL thread");
         return script_failed(s);
     }
     if (has_patience(s, position) || script_has_holder(s)) return await_applier(s, "the master's writes");
@@ -307,9 +307,9 @@ static enum verb_next point(struct script *s, bool is_acker)
     if ((s->run->stage & STAGE_POINTED) != 0) {
         if (channel != NULL && channel->io == VIEW_IO_NO && channel->io_errno != 0) {
             s->run->outcome.refused = passing_source_refuses(channel->io_errno);
-            return script_fail(s, "the receiver stopped with error %u: %s", channel->io_errno, channel->error);
+            return script_fail(s, "the IO thread stopped with error %u: %s", channel->io_errno, channel->error);
         }
-        return script_poll(s, "the receiver to connect");
+        return script_poll(s, "the IO thread to connect");
     }
     if (channel != NULL && channel->io != VIEW_IO_NO && script_once(s, STAGE_STOPPED)) {
         script_block(s);
@@ -317,13 +317,13 @@ static enum verb_next point(struct script *s, bool is_acker)
         script_on_channel(s, "STOP", channel->name, "IO_THREAD");
         return script_send(s);
     }
-    if (channel != NULL && channel->io != VIEW_IO_NO) return script_poll(s, "the receiver to stop");
+    if (channel != NULL && channel->io != VIEW_IO_NO) return script_poll(s, "the IO thread to stop");
     bool is_at_source = s->run->verb.may_refetch && script_contains(s, s->run->verb.target, s->run->reading.received);
     /* Another source may never have had the binary logs of a long backlog. */
     bool refetches = may_be_torn(s) && is_at_source && is_from_source(channel, &s->run->verb);
     if (refetches) MARK(verb_refetches_relay_log);
     if (!script_has_all_received(s) && !refetches) {
-        const char *awaited = "the applier to execute what was received";
+        const char *awaited = "the SQL thread to execute what was received";
         if (script_is_applying(facts) && is_acker && s->run->verb.ends_locks) return await_applier(s, awaited);
         if (may_be_torn(s)) return s->dialect->execute_relay_log(s);
         if (script_is_applying(facts)) return script_poll(s, awaited);
@@ -406,7 +406,7 @@ enum verb_next script_catch_up(struct script *s)
     if (script_has_executed(s)) {
         if (!script_is_receiving(s->facts)) return script_done(s);
         if (script_once(s, STAGE_FLAG)) return stop_receivers(s);
-        return script_poll(s, "the receiver to stop");
+        return script_poll(s, "the IO thread to stop");
     }
     if (script_is_past(s)) {
         /* The source has sent other transactions than those of the target: stop before it sends more. */
@@ -433,7 +433,7 @@ static enum verb_next start_applier(struct script *s)
     const struct view_channel *channel = the_channel(s);
 
     if (!script_once(s, STAGE_APPLIER)) {
-        return script_fail(s, "the applier stopped again with error %u: %s", channel->sql_errno, channel->error);
+        return script_fail(s, "the SQL thread stopped again with error %u: %s", channel->sql_errno, channel->error);
     }
     return script_send_start_applier(s);
 }
@@ -469,7 +469,7 @@ enum verb_next script_follow(struct script *s)
     if (has_ended && !may_be_in_gap && script_once(s, STAGE_RESTARTED)) return restart_receiver(s, flag);
     if (!is_following(s)) return point(s, is_acker);
     if (needs_other_account(s)) return point_again(s, is_acker);
-    if (s->facts->channels[0].io != VIEW_IO_YES) return script_poll(s, "the receiver to connect");
+    if (s->facts->channels[0].io != VIEW_IO_YES) return script_poll(s, "the IO thread to connect");
     if (s->facts->replica_enabled == is_acker && s->facts->replica_on == is_acker) return script_done(s);
     if (was_touched) return script_poll(s, "the semi-sync replica status to follow its flag");
     s->run->stage |= STAGE_RESTARTED;

@@ -56,11 +56,11 @@ static enum verb_next fail_ackers(struct script *s, const char *what)
     unsigned k = s->run->verb.k, clients = facts->source_clients;
     bool is_on = facts->source_on && script_waits_for_ackers(facts);
 
-    text_addf(&s->error, "%s: %u ackers attached, expected %u, semi-sync %s", what, clients, k,
+    text_addf(&s->error, "%s: %u semi-sync replicas attached, expected %u, semi-sync %s", what, clients, k,
               is_on ? "on" : "off or not lossless");
     if (script_counts_other_acks(s)) text_addf(&s->error, ", and set to wait for %u", facts->mysql.acks_n);
     if (clients > k) {
-        text_addf(&s->error, "; a stranger acknowledges, too: switch its %s off and restart its receiver",
+        text_addf(&s->error, "; another replica acknowledges, too: switch its %s off and restart its IO thread",
                   words_for(facts, WORD_REPLICA_ENABLED));
     }
     return script_failed(s);
@@ -121,7 +121,7 @@ enum verb_next script_promote(struct script *s)
 
     /* PROMOTE never closes a server; only CLOSE does. If the server is open, a newer leader may have opened it while
      * this one was paused (S3, S6). */
-    if (!facts->read_only) return script_fail(s, "not promoted: the server is open already; it is left as it is");
+    if (!facts->read_only) return script_fail(s, "not promoted: the server is writable already; it is left as it is");
     if (!MUTANT(open_unapplied) && script_is_past(s)) {
         return script_fail_past(s, "not promoted");
     }
@@ -134,7 +134,7 @@ enum verb_next script_promote(struct script *s)
                            POSITION_PAIR(facts->executed, s->run->reading.received));
     }
     if (script_is_receiving(facts)) {
-        return script_fail(s, "not promoted: its receiver runs, so it was started again after it was revoked");
+        return script_fail(s, "not promoted: its IO thread runs, so it was started again after Regent had stopped it");
     }
     if (script_logs_position(s, STAGE_LOGGED)) return script_send(s);
     if (is_source_set(s) && !script_is_applying(facts)) return script_done(s);
@@ -192,7 +192,8 @@ enum verb_next script_attached(struct script *s)
     }
     if (has_ackers(s)) return script_done(s);
     if (script_must_cut_off(s) && script_once(s, STAGE_CUT_OFF)) return script_cut_off(s);
-    text_addf(&text, "%u ackers to be attached and no other: %u are", (unsigned)s->run->verb.k, facts->source_clients);
+    text_addf(&text, "%u semi-sync replicas to be attached and no other: %u are",
+              (unsigned)s->run->verb.k, facts->source_clients);
     return script_poll(s, awaited);
 }
 
@@ -232,21 +233,25 @@ enum verb_next script_reign_row(struct script *s)
     uint8_t k = s->run->verb.k;
 
     (void)TEXT_COPY(s->run->reading.executed, facts->binlog);
-    if (!script_is_stored(s)) return script_fail(s, "the token of this plan is not stored on the server");
+    if (!script_is_stored(s)) return script_fail(s, "the number of this plan is not stored on the server");
     if (script_once(s, STAGE_DID)) {
-        if (k > 0 && !has_ackers(s)) return fail_ackers(s, "the reign row is not written");
+        if (k > 0 && !has_ackers(s)) return fail_ackers(s, "the epoch's first row is not written");
         if (k == 0 && facts->source_enabled) {
-            return script_fail(s, "the reign row is not written: semi-sync is on without ackers, so it would wait");
+            return script_fail(s, "the epoch's first row is not written: semi-sync is on and no replica acknowledges, "
+                                  "so it would wait");
         }
         return insert_reign(s);
     }
     if (k == 0) return script_done(s);
     if (facts->started_s != s->run->mark[MARK_STARTED] || facts->no_tx != s->run->mark[MARK_NO_TX] ||
         !facts->source_on) {
-        return script_fail(s, "the reign row was written without an ack: semi-sync was switched off meanwhile");
+        return script_fail(s, "the epoch's first row was written without an acknowledgement: semi-sync was switched "
+                              "off meanwhile");
     }
-    if (script_counts_other_acks(s)) return fail_ackers(s, "the count was changed while the reign row was written");
-    if (facts->source_clients > k) return fail_ackers(s, "a stranger may have acknowledged the reign row");
+    if (script_counts_other_acks(s)) return fail_ackers(s, "the count was changed during the epoch's first write");
+    if (facts->source_clients > k) {
+        return fail_ackers(s, "an unexpected replica may have acknowledged the epoch's first row");
+    }
     return script_done(s);
 }
 
@@ -279,13 +284,13 @@ enum verb_next script_open(struct script *s)
 
     (void)TEXT_COPY(s->run->reading.executed, facts->binlog);
     if (script_is_receiving(facts) || script_is_applying(facts)) {
-        return script_fail(s, "not opened: it still replicates from another server");
+        return script_fail(s, "not made writable: it still replicates from another server");
     }
     /* Already open: an acker that attached or left since then is no reason to fail. It only changes what commits wait
      * for (A6, A7). */
     bool is_lossless = script_waits_for_ackers(facts) && facts->source_on;
     if (!facts->read_only && (k > 0 ? is_lossless : !facts->source_enabled)) return script_done(s);
-    if (k > 0 && !has_ackers(s)) return fail_ackers(s, "not opened");
+    if (k > 0 && !has_ackers(s)) return fail_ackers(s, "not made writable");
     if (!script_once(s, STAGE_DID)) return script_fail(s, "read_only stays on after it was switched off");
     return open_server(s);
 }

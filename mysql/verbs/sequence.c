@@ -155,30 +155,31 @@ enum verb_next script_refused(struct script *s, unsigned code)
     case GUARD_STALE:
         return script_fail_stale(s);
     case GUARD_IDENTITY:
-        return script_fail(s, "another server answers at this address than the one that was enrolled");
+        return script_fail(s, "another server answers at this address than the one that was registered");
     case GUARD_LATE:
         return script_fail(s, "the deadline passed on the server's clock: nothing was done");
     case GUARD_NOT_ENROLLED:
-        return script_fail(s, "the server has no fence row: it is not enrolled");
+        return script_fail(s, "the server has no fence row: it is not registered");
     case GUARD_LOCK_BUSY:
         return script_fail(s, "the control session was not granted: an older one still holds its user lock");
     case GUARD_NO_ACKER:
-        return script_fail(s, "the number of attached ackers changed at the last moment: nothing was done");
+        return script_fail(s, "the number of attached semi-sync replicas changed at the last moment: nothing was done");
     case GUARD_OPEN:
-        return script_fail(s, "the server is open and a semi-sync source: it must be closed before it can follow "
-                              "another master");
+        return script_fail(s, "the server is writable and a semi-sync master: it must be read-only before it can "
+                              "replicate from another master");
     case GUARD_BOOTS_ACKER:
-        return script_fail(s, "not enrolled: it would acknowledge by itself after a restart: remove "
+        return script_fail(s, "not registered: it would acknowledge by itself after a restart: remove "
                               "rpl_semi_sync_slave_enabled from its option file and set it at run time "
                               "(docs/reference/servers.md)");
     case GUARD_BOOTS_OPEN:
-        return script_fail(s, "not enrolled: it boots open: put read_only=1 and skip-slave-start into its option file, "
-                              "restart it, then SET GLOBAL read_only=0 on the master only (docs/reference/servers.md)");
+        return script_fail(s, "not registered: it starts writable: put read_only=1 and skip-slave-start into its "
+                              "option file, restart it, then SET GLOBAL read_only=0 on the master only "
+                              "(docs/reference/servers.md)");
     case GUARD_GALERA:
-        return script_fail(s, "not enrolled: it is a node of Galera (wsrep_on), which decides by itself who may write: "
-                              "declare only servers without it");
+        return script_fail(s, "not registered: it is a node of Galera (wsrep_on), which decides by itself who may "
+                              "write: declare only servers without it");
     case GUARD_APPLIES:
-        return script_fail(s, "its applier takes long, so its channel was not changed to GTID");
+        return script_fail(s, "its SQL thread takes long, so its channel was not changed to GTID");
     case GUARD_WRITTEN:
         return script_fail(s, "it was written to meanwhile");
     case GUARD_UNDO:

@@ -117,7 +117,7 @@ enum verb_next script_rejoin(struct script *s)
         return script_fail(s, "it was written to after it became a replica (%s)", facts->binlog);
     }
     if (facts->channels_n > 0) return script_follow(s);
-    if (!facts->read_only) return script_fail(s, "it is writable: it must be closed first");
+    if (!facts->read_only) return script_fail(s, "it is writable: it must be made read-only first");
     if (facts->wait_sessions > 0) return script_fail(s, "commits wait there for an acknowledgement");
     return must_park(s) ? s->dialect->events_park(s) : s->dialect->rewind_log(s);
 }

@@ -172,7 +172,7 @@ static void report_regent(const struct checked *c, uint8_t server, const struct 
     if (facts->identity[0] == '\0') c->each(c->arg, &f);
     if (server == c->master || !facts->source_enabled) return;
     f.point = words_for(facts, WORD_SOURCE_ENABLED);
-    f.why = "the applier of a replica would wait for acknowledgements";
+    f.why = "the SQL thread of a replica would wait for acknowledgements";
     (void)TEXT_COPY(f.is, "ON");
     (void)TEXT_COPY(f.should, "OFF");
     c->each(c->arg, &f);
@@ -275,7 +275,7 @@ static void judge_backup(struct checked *c)
 {
     struct check_finding f = {.server = FSM_SERVER_NONE, .level = CHECK_YOU, .hinders = true, .point = CHECK_BACKUP,
                               .is = "none", .should = "one replica with role: backup in the cluster file",
-                              .why = "the backup acknowledges writes, and is promoted first"};
+                              .why = "the backup master acknowledges writes, and is promoted first"};
     bool is_lossless = c->w->cluster->durability == DURABILITY_LOSSLESS;
     uint8_t master;
     if (c->backup != FSM_SERVER_NONE) return;

@@ -173,7 +173,7 @@ static void judge_retries(const struct checked *c, uint8_t server)
     if (ch == NULL || retries_n == 0 || retries_n >= RETRIES_MIN) return;
     struct check_finding f = {.server = server, .level = CHECK_YOU, .should = "86400 or more",
                               .point = ADVICE(facts, "", ADVICE_SOURCE, "_RETRY_COUNT"),
-                              .why = "its receiver gives up after so many attempts to reach the master"};
+                              .why = "its IO thread gives up after so many attempts to reach the master"};
     struct text is = TEXT_ON(f.is);
     text_add_u64(&is, retries_n, 0);
     bool is_adjusted = admit_first(c->w, ADMIT_OF_CHANNEL, server, c->master) != NULL && admit_may_adjust(c->w, server);

@@ -98,7 +98,7 @@ static void describe_gtid_strict(const struct subject *t, struct check_finding *
     if (!t->traits->has_gtid_domains) {
         findings_describe_gtid_mode(t->c, t->server, f);
     } else if (t->problem != NULL && t->server != t->c->master && findings_has_own(t->c, t->server)) {
-        findings_withhold(f, "its applier would stop at the transactions of its own: see to those first");
+        findings_withhold(f, "its SQL thread would stop at the transactions of its own: see to those first");
     }
 }
 
@@ -303,7 +303,8 @@ static void describe_server_id(const struct subject *t, struct check_finding *f)
 static void describe_wait(const struct subject *t, struct check_finding *f)
 {
     if (t->problem == NULL || t->c->is_free || t->c->is_managed || findings_may_wait(t->c)) return;
-    findings_withhold(f, "not yet, for commits could hang. Run the check again when the backup needs nothing more");
+    findings_withhold(f, "not yet, because commits could hang. Run the check again when the backup master needs "
+                         "nothing more");
 }
 
 static void describe_timeout(const struct subject *t, struct check_finding *f)
@@ -336,10 +337,10 @@ static void describe_acknowledges(const struct subject *t, struct check_finding 
     /* Its start is enough. A second one right after that can deadlock MariaDB's master
      * (docs/internals/rare-failures.md). */
     if (t->f->replica_enabled && t->ch != NULL && t->ch->io == VIEW_IO_NO) {
-        put(f->is, "ON, but not in force until its receiver is started");
+        put(f->is, "ON, but not in force until its IO thread is started");
         return;
     }
-    put(f->is, t->f->replica_enabled ? "ON, but not in force since its receiver started" : "OFF");
+    put(f->is, t->f->replica_enabled ? "ON, but not in force since its IO thread started" : "OFF");
     if (!findings_has_own(t->c, t->server)) set_acks(t, "1", f);
 }
 
@@ -420,9 +421,9 @@ static const struct shown {
     [ADMIT_GTID_STRICT] = {.setting = SETTING_GTID_STRICT, .is_not = "OFF", .describe = describe_gtid_strict},
     [ADMIT_PLUGINS] = {.point = "semi-sync plugins", .is_not = "not both loaded", .should = "both loaded",
                        .describe = describe_plugins, .only_problems = true,
-                       .why = "each server may become master or acker. No restart is needed"},
+                       .why = "each server may become master or semi-sync replica. No restart is needed"},
     [ADMIT_OWNER] = {.point = "owner", .should = "one cluster", .describe = describe_problem, .only_problems = true,
-                     .why = "two clusters that manage one server would each close what the other opens"},
+                     .why = "two clusters that manage one server would each undo what the other does"},
     [ADMIT_UNLOGGED] = {.point = "binlog filter", .is_met = "none", .should = "none", .describe = describe_unlogged,
                         .option = "remove these settings",
                         .why = "data that is left out of the binary log reaches no replica: remove the setting, "
@@ -470,7 +471,7 @@ static const struct shown {
                         .why = "the data directory is a copy, and Regent cannot distinguish the two servers"},
     [ADMIT_SOURCE_ON] = {.point = "rpl_semi_sync_master_enabled", .is_met = "ON", .is_not = "OFF", .should = "ON",
                          .describe = describe_wait,
-                         .why = "without acknowledgements nothing proves that a replica has all writes of a dead "
+                         .why = "without acknowledgements it is not known whether a replica has all writes of a dead "
                                 "master. The statement switches it on when a replica is attached for it"},
     [ADMIT_FALLEN_BACK] = {.point = "semi-sync", .should = "in force",
                            .describe = describe_problem, .only_problems = true,
@@ -481,19 +482,19 @@ static const struct shown {
     [ADMIT_NO_ACKER] = {.point = CHECK_ACKERS, .should = "1", .describe = describe_ackers, .only_problems = true,
                         .why = "no replica acknowledges what the master commits"},
     [ADMIT_ACKERS] = {.point = CHECK_ACKERS, .should = "1", .describe = describe_ackers, .only_problems = true,
-                      .why = "an acknowledgement proves only that one of them has the write: only the backup may be "
-                             "attached for semi-sync"},
+                      .why = "an acknowledgement shows only that one of them has the write: only the backup master may "
+                             "be attached for semi-sync"},
     [ADMIT_DURABLE] = {.point = "sync_binlog, innodb_flush_log_at_trx_commit", .is_met = "1 and 1",
                        .is_not = "not 1 and 1", .should = "1 and 1", .describe = describe_durable,
                        .why = "else a power failure takes commits that were answered with OK"},
     [ADMIT_ACKNOWLEDGES] = {.point = "rpl_semi_sync_slave_enabled", .is_met = "ON", .should = "ON",
                             .describe = describe_acknowledges,
-                            .why = "the backup acknowledges what the master commits"},
+                            .why = "the backup master acknowledges what the master commits"},
     [ADMIT_DELAY] = {.point = "MASTER_DELAY", .should = "0 s", .describe = describe_delay, .only_problems = true,
-                     .why = "a delayed backup would be promoted only after its delay"},
+                     .why = "a delayed backup master would be promoted only after its delay"},
     [ADMIT_RELAY_DURABLE] = {.point = "sync_relay_log", .is_not = "not 1", .should = "1", .only_problems = true,
                              .set = {"sync_relay_log", "1"}, .describe = describe_relay_log,
-                             .why = "an acker needs it until all managers are upgraded"},
+                             .why = "a semi-sync replica needs it until all managers are upgraded"},
     [ADMIT_FILTER] = {.point = "replication filter", .should = "none", .describe = describe_filter,
                       .why = "it lacks the rows that were left out so far: rebuild it from a copy of the master, "
                              "unless there were none. A filter that all servers are meant to have belongs under "
@@ -575,13 +576,14 @@ void findings_describe_stranger(const struct checked *c, uint8_t server, struct 
     bool is_one = proof_may_acknowledge(c->w, t.f, c->master);
     *f = (struct check_finding){.server = server, .level = is_one ? CHECK_YOU : CHECK_OK,
                                 .point = words_for(t.f, WORD_REPLICA_ENABLED), .should = "OFF",
-                                .why = "only the backup may acknowledge: else it is not known which server has a "
-                                       "write"};
+                                .why = "only the backup master may acknowledge: else it is not known which server has "
+                                       "a write"};
     put(f->is, is_one ? "ON" : "OFF");
     if (!is_one) return;
     set_acks(&t, "0", f);
     if (c->is_free || findings_is_managed(c, server)) return;
     if (c->surveys[server].settings[SETTING_ACKS].origin == SURVEY_ORIGIN_FILE) findings_add_option(f, f->point, "0");
     if (findings_may_drop_ackers(c)) return;
-    findings_withhold(f, "not yet, for commits may wait for it. Run the check again when the backup acknowledges");
+    findings_withhold(f, "not yet, because commits may wait for it. Run the check again when the backup master "
+                         "acknowledges");
 }

@@ -161,14 +161,14 @@ static const char *judge_receiver(const struct judged *j)
 {
     if (j->ch == NULL || j->ch->io == VIEW_IO_YES) return NULL;
     if (j->ch->io == VIEW_IO_NO && j->ch->io_errno == 0) {
-        return ADVICE(j->f, "its receiver is stopped: ", ADVICE_START, " there");
+        return ADVICE(j->f, "its IO thread is stopped: ", ADVICE_START, " there");
     }
-    return "its receiver is not connected to the master: see its last error";
+    return "its IO thread is not connected to the master: see its last error";
 }
 
 static const char *judge_applier(const struct judged *j)
 {
-    return j->ch == NULL || j->ch->applier ? NULL : "its applier is stopped: see its last error";
+    return j->ch == NULL || j->ch->applier ? NULL : "its SQL thread is stopped: see its last error";
 }
 
 static const char *judge_outside(const struct judged *j)
@@ -238,7 +238,8 @@ static const char *judge_no_acker(const struct judged *j)
 static const char *judge_ackers(const struct judged *j)
 {
     if (j->w->cluster->acks_n > 1 && j->f->source_clients < j->w->cluster->servers_n) return NULL;
-    return j->f->source_clients > 1 ? "more than one replica is attached for semi-sync: only the backup may be" : NULL;
+    if (j->f->source_clients <= 1) return NULL;
+    return "more than one replica is attached for semi-sync: only the backup master may be";
 }
 
 static const char *judge_durable(const struct judged *j)
@@ -248,20 +249,22 @@ static const char *judge_durable(const struct judged *j)
 
 static const char *judge_acknowledges(const struct judged *j)
 {
-    return j->f->replica_enabled && j->f->replica_on ? NULL : "the backup does not acknowledge";
+    return j->f->replica_enabled && j->f->replica_on ? NULL : "the backup master does not acknowledge";
 }
 
 static const char *judge_delay(const struct judged *j)
 {
     if (j->f->channels[0].delay_s == 0) return NULL;
-    return ADVICE(j->f, "the backup is a delayed replica: ", ADVICE_SOURCE, "_DELAY=0");
+    return ADVICE(j->f, "the backup master is a delayed replica: ", ADVICE_SOURCE, "_DELAY=0");
 }
 
 static const char *judge_relay_durable(const struct judged *j)
 {
-    if (j->f->mysql.drops_relay_log) return "a restart would discard the backup's relay log: " ADVICE_KEEP_RELAY_LOG;
+    if (j->f->mysql.drops_relay_log) {
+        return "a restart would discard the backup master's relay log: " ADVICE_KEEP_RELAY_LOG;
+    }
     if (ackers_keeps_relay_log(j->w, j->f)) return NULL;
-    return "the backup needs sync_relay_log=1 until all managers are upgraded";
+    return "the backup master needs sync_relay_log=1 until all managers are upgraded";
 }
 
 static const char *judge_filter(const struct judged *j)

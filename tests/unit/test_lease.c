@@ -595,7 +595,7 @@ static void a_wrong_policy_is_explained(void **state)
         {"lease_mode: strict", "need fence.lease"},
         {"assume_no_pause: true", "need fence.lease"},
         {"suffice: [lease]", "names only the lease, which needs fence.lease"},
-        {"suffice: [acks, closed]", "closed always suffices"},
+        {"suffice: [acks, closed]", "read-only always suffices"},
         {"suffice: []", "some of [acks, lease, device]"},
     };
     (void)state;

@@ -348,7 +348,7 @@ static void test_count_must_show(void **state)
 static void test_enrolment_refuses_before_it_writes(void **state)
 {
     static const char *const cases[][2] = {
-        {"enrol_missing", "lacks"}, {"boots_acker", "RESET PERSIST"}, {"boots_open", "boots open"},
+        {"enrol_missing", "lacks"}, {"boots_acker", "RESET PERSIST"}, {"boots_open", "starts writable"},
         {"enrol_groups", "Group Replication"}};
 
     (void)state;

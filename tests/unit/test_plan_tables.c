@@ -114,8 +114,8 @@ static void test_what_keeps_a_backup_from_being_enrolled(void **state)
     (void)state;
     static const char *const says[] = {
         "its version is not supported", "its binary log is off", "gtid_strict_mode is off", "log_slave_updates",
-        "more than one channel", "without GTID", "heartbeats are too rare", "receiver is not connected",
-        "applier is stopped", "it is writable", "the server_id of another", "carries the identity of another",
+        "more than one channel", "without GTID", "heartbeats are too rare", "IO thread is not connected",
+        "SQL thread is stopped", "it is writable", "the server_id of another", "carries the identity of another",
         "does not acknowledge", "does not acknowledge", "a restart would discard", "not a replica of the declared"};
 
     assert_true(step_once()->propose);
@@ -216,7 +216,7 @@ static void test_what_keeps_a_server_from_being_promoted(void **state)
 {
     (void)state;
     static const char *const says[] = {"version is not supported", "binary log is off", "gtid_strict_mode is off",
-                                       "does not log what it replicates", "writable", "applier stopped",
+                                       "does not log what it replicates", "writable", "SQL thread stopped",
                                        "identity differs", "cannot reach", "maintenance", "quarantined"};
     struct verb_outcome outcomes[FSM_SERVERS_MAX];
     struct plan_input in;

@@ -46,7 +46,7 @@ static void lose_master(const char *settings, unsigned cut)
     if (cut > 0) cut_relay_log(cut);
     rig_launch(DB2, all);
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    assert_true(rig_refuse(DB2, &v, "proves nothing").outcome.forgotten);
+    assert_true(rig_refuse(DB2, &v, "may lack commits").outcome.forgotten);
 }
 
 /* Nothing is left to be done, and db2 proves what it has. */
@@ -138,7 +138,7 @@ static void test_keeps_what_cannot_be_executed(void **state)
     struct rig_result o = rig_refuse(DB2, &v, "error 1062");
     assert_true(o.outcome.forgotten && o.outcome.stuck);
     v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    assert_true(rig_refuse(DB2, &v, "proves nothing").outcome.forgotten);
+    assert_true(rig_refuse(DB2, &v, "may lack commits").outcome.forgotten);
     rig_sql(DB2, "SET sql_log_bin=0; DELETE FROM t.t WHERE id = 6");
     check_salvaged("11");
 }
@@ -180,7 +180,7 @@ static void test_many_domains(void **state)
     session_end(&blocker);
     rig_launch(DB2, "gtid_strict_mode=1\n");
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    assert_true(rig_refuse(DB2, &v, "proves nothing").outcome.forgotten);
+    assert_true(rig_refuse(DB2, &v, "may lack commits").outcome.forgotten);
     v = rig_verb(VERB_SALVAGE, DB2, RIG_TOKEN);
     struct rig_result o = rig_do(DB2, &v);
     assert_false(o.outcome.forgotten);
@@ -199,7 +199,7 @@ static void test_is_interrupted(void **state)
     struct rig_result o = rig_refuse(DB2, &v, "not in time");
     assert_true(o.outcome.forgotten && !o.outcome.stuck);
     v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    assert_true(rig_refuse(DB2, &v, "proves nothing").outcome.forgotten);
+    assert_true(rig_refuse(DB2, &v, "may lack commits").outcome.forgotten);
     session_end(&blocker);
     check_salvaged("11");
 }

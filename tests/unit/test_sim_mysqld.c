@@ -57,7 +57,7 @@ static void test_enrol_refuses_what_boots_wrong(void **state)
     rig_kill(DB3);
     mysqld_file(DB3->m)->read_only = false;
     rig_launch(DB3);
-    rig_refuse(DB3, &v, "boots open");
+    rig_refuse(DB3, &v, "starts writable");
     rig_kill(DB3);
     mysqld_file(DB3->m)->read_only = true;
     mysqld_file(DB3->m)->replica_flag = true;
@@ -81,7 +81,7 @@ static void make_master(struct rig_server *s, struct rig_server *acker, const ch
     rig_do(s, &v);
     v = rig_verb(VERB_OPEN, s, RIG_TOKEN);
     v.k = 1;
-    rig_refuse(s, &v, "0 ackers attached");
+    rig_refuse(s, &v, "0 semi-sync replicas attached");
     assert_false(mysqld_is_open(s->m));
     v = rig_verb(VERB_FOLLOW, acker, RIG_TOKEN);
     rig_source(&v, s);
@@ -229,7 +229,7 @@ static void test_unapplied_relay_log(void **state)
     v = rig_verb(VERB_FOLLOW, DB2, RIG_TOKEN);
     rig_source(&v, DB3);
     v.deadline_ms = 300;
-    rig_refuse(DB2, &v, "the applier to execute");
+    rig_refuse(DB2, &v, "the SQL thread to execute");
     v = rig_verb(VERB_APPLY, DB2, RIG_TOKEN);
     TEXT_COPY(v.target, revoked.reading.received);
     v.deadline_ms = 300;
@@ -285,7 +285,7 @@ static void test_restarted_acker_proves_nothing(void **state)
     rig_kill(DB2);
     rig_launch(DB2);
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    rig_refuse(DB2, &v, "proves nothing");
+    rig_refuse(DB2, &v, "may lack commits");
     v = rig_verb(VERB_FOLLOW, DB2, RIG_TOKEN);
     rig_source(&v, DB1);
     v.is_acker = true;

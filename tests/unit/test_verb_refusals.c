@@ -49,7 +49,7 @@ static void test_what_cannot_be_read_is_left_alone(void **state)
     (void)state;
     static const char *const says[] = {
         "cannot be read", "cannot be read", "cannot be read", "cannot be read", "cannot be read", "cannot be read",
-        "cannot be read", "5.5.68", "not enrolled", "too many channels"};
+        "cannot be read", "5.5.68", "not registered", "too many channels"};
 
     for (unsigned i = 0; i < ARRAY_LEN(says); i++) {
         struct verb v = a_verb(VERB_REVOKE);
@@ -115,14 +115,14 @@ static void test_revoke_stops_the_channel_of_its_source_alone(void **state)
     model.s.channels[1].port = "3313";
     model.s.channels[2].name = "stopped";
     model.s.channels[2].io = "No";
-    fails(&v, "waited for the receiver to stop");
+    fails(&v, "waited for the IO thread to stop");
     assert_non_null(strstr(model.log, "STOP SLAVE 'ours' IO_THREAD"));
     assert_null(strstr(model.log, "'other'"));
     assert_null(strstr(model.log, "'stopped'"));
     /* When none is from that source, it may be known there by another name: all are stopped. */
     model.log[0] = '\0';
     model.s.channels[1].host = "10.0.0.3";
-    fails(&v, "waited for the receiver to stop");
+    fails(&v, "waited for the IO thread to stop");
     assert_non_null(strstr(model.log, "STOP SLAVE 'ours' IO_THREAD"));
     assert_non_null(strstr(model.log, "STOP SLAVE 'other' IO_THREAD"));
     assert_null(strstr(model.log, "'stopped'"));
@@ -150,7 +150,7 @@ static void test_revoke_is_done_when_the_channel_of_its_source_has_stopped(void 
     model.s.channels[1].name = "other";
     v.source_host[0] = '\0';
     v.deadline_ms = 100;
-    fails(&v, "waited for the receiver to stop");
+    fails(&v, "waited for the IO thread to stop");
     assert_non_null(strstr(model.log, "STOP SLAVE 'other' IO_THREAD"));
 }
 
@@ -218,7 +218,7 @@ static void test_follow_is_done_when_the_receiver_is_connected(void **state)
     v.deadline_ms = 100;
     as_following("1", "ON");
     model.s.channels[0].io = "Connecting";
-    refused(&v, "waited for the receiver to connect");
+    refused(&v, "waited for the IO thread to connect");
 }
 
 /* From the right source, but not as it must be: it is pointed there anew. */
@@ -337,7 +337,7 @@ static void test_a_receiver_that_stops_on_an_error_is_told(void **state)
     model.ignores = "START SLAVE";
     model.s.channels[0].io_errno = "1236";
     model.s.channels[0].io_error = "the source has not got it";
-    fails(&v, "the receiver stopped with error 1236");
+    fails(&v, "the IO thread stopped with error 1236");
 }
 
 static void test_follow_waits_until_the_old_receiver_has_stopped(void **state)
@@ -365,10 +365,10 @@ static void test_reign_row_needs_our_token(void **state)
     as_promoted();
     model.s.clients = "1";
     model.s.token = "99";
-    refused(&v, "token of this plan is not stored");
+    refused(&v, "number of this plan is not stored");
     model.s.token = "100";
     model.s.term = "6";
-    refused(&v, "token of this plan is not stored");
+    refused(&v, "number of this plan is not stored");
 }
 
 static void test_clear_refuses_a_server_that_replicates(void **state)

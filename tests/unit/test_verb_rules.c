@@ -153,7 +153,7 @@ static void test_revoke_waits_until_the_receiver_is_seen_stopped(void **state)
     model.stop_after = 1000000;
     v.deadline_ms = 100;
     expect("", &v, VERB_STATE_FAILED);
-    assert_non_null(strstr(run.outcome.error, "the receiver to stop"));
+    assert_non_null(strstr(run.outcome.error, "the IO thread to stop"));
 }
 
 /* The flag goes with the receiver: a receiver that somebody starts again is no acker. */
@@ -179,11 +179,11 @@ static void test_revoke_of_a_server_that_has_forgotten(void **state)
 
     as_revoked();
     model.s.channels[0].received = "";
-    refused(&v, "proves nothing");
+    refused(&v, "may lack commits");
     model.s.channels[0].relay_space = "513";
-    refused(&v, "proves nothing");
+    refused(&v, "may lack commits");
     model.s.channels[0].relay_space = NULL;
-    refused(&v, "proves nothing");
+    refused(&v, "may lack commits");
     model.s.channels[0].relay_space = "256";
     done(&v);
     assert_string_equal(run.reading.received, "0-1-100");
@@ -400,7 +400,7 @@ static void test_promote_never_touches_an_open_server(void **state)
     as_promoted();
     model.s.read_only = "0";
     model.s.source_enabled = "0";
-    refused(&v, "open already");
+    refused(&v, "writable already");
     assert_string_equal(model.s.read_only, "0");
 }
 
@@ -413,7 +413,7 @@ static void test_promote_refuses_a_running_receiver(void **state)
     for (size_t i = 0; i < ARRAY_LEN(io); i++) {
         as_revoked();
         model.s.channels[0].io = io[i];
-        refused(&v, "its receiver runs");
+        refused(&v, "its IO thread runs");
     }
 }
 
@@ -441,12 +441,12 @@ static void test_strangers_do_not_count_as_ackers(void **state)
         struct verb v = a_verb(kinds[i]);
         as_promoted();
         model.s.clients = "2";
-        refused(&v, "2 ackers attached, expected 1");
+        refused(&v, "2 semi-sync replicas attached, expected 1");
         assert_string_equal(model.s.read_only, "1");
     }
     struct verb v = a_verb(VERB_ATTACHED);
     v.deadline_ms = 100;
-    refused(&v, "1 ackers to be attached and no other: 2 are");
+    refused(&v, "1 semi-sync replicas to be attached and no other: 2 are");
     model.attach_after = model.probes + 3; /* It was an ended session. */
     done(&v);
 }
@@ -484,7 +484,7 @@ static void test_open_refuses_a_server_that_replicates(void **state)
         model.s.channels[0].io = replicates[i].io;
         model.s.channels[0].sql = replicates[i].sql;
         model.s.read_only = replicates[i].read_only;
-        refused(&v, "not opened: it still replicates");
+        refused(&v, "not made writable: it still replicates");
         assert_string_equal(model.s.read_only, replicates[i].read_only);
     }
 }
@@ -508,7 +508,7 @@ static void test_open_again_is_done_whoever_is_attached(void **state)
 static void test_reign_row_must_be_acknowledged_by_the_acker(void **state)
 {
     (void)state;
-    static const char *const says[] = {"without an ack", "without an ack", "without an ack", "a stranger"};
+    static const char *const says[] = {"without an ack", "without an ack", "without an ack", "unexpected replica"};
     struct verb v = a_verb(VERB_REIGN_ROW);
     struct db_result answer;
 
@@ -648,7 +648,8 @@ static void test_enrol_asks_what_the_server_does_after_a_restart(void **state)
     static const struct { unsigned code; const char *says, *condition; } rules[] = {
         {30010, "would acknowledge by itself after a restart", "'rpl_semi_sync_slave_enabled' AND GLOBAL_VALUE = 'ON'"},
         {30020, "a node of Galera", "'wsrep_on' AND GLOBAL_VALUE = 'ON'"},
-        {30011, "boots open: put read_only=1", "'read_only' AND GLOBAL_VALUE = 'OFF' AND GLOBAL_VALUE_ORIGIN <> 'SQL'"},
+        {30011, "starts writable: put read_only=1",
+         "'read_only' AND GLOBAL_VALUE = 'OFF' AND GLOBAL_VALUE_ORIGIN <> 'SQL'"},
     };
     struct verb v = a_verb(VERB_ENROL);
 

@@ -61,7 +61,7 @@ static void test_failover(void **state)
                                      " @@global.rpl_semi_sync_slave_enabled)"), "ONONOFF");
     v = rig_verb(VERB_OPEN, DB2, RIG_TOKEN);
     v.k = 1;
-    rig_refuse(DB2, &v, "0 ackers attached");
+    rig_refuse(DB2, &v, "0 semi-sync replicas attached");
     assert_string_equal(rig_sql(DB2, "SELECT @@global.read_only"), "1");
     v = rig_verb(VERB_FOLLOW, DB3, RIG_TOKEN);
     rig_source(&v, DB2);
@@ -260,7 +260,7 @@ static void test_unapplied_relay_log(void **state)
     v = rig_verb(VERB_FOLLOW, DB2, RIG_TOKEN);
     rig_source(&v, DB3);
     v.deadline_ms = 300;
-    rig_refuse(DB2, &v, "the applier to execute");
+    rig_refuse(DB2, &v, "the SQL thread to execute");
     assert_string_equal(rig_channel(DB2, "Slave_SQL_Running"), "Yes");
     v = rig_verb(VERB_APPLY, DB2, RIG_TOKEN);
     TEXT_COPY(v.target, revoked.reading.received);
@@ -321,7 +321,7 @@ static void test_restarted_acker_proves_nothing(void **state)
     rig_kill(DB2);
     rig_launch(DB2, "gtid_strict_mode=1\n");
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    rig_refuse(DB2, &v, "proves nothing");
+    rig_refuse(DB2, &v, "may lack commits");
     /* It follows the living master again, and then it does. */
     v = rig_verb(VERB_FOLLOW, DB2, RIG_TOKEN);
     rig_source(&v, DB1);
@@ -347,7 +347,7 @@ static void test_follow_cut_off(void **state)
     rig_kill(DB2);
     rig_launch(DB2, "gtid_strict_mode=1\n");
     struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
-    rig_refuse(DB2, &v, "proves nothing");
+    rig_refuse(DB2, &v, "may lack commits");
     rig_sql(DB2, "CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_PORT=%u, MASTER_USE_GTID=slave_pos", DB1->port);
     assert_string_equal(rig_channel(DB2, "Gtid_IO_Pos"), "");
     struct rig_result o = rig_do(DB2, &v);
@@ -364,7 +364,7 @@ static void test_promote_leaves_an_open_server(void **state)
     (void)state;
     struct verb v = rig_verb(VERB_PROMOTE, DB1, RIG_TOKEN);
 
-    rig_refuse(DB1, &v, "open already");
+    rig_refuse(DB1, &v, "writable already");
     assert_string_equal(rig_sql(DB1, "SELECT @@global.read_only"), "0");
     insert_rows(DB1, 1);
 }
@@ -428,7 +428,7 @@ static void test_open_counts_ackers(void **state)
     rig_follow(DB1, DB2, true);
     rig_await(DB2, clients, "2");
     assert_int_equal(session_run(&DB2->control, sql)->code, 30008);
-    rig_refuse(DB2, &v, "2 ackers attached, expected 1");
+    rig_refuse(DB2, &v, "2 semi-sync replicas attached, expected 1");
     v.kind = VERB_ATTACHED;
     v.deadline_ms = 200;
     rig_refuse(DB2, &v, "no other: 2 are");
@@ -495,7 +495,7 @@ static void test_lost_replica_does_not_prevent_protection(void **state)
     struct verb v = rig_verb(VERB_PROTECT, DB2, RIG_TOKEN);
     v.k = 1;
     v.deadline_ms = 2000;
-    rig_refuse(DB2, &v, "exactly its acker");
+    rig_refuse(DB2, &v, "exactly its semi-sync replica");
     v.has_lost = true;
     v.deadline_ms = 8000;
     rig_do(DB2, &v);
@@ -756,7 +756,7 @@ static void test_enrol_refuses_what_boots_wrong(void **state)
     (void)state;
     static const char schemas[] = "SELECT COUNT(*) FROM information_schema.SCHEMATA WHERE SCHEMA_NAME='regent'";
     static const struct { const char *extra, *says; } cases[] = {
-        {"gtid_strict_mode=1\nread_only=0\n", "boots open"},
+        {"gtid_strict_mode=1\nread_only=0\n", "starts writable"},
         {"gtid_strict_mode=1\nrpl_semi_sync_slave_enabled=1\n", "would acknowledge by itself after a restart"},
     };
     struct verb v = rig_verb(VERB_ENROL, DB1, 10);
@@ -795,7 +795,7 @@ static void test_enrol_adjusts_the_channel(void **state)
     rig_refuse(DB3, &v, "too little time");
     assert_string_not_equal(rig_channel(DB3, "Slave_IO_Running"), "No");
     v.deadline_ms = 8000;
-    rig_refuse(DB3, &v, "its applier takes long");
+    rig_refuse(DB3, &v, "its SQL thread takes long");
     assert_string_equal(rig_channel(DB3, "Using_Gtid"), "No");
     assert_string_not_equal(rig_channel(DB3, "Slave_IO_Running"), "No");
     session_end(&blocker);
@@ -836,7 +836,7 @@ static void test_enrol_refuses(void **state)
     rig_refuse(DB1, &v, "gtid_strict_mode");
     assert_string_equal(rig_sql(DB1, "%s", schemas), "0");
     v = rig_verb(VERB_REVOKE, DB1, 10);
-    rig_refuse(DB1, &v, "not enrolled");
+    rig_refuse(DB1, &v, "not registered");
     static struct verb_run run;
     rig_sql(DB1, "SET GLOBAL gtid_strict_mode=1; REVOKE PROCESS, RELOAD ON *.* FROM 'regent-control'@'%%'");
     session_end(&DB1->control);
