@@ -1,4 +1,4 @@
-/* Temporary errors of replication: a retry helps, and no operator has to correct anything. PURE. Private to plan/. */
+/* Temporary errors of replication: a retry helps, and no operator has to correct anything. PURE. */
 #ifndef REGENT_MODEL_PASSING_H
 #define REGENT_MODEL_PASSING_H
 

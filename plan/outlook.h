@@ -11,13 +11,15 @@ struct outlook_return {
     enum returning_needs needs;
     char obstacle[2 * FSM_TEXT_SIZE]; /* Why it needs that. */
     uint64_t salvage;                 /* Its saved transactions; 0: none. */
+    bool has_failed;                  /* An attempt to make it a replica. */
 };
 
 /* False unless it is a former master that this manager reads, closed. 'view' may be NULL. */
 bool outlook_of_return(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
                        uint8_t server, struct outlook_return *out);
-/* True while its errant transactions are still to be read, and may turn out to be harmless. */
+/* True while its errant transactions are still to be read, and may turn out to be harmless. '*failed': the last
+ * attempt if that failed, else NULL. */
 bool outlook_reads_errant(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
-                          uint8_t server);
+                          uint8_t server, const struct fsm_plan **failed);
 
 #endif

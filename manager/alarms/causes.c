@@ -55,7 +55,6 @@ static bool raises_alarm(const struct search *s, const struct problem *p)
     if (cause == ALARM_NONE || !causes_are_judged(s->c)) return false;
     if (!s->takes_writes) return cause == ALARM_NO_WRITES || p->code == PROBLEM_NOT_REGISTERED;
     if (is_blind(s->c)) return p->code == PROBLEM_MASTER_SUSPECT;
-    if (p->code == PROBLEM_MASTER_SUSPECT) return true;
     return (cause != ALARM_AT_RISK && cause != ALARM_DEGRADED) || !has_server_taken_out(s->c->cluster);
 }
 
@@ -64,10 +63,14 @@ static void on_problem(void *arg, const struct problem *p)
     struct search *s = arg;
     struct alarm alarm = {.cause = cause_of[p->code]};
     if (s->c != NULL && !raises_alarm(s, p)) return;
+    /* NDB has no master that could be at risk. */
+    if (s->c != NULL && p->code == PROBLEM_PAUSED && s->c->cluster->flavour == FLAVOUR_NDB) {
+        alarm.cause = ALARM_DEGRADED;
+    }
     if (s->c != NULL) (void)TEXT_COPY(alarm.cluster, s->c->cluster->name);
     if (!alarm_is_of_cluster(alarm.cause)) (void)TEXT_COPY(alarm.name, p->subject);
     alarm_describe(&alarm, p);
-    if (alarm.cause == ALARM_DEGRADED && p->code != PROBLEM_MASTER_SUSPECT) {
+    if (alarm.cause == ALARM_DEGRADED) {
         if (s->degraded.problem == PROBLEM_none) s->degraded = alarm;
         return;
     }

@@ -102,7 +102,8 @@ enum report_state report_cluster_state(const struct report_cluster *c, struct te
 
 /* PURE. The health of a server in one word: ok, down, unreachable, login-refused, too-many-connections, failing,
  * unsupported, stopped, broken, read-only, writable (a replica that accepts writes), attention, unknown, maintenance,
- * new, quarantined, leaving, applying, waiting (for its master). Fills the empty 'text' with the reason, unless it is ok. */
+ * new, quarantined, leaving, applying, waiting (for its master). Fills the empty 'text' with the reason,
+ * unless it is ok. */
 const char *report_server_health(const struct report_cluster *c, uint8_t server, struct text *text);
 
 /* PURE. True when a server refuses the login of a manager; 'text' gets the manager and the reason. */

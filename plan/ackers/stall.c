@@ -283,7 +283,7 @@ bool plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const s
                   (unsigned)reign->k);
         work_names(t, c, awaited & ~there);
     } else if (there != 0) {
-        text_add(t, "Regent attaches it again, then writes resume");
+        text_add(t, "Regent reconnects the semi-sync replica, then writes resume");
         return true;
     } else if (awaited != 0) {
         text_add(t, "writes resume when it is back: bring back ");

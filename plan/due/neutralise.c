@@ -59,7 +59,7 @@ static const struct fsm_plan *last_plan(const struct work *w, uint8_t server)
     return last;
 }
 
-static const struct fsm_plan *last_failure(const struct work *w, uint8_t server)
+const struct fsm_plan *neutralise_last_failure(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *last = last_plan(w, server);
     return last != NULL && last->state != PLAN_STATE_FINISHED ? last : NULL;
@@ -164,7 +164,7 @@ bool neutralise_is_pending(const struct work *w, uint8_t server)
 
 bool neutralise_is_near(const struct work *w, uint8_t server)
 {
-    return !w->cluster->paused && last_failure(w, server) == NULL && neutralise_is_pending(w, server);
+    return !w->cluster->paused && neutralise_last_failure(w, server) == NULL && neutralise_is_pending(w, server);
 }
 
 /* What it has may have come from there. */
@@ -199,7 +199,7 @@ bool neutralise_spares(const struct work *w, uint8_t server)
 
 void neutralise_add_outlook(const struct work *w, uint8_t server, struct text *t)
 {
-    const struct fsm_plan *failed = last_failure(w, server);
+    const struct fsm_plan *failed = neutralise_last_failure(w, server);
     text_add(t, "Regent reads them, and neutralises them if they change no row");
     if (w->cluster->paused) text_addf(t, ", after regent cluster resume %s", w->cluster->name);
     else if (failed != NULL) text_addf(t, "; it tries again, check why it could not: %s", PHRASE_SHOWN(failed->reason));
@@ -210,7 +210,7 @@ static bool is_due(const struct work *w, uint8_t server)
 {
     if (!work_is_read_since(w, server) || !work_is_read_since(w, w->cluster->master)) return false;
     if (awaits_source(w, server)) return false;
-    const struct fsm_plan *failed = last_failure(w, server);
+    const struct fsm_plan *failed = neutralise_last_failure(w, server);
     if (failed == NULL || neutralise_lacks_master(failed)) return true;
     return !repair_pauses(w, PLAN_NEUTRALISE, server, RETRY_MS, true);
 }

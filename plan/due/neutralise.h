@@ -53,5 +53,7 @@ bool neutralise_lacks_master(const struct fsm_plan *p);
 bool neutralise_resumes(const struct fsm_plan *p, enum resume what);
 /* MariaDB: the last GTID before those that its source has forgotten since; NULL: it has none of them. */
 const char *neutralise_find_inherited(const struct work *w, uint8_t server);
+/* The last such plan for that server, if it did not succeed; else NULL. */
+const struct fsm_plan *neutralise_last_failure(const struct work *w, uint8_t server);
 
 #endif

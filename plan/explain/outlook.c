@@ -14,6 +14,7 @@ bool outlook_of_return(const struct fsm_state *state, const struct fsm_cluster *
     if (view == NULL || !returning_is_back(&w, server)) return false;
     returning_judge(&w, server, &r);
     out->needs = r.needs == RETURNING_SETTING && r.awaits_check ? RETURNING_NOTHING : r.needs;
+    out->has_failed = r.failed != NULL;
     out->salvage = r.saved != NULL ? r.saved->id : 0;
     if (r.needs != RETURNING_NOTHING) text_addf(&obstacle, "%s%s", r.obstacle, PHRASE_SHOWN(r.detail));
     text_mark_cut(&obstacle);
@@ -21,8 +22,10 @@ bool outlook_of_return(const struct fsm_state *state, const struct fsm_cluster *
 }
 
 bool outlook_reads_errant(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
-                          uint8_t server)
+                          uint8_t server, const struct fsm_plan **failed)
 {
     const struct plan_input in = {.state = state, .cluster = fsm_cluster_index(state, cluster), .view = view};
-    return neutralise_is_pending(&(struct work){.in = &in, .cluster = cluster}, server);
+    const struct work w = {.in = &in, .cluster = cluster};
+    *failed = neutralise_last_failure(&w, server);
+    return neutralise_is_pending(&w, server);
 }

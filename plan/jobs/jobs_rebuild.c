@@ -48,7 +48,7 @@ static const struct view_channel *feed_of(const struct work *w, uint8_t server)
 /* --- causes --- */
 
 /* A row, a table or a column is missing, or is there already; or the GTIDs are out of order. */
-static bool is_divergence(uint32_t error)
+bool jobs_is_divergence(uint32_t error)
 {
     static const uint32_t errors[] = {1007, 1008, 1032, 1049, 1050, 1051, 1054, 1060, 1062, 1091, 1146, 1950};
     for (unsigned i = 0; i < ARRAY_LEN(errors); i++) {
@@ -140,7 +140,8 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
     if (verify_wants_rebuild(w->cluster, server)) return "a verification has found that its data differs";
     if (s->state == SERVER_QUARANTINED) return find_cause_of_quarantined(w, server);
     if (position_is_in_order_again(facts_of(w, server))) return NULL; /* The applier only has to be started. */
-    return ch != NULL && !ch->applier && is_divergence(ch->sql_errno) ? "its data differs from the master's" : NULL;
+    bool has_diverged = ch != NULL && !ch->applier && jobs_is_divergence(ch->sql_errno);
+    return has_diverged ? "its data differs from the master's" : NULL;
 }
 
 const char *rebuild_find_hindrance(const struct work *w, uint8_t server)
@@ -168,7 +169,7 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
     const struct view_channel *ch = feed_of(w, server);
     const char *place = s->difference.first[0] != '\0' ? s->difference.first : fsm_difference_place(&s->difference);
     bool has_failed = s->job.state == PLAN_STATE_FAILED && (s->job.kind == JOB_START || jobs_retries(s));
-    if (ch != NULL && is_divergence(ch->sql_errno)) { /* Its text needs all the room. */
+    if (ch != NULL && jobs_is_divergence(ch->sql_errno)) { /* Its text needs all the room. */
         text_addf(t, "error %u: %s", ch->sql_errno, ch->error);
         return;
     }
@@ -294,7 +295,7 @@ const char *rebuild_find_donor_problem(const struct work *w, uint8_t server)
     const struct fsm_job *given = &w->cluster->servers[donor].job;
     if (given->id != job->id) return "its donor has another job";
     const struct view_channel *ch = feed_of(w, donor); /* It may reach the same transaction a moment later. */
-    if (ch != NULL && is_divergence(ch->sql_errno)) return "the data of its donor differs from the master's too";
+    if (ch != NULL && jobs_is_divergence(ch->sql_errno)) return "the data of its donor differs from the master's too";
     return fsm_job_runs(given) ? NULL : "its donor has given up: see regent agent list";
 }
 

@@ -206,7 +206,7 @@ static void stopped(void)
     HANDMADE_FACTS(h, DB3, (f->channels[0].io = VIEW_IO_NO, f->channels[0].applier = false));
 }
 
-/* START SLAVE would discard what it has not executed. */
+/* It has acknowledged nothing, and a failover may be waiting for it. */
 static void stopped_and_master_down(void)
 {
     master_down();
@@ -218,6 +218,68 @@ static void stopped_on_error(void)
 {
     HANDMADE_FACTS(h, DB3, (f->channels[0].applier = false, f->channels[0].sql_errno = 1062,
                             TEXT_COPY(f->channels[0].error, "Duplicate entry '1' for key 'PRIMARY'")));
+}
+
+/* START SLAVE would discard acknowledged writes. */
+static void semi_sync_replica_stopped_and_master_down(void)
+{
+    master_down();
+    HANDMADE_FACTS(h, DB2, (f->channels[0].io = VIEW_IO_NO, f->channels[0].applier = false));
+    HANDMADE_FACTS(h, DB2, (f->channels[0].io_errno = 0, TEXT_COPY(f->channels[0].received, "0-11-1240")));
+}
+
+static void slow_failover_and_disk_low(void)
+{
+    master_down();
+    disk_low_and_lag();
+    struct fsm_plan *plan = handmade_plan(h, PLAN_STATE_RUNNING, STEP_REVOKE);
+    plan->started.us -= 20000000;
+    shop->epoch_used = plan->epoch;
+}
+
+/* Its replicas still hear it. */
+static void master_cut_off(void)
+{
+    handmade_fails(h, DB1, VIEW_TIMED_OUT);
+}
+
+static void paused_and_master_cut_off(void)
+{
+    paused();
+    master_cut_off();
+}
+
+static void fail_plan(enum fsm_plan_kind kind, enum fsm_step step, uint8_t server)
+{
+    h->state.plans[0] = (struct fsm_plan){.token = 117, .kind = kind, .state = PLAN_STATE_FAILED, .step = step,
+                                          .from = server, .to = DB1, .acker = FSM_SERVER_NONE, .epoch = 1,
+                                          .holder = FSM_SERVER_NONE, .started = {HANDMADE_TIME},
+                                          .ended = {HANDMADE_TIME}, .reason = "access denied"};
+}
+
+static void stalled_and_repair_failed(void)
+{
+    HANDMADE_FACTS(h, DB1, (f->wait_sessions = 3, f->stalled_ms = 2000));
+    fail_plan(PLAN_FOLLOW, STEP_REPOINT, DB2);
+}
+
+static void errant_and_reading_failed(void)
+{
+    HANDMADE_FACTS(h, DB4, TEXT_COPY(f->binlog, "0-14-1235"));
+    fail_plan(PLAN_NEUTRALISE, STEP_PREPARE, DB4);
+}
+
+static void old_master_just_started(void)
+{
+    old_master_with_agent();
+    h->view.managers[1].servers[DB4].outcome = VIEW_OK;
+}
+
+static void old_master_at_version_1(void)
+{
+    h->state.version = 1;
+    h->state.version_since = 0;
+    old_master();
 }
 
 static void print_alarm(void *out, const struct alarm *alarm)
@@ -269,6 +331,9 @@ static void situations(void **unused)
         ROW(stalled), ROW(brake), ROW(disk_full), ROW(disk_low_and_lag),
         ROW(quarantined), ROW(quarantined_with_agent), ROW(quarantined_and_master_down), ROW(rebuilding),
         ROW(stopped), ROW(stopped_and_master_down), ROW(stopped_on_error),
+        ROW(semi_sync_replica_stopped_and_master_down), ROW(slow_failover_and_disk_low),
+        ROW(master_cut_off), ROW(paused_and_master_cut_off), ROW(stalled_and_repair_failed),
+        ROW(errant_and_reading_failed), ROW(old_master_just_started), ROW(old_master_at_version_1),
     };
     char *text;
     size_t size;

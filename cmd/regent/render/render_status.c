@@ -47,6 +47,10 @@ static const char *headline_of(json_t *cluster)
     bool has_warning = worst[0] != '\0' && !text_equal(worst, "info");
     bool cannot_fail_over = json_is_false(json_object_get(json_object_get(cluster, "failover"), "possible"));
     bool is_ok = text_equal(field(cluster, "state"), "ok");
+    const char *master = field(find_named(cluster, "servers", field(cluster, "master")), "health");
+    if (takes_writes(cluster) && (text_equal(master, "down") || text_equal(master, "unreachable"))) {
+        return "master does not answer";
+    }
     return is_ok && (has_warning || cannot_fail_over) ? "needs attention" : field(cluster, "state");
 }
 
@@ -300,7 +304,7 @@ static void render_cluster(const struct style *s, json_t *cluster)
     (is_ndb(cluster) ? render_nodes : render_servers)(s, cluster);
     print_lines(s->out, "  writers: ", field_array(cluster, lists_problems(cluster) ? "privileged" : "writers"));
     /* Advice can wait, and would be taken for a second step. */
-    if (takes_writes(cluster)) print_lines(s->out, "  advice: ", field_array(cluster, "advice"));
+    if (takes_writes(cluster)) print_lines(s->out, "  advice, not urgent: ", field_array(cluster, "advice"));
     render_problems(s, cluster);
 }
 

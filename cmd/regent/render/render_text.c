@@ -161,7 +161,8 @@ static enum hue hue_of(const char *word)
                                          "needs attention"};
     static const char *const red[] = {"stalled", "unusable", "no_master", "quarantined", "down", "unreachable",
                                       "login-refused", "failing", "unsupported", "broken", "read-only", "writable",
-                                      "failed", "expired", "promoted_by_hand", "blocked", "no-data-nodes", "critical"};
+                                      "failed", "expired", "promoted_by_hand", "blocked", "no-data-nodes", "critical",
+                                      "master does not answer"};
     for (size_t i = 0; i < ARRAY_LEN(green); i++)
         if (strcmp(word, green[i]) == 0) return GREEN;
     for (size_t i = 0; i < ARRAY_LEN(yellow); i++)

@@ -13,6 +13,7 @@ struct listing {
     const struct report_cluster *c;
     const struct problem_search *outer;
     struct problem_search search; /* The same, through list(). */
+    bool is_unsettled;            /* It is open which server is to do what, so only their hosts are judged. */
     bool has[PROBLEM_CODES_N];
 };
 
@@ -74,7 +75,7 @@ static void list_with_agent(struct listing *l, uint8_t server, struct problem *p
         jobs_find_problems(c->input, server, scratch, &agent);
         free(scratch);
     }
-    if (agent.rebuild[0] != '\0') {
+    if (agent.rebuild[0] != '\0' && !l->is_unsettled) {
         if (p->code == PROBLEM_none) problem_is(p, PROBLEM_AGENT, "%s needs a rebuild.", p->subject);
         problem_doing(p, "No rebuild runs: %s.", agent.rebuild);
         if (agent.needs_command) problem_advise_rebuild(c, server, p);
@@ -92,7 +93,7 @@ static void list_servers(struct listing *l, const char *told)
         struct text detail = TEXT_ON(buffer);
         struct problem p;
         const char *health = problem_of_server(l->c, i, &p, &detail);
-        bool is_told = text_equal(p.subject, told);
+        bool is_told = l->is_unsettled || text_equal(p.subject, told);
         if (is_told) problem_clear(&p, p.subject);
         add_writer(l, i, &p);
         list_with_agent(l, i, &p);
@@ -170,9 +171,8 @@ void problems_of_cluster(const struct problem_search *search, const struct repor
     bool takes_writes = state == REPORT_OK || state == REPORT_DEGRADED;
     list(&l, &first);
     if (c->broken != NULL) list_internal_fault(&l);
-    /* Then it is open which server is to do what. */
-    if (state == REPORT_FAILING_OVER || state == REPORT_PROMOTED || first.code == PROBLEM_NOT_REGISTERED) return;
-    if (state == REPORT_DOWN) return;
+    l.is_unsettled = state == REPORT_FAILING_OVER || state == REPORT_PROMOTED || state == REPORT_DOWN ||
+                     first.code == PROBLEM_NOT_REGISTERED;
     if (!takes_writes || c->broken != NULL) {
         list_servers(&l, takes_writes ? "" : first.subject);
         return;

@@ -34,6 +34,7 @@ PROBLEM(PASSWORD, "password_expires", WARNING, PASSWORD, "password-expires", "pa
 PROBLEM(MAINTENANCE, "maintenance", INFO, NONE, "cluster-is-degraded", "maintenance")
 
 /* One server. */
+PROBLEM(MASTER_UNREAD, "master_unreachable", WARNING, SERVER, "master-is-down", "master does not answer")
 PROBLEM(SERVER_DOWN, "server_down", WARNING, SERVER, "replica-is-down", "server is down")
 PROBLEM(STOPPED, "replication_stopped", WARNING, SERVER, "replication-is-stopped", "replication stopped")
 PROBLEM(OLD_MASTER, "old_master", WARNING, SERVER, "old-master-after-a-failover", "old master has not rejoined")
@@ -44,7 +45,7 @@ PROBLEM(ATTENTION, "attention", WARNING, SERVER, "server-needs-attention", "serv
 PROBLEM(AGENT, "agent", WARNING, NONE, "server-needs-attention", "agent needs attention")
 PROBLEM(LAG, "lag", WARNING, LAG, "replica-is-lagging", "replica is lagging")
 PROBLEM(DISK_LOW, "disk_low", WARNING, DISK, "disk-is-full", "disk is nearly full")
-PROBLEM(REBUILDING, "rebuilding", INFO, NONE, "replica-is-quarantined", "rebuild in progress")
+PROBLEM(REBUILDING, "rebuilding", INFO, SERVER, "replica-is-quarantined", "rebuild in progress")
 PROBLEM(LEAVING, "leaving", INFO, NONE, "cluster-is-degraded", "removal in progress")
 PROBLEM(NOT_COMPARED, "not_compared", INFO, NONE, "data-differs", "data is not compared")
 

@@ -34,6 +34,8 @@ void problem_of_stall(const struct report_cluster *c, struct problem *p, struct 
     add_ackers(c, &brief, &lost, detail);
     bool ends_by_itself = plan_report_stalled(c->state, fsm_cluster_index(c->state, c->cluster), c->view, &planner);
     text_addf(detail, "; %s", advice);
+    const struct fsm_plan *failed = observed_failed_plan(c);
+    if (failed != NULL) text_addf(detail, "; the last plan failed: %s", PHRASE_SHOWN(failed->reason));
 
     problem_is(p, PROBLEM_STALLED, "Commits on %s wait for an acknowledgement%s.", p->subject, cause);
     if (lost.code != PROBLEM_none) p->subject = lost.subject;
@@ -46,6 +48,7 @@ void problem_of_stall(const struct report_cluster *c, struct problem *p, struct 
         problem_offer(p, "cluster resume", c->cluster);
     } else if (ends_by_itself) {
         problem_doing(p, "%s.", advice);
+        if (failed != NULL) problem_refer(p, "Its last attempt has failed: read why.", c->cluster);
     } else if (lost.code != PROBLEM_none && lost.next[0] == '\0') {
         problem_doing(p, "%s", lost.doing);
     } else {
@@ -89,10 +92,11 @@ void problem_of_hung_commits(const struct report_cluster *c, struct problem *p, 
     }
     bool can_fail_over = c->state->version >= 2 && (c->foresight == NULL || c->foresight->is_possible);
     int64_t patience_ms = can_fail_over ? sick_replaced_after_ms(c->cluster, c->view) : -1;
-    if (patience_ms < 0) problem_doing(p, "Regent does not fail over for this.");
+    if (commits->pending_n == 0) problem_doing(p, "Regent fails over only when commits queue up for the disk.");
+    else if (patience_ms < 0) problem_doing(p, "Regent cannot fail over safely now.");
     else problem_doing(p, "Regent fails over when a commit has hung for %" PRId64 " s.", patience_ms / 1000);
     problem_describe(p, detail);
-    if (c->state->version < 2) return;
+    if (c->state->version < 2 || commits->pending_n == 0) return;
     text_add(detail, " (");
     sick_add_outlook(c->cluster, c->view, detail);
     text_add(detail, ")");

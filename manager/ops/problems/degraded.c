@@ -23,7 +23,9 @@ bool problem_of_suspect(const struct report_cluster *c, struct problem *p)
 {
     if (c->diagnosis == NULL || observed_is(c, DIAGNOSIS_OK) || observed_is(c, DIAGNOSIS_PAUSED)) return false;
     problem_clear(p, master_of(c));
-    problem_is(p, PROBLEM_MASTER_SUSPECT, "%s: %s.", p->subject, diagnosis_text(c->diagnosis->row));
+    bool is_unread = report_facts(c->view, c->cluster->master) == NULL && !observed_is(c, DIAGNOSIS_BLIND);
+    problem_is(p, is_unread ? PROBLEM_MASTER_UNREAD : PROBLEM_MASTER_SUSPECT, "%s: %s.", p->subject,
+               diagnosis_text(c->diagnosis->row));
     problem_doing(p, "Regent does not fail over while the master may be alive.");
     problem_refer(p, "If that lasts, see which managers and replicas reach it, and check the network.", c->cluster);
     return true;

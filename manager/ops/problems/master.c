@@ -11,7 +11,10 @@
 #include "plan/stop_device.h"
 #include "plan/unit.h"
 
-enum { OVERDUE_MS = 10000 }; /* A failover that has not begun by then is held up, by a hook for example. */
+enum {
+    OVERDUE_MS = 10000, /* A failover that has not begun by then is held up, by a hook for example. */
+    SLOW_MS = 5000,     /* One that runs for so long waits for something. */
+};
 
 /* The master, or the one declared as such before enrolment. */
 static uint8_t master_or_declared(const struct fsm_cluster *cluster)
@@ -22,21 +25,9 @@ static uint8_t master_or_declared(const struct fsm_cluster *cluster)
     return FSM_SERVER_NONE;
 }
 
-/* The youngest plan of the cluster, when it failed; else NULL. Its reason says why nothing more happens. */
-static const struct fsm_plan *last_failed(const struct report_cluster *c)
-{
-    uint8_t slot = fsm_cluster_index(c->state, c->cluster);
-    const struct fsm_plan *last = NULL;
-    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
-        const struct fsm_plan *p = &fsm_plans_of(c->state, slot)[i];
-        if (p->token != 0 && p->cluster == slot && (last == NULL || p->token > last->token)) last = p;
-    }
-    return last != NULL && last->state == PLAN_STATE_FAILED ? last : NULL;
-}
-
 static void add_last_failed(const struct report_cluster *c, struct text *text)
 {
-    const struct fsm_plan *p = last_failed(c);
+    const struct fsm_plan *p = observed_failed_plan(c);
     if (p == NULL) return;
     text_addf(text, "; the last plan (%s %" PRIu64 ") failed: %s", fsm_plan_kind_name(p->kind), p->token,
               p->reason[0] != '\0' ? PHRASE_SHOWN(p->reason) : "no reason was recorded");
@@ -102,7 +93,7 @@ static void find_unregistered(const struct report_cluster *c, struct problem *p,
 static bool is_failover_near(const struct report_cluster *c)
 {
     const struct view_observation *o = observed_best(c->view, c->cluster->master);
-    if (c->foresight == NULL || !c->foresight->is_possible || last_failed(c) != NULL) return false;
+    if (c->foresight == NULL || !c->foresight->is_possible || observed_failed_plan(c) != NULL) return false;
     return o == NULL || o->failing_ms < OVERDUE_MS + (int64_t)c->cluster->timeout_ms;
 }
 
@@ -148,6 +139,23 @@ static void add_diagnosis(const struct report_cluster *c, bool is_closed, struct
     add_last_failed(c, text);
 }
 
+/* The diagnosis of a paused cluster does not show whether its master may be alive. */
+static void find_unread_in_pause(const struct report_cluster *c, struct problem *p)
+{
+    struct fsm_cluster resumed = *c->cluster;
+    struct diagnosis d;
+    resumed.paused = false;
+    diagnose_verdict(&resumed, c->view, &d);
+    if (d.acts) {
+        find_down(c, p);
+        return;
+    }
+    problem_is(p, PROBLEM_MASTER_DOWN, "The master %s answers no manager, but it may be alive: %s.", p->subject,
+               diagnosis_text(d.row));
+    problem_doing(p, "Regent does not fail over, and the cluster is paused.");
+    problem_refer(p, "Check the master, and the network between it and the managers.", c->cluster);
+}
+
 static bool has_no_master(const struct report_cluster *c, struct problem *p, struct text *detail)
 {
     const struct fsm_cluster *cluster = c->cluster;
@@ -177,17 +185,20 @@ static bool has_no_master(const struct report_cluster *c, struct problem *p, str
         return true;
     }
     if (!cluster->paused || observed_master_answers(c)) return false;
-    find_down(c, p);
+    find_unread_in_pause(c, p);
     return true;
 }
 
-static void find_move(const struct fsm_cluster *cluster, const struct fsm_plan *plan, struct problem *p)
+static void find_move(const struct report_cluster *c, const struct fsm_plan *plan, struct problem *p)
 {
+    const struct fsm_cluster *cluster = c->cluster;
     const char *from = name_of(cluster, plan->from), *to = name_of(cluster, plan->to);
     enum problem_code code = plan->kind == PLAN_FAILOVER ? PROBLEM_FAILOVER : PROBLEM_SWITCHOVER;
     if (plan->from == plan->to) problem_is(p, code, "The master %s is being made writable again.", to);
     else problem_is(p, code, "%s is replacing %s as master.", to, from);
     problem_doing(p, "Regent is at step %s (plan %" PRIu64 ").", fsm_step_name(plan->step), plan->token);
+    if (c->input == NULL || (c->input->wall.us - plan->started.us) / 1000 < SLOW_MS) return;
+    problem_refer(p, "It takes longer than usual. Change no server, and read what it waits for.", cluster);
 }
 
 static void find_promoted(const struct report_cluster *c, struct problem *p, struct text *detail)
@@ -273,7 +284,7 @@ enum report_state problem_of_master(const struct report_cluster *c, struct probl
     problem_clear(p, master < cluster->servers_n ? cluster->servers[master].name : "");
     if (c->broken != NULL) return find_broken(c, plan, p, detail);
     if (plan != NULL && fsm_plan_moves_master(plan) && plan->state == PLAN_STATE_RUNNING) {
-        find_move(cluster, plan, p);
+        find_move(c, plan, p);
         return REPORT_FAILING_OVER;
     }
     if (master < cluster->servers_n && cluster->servers[master].state == SERVER_QUARANTINED) {

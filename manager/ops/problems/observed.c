@@ -58,3 +58,15 @@ bool observed_by_leader(const struct report_cluster *c)
 {
     return c->node == NULL || c->node->established;
 }
+
+const struct fsm_plan *observed_failed_plan(const struct report_cluster *c)
+{
+    uint8_t slot = fsm_cluster_index(c->state, c->cluster);
+    const struct fsm_plan *last = NULL;
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
+        const struct fsm_plan *p = &fsm_plans_of(c->state, slot)[i];
+        if (p->token != 0 && p->cluster == slot && (last == NULL || p->token > last->token)) last = p;
+    }
+    return last != NULL && last->state == PLAN_STATE_FAILED ? last : NULL;
+}
+

@@ -34,6 +34,8 @@ bool observed_master_answers(const struct report_cluster *c);
 bool observed_master_is_writable(const struct report_cluster *c);
 bool observed_is(const struct report_cluster *c, enum diagnosis_row row);
 bool observed_has_agent(const struct report_cluster *c, uint8_t server);
+/* The youngest plan of the cluster, when it failed; else NULL. Its reason says why nothing more happens. */
+const struct fsm_plan *observed_failed_plan(const struct report_cluster *c);
 /* False: this manager hears neither the agents nor the other managers. */
 bool observed_by_leader(const struct report_cluster *c);
 

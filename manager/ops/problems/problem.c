@@ -73,7 +73,7 @@ void problem_offer_on_subject(struct problem *p, const char *operation, const st
 void problem_refer(struct problem *p, const char *next, const struct fsm_cluster *cluster)
 {
     problem_next(p, "%s", next);
-    TEXT_FORMAT(p->command, "regent explain %s", cluster->name);
+    problem_offer(p, "explain", cluster);
 }
 
 void problem_quote(struct problem *p, enum problem_code code, const char *finding)

@@ -2,20 +2,22 @@
 #include "fsm/salvage.h"
 #include "manager/ops/problems/private.h"
 #include "plan/errant.h"
+#include "plan/evidence.h"
 #include "plan/outlook.h"
 
 #define KEPT_OUT "Regent neither promotes it nor sends it readers."
-#define SAVE_FIRST "save its data directory first: it may have transactions that no other server has"
 
 void problem_advise_rebuild(const struct report_cluster *c, uint8_t server, struct problem *p)
 {
     if (!observed_master_is_writable(c)) {
         problem_next(p, "Leave %s as it is until there is a master: it may have the last copy of writes.", p->subject);
+    } else if (c->state->version < 2) {
+        problem_next(p, "Upgrade all managers: only then can Regent take it back.");
     } else if (observed_has_agent(c, server)) {
-        problem_next(p, "Let its agent rebuild it, but " SAVE_FIRST ".");
+        problem_next(p, "Let its agent rebuild it. Data that only this server may have is moved aside and kept.");
         problem_offer_on_subject(p, "server rebuild", c->cluster);
     } else {
-        problem_next(p, "It has no agent, so rebuild it by hand, but " SAVE_FIRST ". The command prints the steps.");
+        problem_next(p, "It has no agent, so rebuild it by hand, and keep its old data. The command prints the steps.");
         TEXT_FORMAT(p->command, "regent server rejoin %s %s --rebuild", c->cluster->name, p->subject);
     }
 }
@@ -34,9 +36,11 @@ static void find_errant(const struct report_cluster *c, uint8_t server, struct p
     } else {
         problem_is(p, PROBLEM_QUARANTINED, "%s has errant transactions, which its master never had.", s->name);
     }
-    if (outlook_reads_errant(c->state, c->cluster, c->view, server)) {
+    const struct fsm_plan *failed;
+    if (outlook_reads_errant(c->state, c->cluster, c->view, server, &failed)) {
         problem_doing(p, "Regent reads them%s, and neutralises them if they change no row.",
                       c->cluster->paused ? " when the cluster is resumed" : "");
+        if (failed != NULL) problem_next(p, "Correct why its last attempt failed: %s.", PHRASE_SHOWN(failed->reason));
         return;
     }
     problem_doing(p, KEPT_OUT);
@@ -51,6 +55,7 @@ static void find_returned(const struct report_cluster *c, uint8_t server, const 
     if (r->needs == RETURNING_NOTHING) {
         problem_is(p, PROBLEM_OLD_MASTER, "%s, %s, is back and read-only.", p->subject, role);
         problem_doing(p, "Regent makes it a replica%s.", c->cluster->paused ? " when the cluster is resumed" : "");
+        if (r->has_failed) problem_refer(p, "Its last attempt has failed: read why.", c->cluster);
         return;
     }
     problem_is(p, PROBLEM_OLD_MASTER, "%s, %s, cannot rejoin: %s.", p->subject, role, r->obstacle);
@@ -68,6 +73,14 @@ static void find_returned(const struct report_cluster *c, uint8_t server, const 
     }
 }
 
+/* It runs, read-only, but this manager or its agent has not seen that yet. */
+static bool is_just_back(const struct report_cluster *c, uint8_t server)
+{
+    const struct view_facts *f = report_facts(c->view, server);
+    if (f == NULL || !f->read_only) return false;
+    return evidence_self(c->view, server)->outcome == VIEW_REFUSED || fsm_job_runs(&c->cluster->servers[server].job);
+}
+
 static void find_old_master(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
 {
     const struct view_observation *o = observed_best(c->view, server);
@@ -82,12 +95,14 @@ static void find_old_master(const struct report_cluster *c, uint8_t server, stru
         find_returned(c, server, &r, p);
         text_add(detail, "; ");
         plan_report_returning(c->state, fsm_cluster_index(c->state, c->cluster), c->view, server, detail);
-        if (r.needs == RETURNING_REBUILD) text_add(detail, "; " SAVE_FIRST);
+    } else if (is_just_back(c, server)) {
+        find_returned(c, server, &(struct outlook_return){.needs = RETURNING_NOTHING}, p);
+        add_step(p, detail);
     } else {
         problem_is(p, PROBLEM_OLD_MASTER, "%s has not rejoined after the failover.", p->subject);
         problem_doing(p, "Regent makes it a replica once it can read it, and finds it read-only.");
         problem_next(p, "Keep applications away from it, and check it if that lasts.");
-        TEXT_FORMAT(p->command, "regent server show %s %s", c->cluster->name, p->subject);
+        problem_offer_on_subject(p, "server show", c->cluster);
         add_step(p, detail);
     }
 }
@@ -99,14 +114,15 @@ static void find_other(const struct report_cluster *c, uint8_t server, struct pr
     problem_doing(p, KEPT_OUT);
     if (s->identity[0] == '\0') { /* It was refused, so nothing is known against its data. */
         problem_next(p, "Correct that, then register it again.");
-        TEXT_FORMAT(p->command, "regent server register %s %s", c->cluster->name, s->name);
+        problem_offer_on_subject(p, "server register", c->cluster);
+        p->operation = "server enrol"; /* As the list of actions names it. */
     } else if (phrase_has(s->reason, PHRASE_being_rebuilt) && !observed_has_agent(c, server)) {
         problem_doing(p, "Regent takes it back when it replicates from the master, has its former server_id, and no "
                          "table regent.fence.");
         problem_next(p, "Finish its rebuild. The command prints the steps again.");
         TEXT_FORMAT(p->command, "regent server rejoin %s %s --rebuild", c->cluster->name, s->name);
     } else if (phrase_has(s->reason, PHRASE_leaves_data_out)) {
-        problem_next(p, "On %s remove the setting, then rebuild it, but " SAVE_FIRST ".", s->name);
+        problem_next(p, "On %s remove the setting, then rebuild it, and keep its old data.", s->name);
     } else {
         problem_advise_rebuild(c, server, p);
     }

@@ -3,9 +3,9 @@
 
 #include "manager/ops/problems/private.h"
 #include "model/advice.h"
+#include "model/passing.h"
 #include "plan/evidence.h"
-
-#define KEEP_RELAY_LOG "Do not start or reset its replication now: its relay log may have the last copy of writes."
+#include "plan/jobs.h"
 
 /* True when all that the replica lacks is a master that answers. */
 static bool is_waiting(const struct report_cluster *c, const struct view_facts *f)
@@ -62,6 +62,14 @@ const char *problem_of_threads(const struct report_cluster *c, uint8_t server, s
     return "writable";
 }
 
+/* Only beside a healthy master: otherwise commits or a failover may be waiting for this replica. */
+static bool needs_new_data(const struct report_cluster *c, uint8_t server)
+{
+    const struct view_channel *ch = &report_facts(c->view, server)->channels[0];
+    if (!observed_is(c, DIAGNOSIS_OK)) return false;
+    return jobs_is_divergence(ch->sql_errno) || passing_source_refuses(ch->io_errno);
+}
+
 static void advise(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
 {
     char buffer[REPORT_TEXT_SIZE];
@@ -73,22 +81,23 @@ static void advise(const struct report_cluster *c, uint8_t server, struct proble
     switch (stop) {
     case REPLICA_STOP_BY_HAND:
         problem_doing(p, "Regent does not start it: it was stopped by hand, perhaps to keep its data.");
-        if (!observed_master_answers(c)) {
-            problem_next(p, KEEP_RELAY_LOG);
-            break;
-        }
         problem_next(p, "When the reason for the stop is over, start replication on %s.", p->subject);
         (void)TEXT_COPY(p->command, ADVICE(report_facts(c->view, server), "", ADVICE_START, ";"));
         break;
     case REPLICA_STOP_AWAITS_MASTER:
         problem_doing(p, "Regent leaves it as it is while it cannot read both it and the master.");
-        problem_next(p, KEEP_RELAY_LOG);
+        problem_next(p, "Do not start or reset its replication now: its relay log may have the last copy of writes.");
         break;
     case REPLICA_STOP_IS_REPAIRED:
         problem_doing(p, "%s.", buffer);
         problem_next(p, "%s", "");
         break;
     case REPLICA_STOP_OTHER:
+        if (needs_new_data(c, server)) {
+            problem_doing(p, "Regent skips no transaction, so it cannot catch up with the data that it has.");
+            problem_advise_rebuild(c, server, p);
+            break;
+        }
         problem_doing(p, "Regent has not been able to repair it.");
         problem_next(p, "Look at %s: %s.", p->subject, buffer);
         break;

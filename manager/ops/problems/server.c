@@ -171,7 +171,7 @@ static void find_maintenance(const struct report_cluster *c, uint8_t server, str
 static void find_rebuild(const struct report_cluster *c, uint8_t server, struct problem *p)
 {
     const struct fsm_job *job = &c->cluster->servers[server].job;
-    if (job->kind != JOB_REBUILD || !fsm_job_runs(job)) return;
+    if (job->kind != JOB_REBUILD || !fsm_job_runs(job) || p->code == PROBLEM_MAINTENANCE) return;
     if (observed_has_agent(c, server)) {
         problem_is(p, PROBLEM_REBUILDING, "%s is being rebuilt.", p->subject);
         problem_doing(p, "Its agent replaces its data. Then it replicates again.");

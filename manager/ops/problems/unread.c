@@ -55,7 +55,7 @@ static void find_down(const struct report_cluster *c, uint8_t server, const char
 {
     bool is_master = server == c->cluster->master;
     const char *then = is_master || traits_of(c->cluster)->has_sql_nodes ? "uses it again" : "lets it replicate again";
-    problem_is(p, PROBLEM_SERVER_DOWN, "%s is %s (%s).", p->subject, how,
+    problem_is(p, is_master ? PROBLEM_MASTER_UNREAD : PROBLEM_SERVER_DOWN, "%s is %s (%s).", p->subject, how,
                view_outcome_text(observed_best(c->view, server)->outcome));
     problem_advise_start(c, server, then, p);
 }
