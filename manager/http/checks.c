@@ -179,9 +179,9 @@ bool checks_answer(const struct checks_world *w, struct http *http, const struct
     enum traffic_kind kind;
     bool is_live = text_equal(r->path, "/liveness"), is_own = is_live || text_equal(r->path, "/readiness");
     if (!is_own && (r->path[0] != '/' || !find_kind(r->path + 1, &kind))) return false;
-    /* The bare address is what a person tries first. */
-    if (r->path[1] == '\0' && r->method == HTTP_GET && r->query[0] == '\0' && r->headers[HEADER_HAPROXY][0] == '\0')
-        return false;
+    /* The bare address is what a person tries first, and what a monitor of web sites asks for. */
+    bool is_bare = r->path[1] == '\0' && r->query[0] == '\0' && r->headers[HEADER_HAPROXY][0] == '\0';
+    if (is_bare && (r->method == HTTP_GET || r->method == HTTP_HEAD)) return false;
     if (r->method != HTTP_GET && r->method != HTTP_HEAD && r->method != HTTP_OPTIONS) {
         http_refuse(http, HTTP_STATUS_METHOD_NOT_ALLOWED, "Allow: GET, HEAD, OPTIONS", "a check changes nothing");
     } else if (is_own) {

@@ -91,6 +91,14 @@ static void send_user(struct api_client *client, const struct config_user *user)
 
 /* --- commands --- */
 
+/* Editors and PowerShell on Windows begin a file with a byte order mark. */
+static json_t *load_json(const char *text, size_t size, json_error_t *error)
+{
+    static const char mark[] = "\xef\xbb\xbf";
+    size_t skipped = size >= strlen(mark) && memcmp(text, mark, strlen(mark)) == 0 ? strlen(mark) : 0;
+    return json_loadb(text + skipped, size - skipped, JSON_REJECT_DUPLICATES, error);
+}
+
 /* A page of another site cannot make a browser send this type, with the certificate of its user. */
 static json_t *read_body(const struct http_request *r, struct err *e)
 {
@@ -104,7 +112,7 @@ static json_t *read_body(const struct http_request *r, struct err *e)
         (void)err_set(e, -EINVAL, "a POST takes its parameters in the body, not in the URL");
         return NULL;
     }
-    json_t *json = r->body != NULL ? json_loadb(r->body, r->body_size, JSON_REJECT_DUPLICATES, &error) : json_object();
+    json_t *json = r->body != NULL ? load_json(r->body, r->body_size, &error) : json_object();
     if (json_is_object(json)) return json;
     (void)err_set(e, -EINVAL, "the body is no JSON object: %s", json != NULL ? "it is a list" : error.text);
     json_decref(json);

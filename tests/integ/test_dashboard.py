@@ -3,6 +3,7 @@
 Each page that a test looks at is checked for barriers, in both themes and at the width of a phone. With
 REGENT_TEST_PICTURES=DIR these views are also kept as pictures.
 """
+import codecs
 import gzip
 import os
 import pathlib
@@ -93,10 +94,14 @@ def test_files(scene):
         policy = response.headers["Content-Security-Policy"]
         assert set(re.findall(r"'(.*?)'", policy)) == {"none", "self", "script"} and not re.search("[:*]", policy)
         assert policy.startswith("default-src 'none'") and "frame-ancestors 'none'" in policy
+        head = fetch(path, "HEAD")[0]
+        assert (head.status, head.headers["Content-Length"]) == (200, str(len(content)))
         size += len(packed)
     assert size <= COMPRESSED_MAX
     assert fetch("/app.js", "POST")[0].status == 405 and fetch("/../web/src/main.tsx")[0].status == 401
     assert api.plain(manager, "/app.js")[0] == 404
+    assert api.ask(manager, "/v1/note", codecs.BOM_UTF8 + b'{"text": "from Windows"}')[0] == 200
+    assert api.ask(manager, "/v1/note", codecs.BOM_UTF8)[0] == 400
     assert api.ask(manager, "/v1/whoami", role="viewer") == (200, {"user": "viewer", "role": "viewer",
                                                                    "manager": manager.name})
     group.stop()
