@@ -330,7 +330,7 @@ static void actions_of_a_healthy_cluster(void **state)
     (void)state;
     hosts[STRAY].is_connected = false;
     assert_action("switchover", "", "", "");
-    assert_int_equal(json_array_size(json_object_get(json, "actions")), 8 + 4 * 7);
+    assert_int_equal(json_array_size(json_object_get(json, "actions")), 14 + 4 * 14);
     assert_int_equal(json_integer_value(json_object_get(json, "epoch")), 1);
     assert_action("switchover", "db1", "it is the master", "");
     assert_action("switchover", "db4", "", ""); /* The plans that were tried before it are gone. */
@@ -347,6 +347,39 @@ static void actions_of_a_healthy_cluster(void **state)
     assert_action("cluster pause", "", "shop is paused already", "");
     assert_action("cluster resume", "", "", "");
     assert_action("ack", "", "", "");
+}
+
+static void actions_of_an_agent(void **state)
+{
+    (void)state;
+    assert_action("server start", "db4", "db4 runs already", "");
+    assert_action("server stop", "db4", "", "");
+    assert_action("server restart", "db1", "", "");
+    assert_action("backup take", "", "", "");
+    assert_action("backup take", "db1", "a backup would delay commits", "");
+    assert_action("backup restore", "db4", "has no backup", "");
+    hosts[DB4].report.gauges.backups_n = 1;
+    (void)TEXT_COPY(hosts[DB4].report.gauges.backups[0].name, "monday");
+    assert_action("backup restore", "db4", "", "");
+    hosts[DB4].report.is_running = false;
+    assert_action("server start", "db4", "", "");
+    hosts[DB4].is_connected = false;
+    assert_action("server stop", "db4", "db4 has no agent", "");
+    lose(DB2);
+    assert_action("server stop", "db1", "cannot be switched over", "");
+}
+
+static void actions_that_end_something(void **state)
+{
+    (void)state;
+    assert_action("server trust", "db3", "it is not quarantined", "");
+    assert_action("server enrol", "db3", "db3 is registered already", "");
+    assert_false(json_is_true(json_object_get(action("adopt", ""), "possible")));
+    assert_action("verify", "", "", "");
+    assert_action("verification cancel", "", "no verification of shop runs", "");
+    assert_action("plan abort", "", "no plan runs", "");
+    assert_int_equal(real(request(CLIENT_SWITCHOVER, "")), CLIENT_OK);
+    assert_action("plan abort", "", "", "");
 }
 
 static void failover_names_its_option(void **state)
@@ -426,6 +459,8 @@ int main(void)
         TEST(rebuild_waits_for_an_open_master),
         TEST(removals_name_their_steps),
         TEST(actions_of_a_healthy_cluster),
+        TEST(actions_of_an_agent),
+        TEST(actions_that_end_something),
         TEST(failover_names_its_option),
         TEST(ndb_can_only_pause),
         TEST(unseen_cluster_and_lost_leader),
