@@ -63,10 +63,24 @@ def confirm(page, label):
         page.locator("dialog .steps, dialog .note.bad").first().waitFor()
         return page.button("Check again").count() == 0 or page.button("Check again").click()
 
-    wait_for(lambda: f"the dry run allows it:\n{page.innerText('dialog')}", 30, is_allowed, 0.5)
+    page.button(f"{label} now").waitFor()
+    if page.locator("dialog .dry-run").count() > 0:
+        wait_for(lambda: f"the dry run allows it:\n{page.innerText('dialog')}", 30, is_allowed, 0.5)
     page.button(f"{label} now").click()
     page.see(re.compile("Done|did not succeed|Failed|not known"), "dialog [role=status]")
     return page.innerText("dialog [role=status]")
+
+
+def carry_out(page, label, subject, text=None):
+    begin(page, label, f"What can be done with {subject}")
+    if text is not None:
+        page.getByRole("textbox").fill(text)
+    assert "Done" in (outcome := confirm(page, label)), outcome
+    page.button("Close").click()
+
+
+def see_title(page, start):
+    wait_for(lambda: f"the title begins with {start}: {page.title()}", 30, lambda: page.title().startswith(start))
 
 
 def why_not(page, label, text):
@@ -107,6 +121,20 @@ def test_files(scene):
     group.stop()
 
 
+def banner_leads_to_its_runbook_and_its_step(stage, page):
+    stage.group.regent("cluster", "pause", "shop")
+    see_title(page, "shop: paused")
+    banner = page.locator(".problem:has(button:text-is('Resume'))")
+    assert "regent " not in banner.innerText()
+    banner.getByRole("link", name="Runbook").click()
+    wait_for("its heading is at the top", 30, lambda: 0 <= page.locator("#cluster-is-paused").boundingBox()["y"] < 50)
+    page.goBack()
+    banner.getByRole("button").click()
+    assert "Done" in confirm(page, "Resume")
+    page.button("Close").click()
+    banner.waitFor(state="detached")
+
+
 @needs_browser
 def test_switchover_by_a_click(scene):
     stage, api, page = set_up(scene)
@@ -114,7 +142,7 @@ def test_switchover_by_a_click(scene):
     page.goto(api.url(follower_of(stage.group)))
     page.getByLabel("Token").fill("guessed")
     page.button("Log in").click()
-    page.see("No user has this token", "[role=alert]")
+    page.see("No user has this API token", "[role=alert]")
     look(page, "login")
 
     page.log_in(page.url(), "viewer")
@@ -130,7 +158,11 @@ def test_switchover_by_a_click(scene):
     page.log_in(api.url(follower_of(stage.group)), "operator")
     page.visit("/clusters/shop/db1")
     why_not(page, "Switch over to db1", "master")
+    page.see(re.compile(f"server_id{old.value('@@server_id')}.*Uptime"), ".sheet")
+    why_not(page, "Restart", "needs an agent")
+    page.visit("/clusters/shop")
     page.see("Commits a minute")
+    see_title(page, "all ok · shop")
     look(page, "cluster")
 
     # By the keyboard alone; Escape leaves all as it was.
@@ -159,6 +191,8 @@ def test_switchover_by_a_click(scene):
     look(page, "progress")
     page.button("Close").click()
     page.see("db1", "[aria-label='Replicas of db2']")
+    page.see("switchover to db2", ".legend")
+    page.see(re.compile(r"Switchover from db1 to db2.*on request[\d.]+ m?snoneoperator"), "tr")
     assert stage.wait_whole(new, old)["epoch"] >= 2 and new.value("@@read_only") == 0
     plans = api.ask(stage.group.running()[0], "/v1/plan/list")[1]["plans"]
     assert [p["to"] for p in plans if (p["kind"], p["state"]) == ("switchover", "finished")] == ["db2"]
@@ -168,6 +202,8 @@ def test_switchover_by_a_click(scene):
     page.see("db1 takes over from db2", "dialog")
     stage.group.switch_over("shop", "--to", "db3")
     assert "has changed meanwhile" in confirm(page, "Switch over")
+    page.button("Close").click()
+    banner_leads_to_its_runbook_and_its_step(stage, page)
     stage.write(10)
     assert stage.finish_under(stage.cluster.servers[2]) == []
 
@@ -183,7 +219,7 @@ def test_incident_is_told_live_through_a_change_of_the_leader(scene):
     old, new = stage.cluster.master, stage.cluster.backup
     serving = follower_of(stage.group)
     page.log_in(api.url(serving), "operator")
-    page.see("1 cluster with 3 servers: all ok")
+    page.see("1 cluster with 3 servers · all ok")
     page.evaluate("window.isFirstLoad = true")
     stage.fault("leader+kill")
     stage.wait_replaced()
@@ -201,10 +237,14 @@ def test_incident_is_told_live_through_a_change_of_the_leader(scene):
     page.see("2 of 3 voters at work. If one more is lost")
     page.see(re.compile(r"in \d+ days"), "tr:has-text('serves this page')")
     look(page, "managers")
-    page.visit("/clusters/shop/db1")
+    page.visit("/clusters/shop")
     page.see("Not seen replicating from the master")
-    why_not(page, "Rebuild", "agent")
+    page.see("failover to db2", ".legend")
     look(page, "cluster-degraded")
+    page.visit("/clusters/shop/db1")
+    why_not(page, "Rebuild", "agent")
+    page.see("db1", ".problem")
+    look(page, "server-down")
 
     stage.killed_leader.start()
     old.process.wait()
@@ -224,9 +264,14 @@ def test_incident_is_told_live_through_a_change_of_the_leader(scene):
     others = [m for m in stage.group.managers if m is not serving]
     for manager in others:
         manager.stop()
-    page.see(f"The manager {serving.name} knows no leader", "[role=alert]")
+    page.see(re.compile(f"{others[0].name}.*{others[1].name} do not answer.*db2.* still takes writes"), "[role=alert]")
+    see_title(page, "no quorum")
     assert "Failover is possible now" not in page.innerText("main")
     look(page, "no-leader")
+    page.visit("/managers")
+    page.see("does not answer", f"tr:has-text('{others[0].name}')")
+    look(page, "managers-no-quorum")
+    page.goBack()
     serving.stop()
     page.see(f"The manager {serving.name} does not answer", "[role=alert]")
     for manager in stage.group.managers:
@@ -267,31 +312,50 @@ def test_master_that_is_not_replaced_is_an_incident(scene):
 
 @needs_browser
 @pytest.mark.mariadb_in_full
+def test_dead_master_of_a_paused_cluster_is_replaced_from_its_banner(scene):
+    stage, api, page = set_up(scene)
+    stage.writer.stop()
+    page.log_in(api.url(follower_of(stage.group)), "operator")
+    page.visit("/clusters/shop")
+    carry_out(page, "Pause", "the cluster")
+    scene.end(stage.cluster.master.process)
+    page.see("Fail over", ".problem.bad button")
+    page.see("waiting", ".node:has-text('db3')")
+    assert page.locator(".node.bad").count() == 1
+    see_title(page, "shop: no master")
+    look(page, "no-master")
+    page.locator(".problem").getByRole("button", name="Fail over").click()
+    assert "Done. db2 is the master" in confirm(page, "Fail over")
+
+
+@needs_browser
+@pytest.mark.mariadb_in_full
 def test_maintenance_add_and_rebuild(scene):
     stage, api, page = set_up(scene)
     stage.writer.stop()
     stage.add_agents(limit="4MB/s")
     page.log_in(api.url(follower_of(stage.group)), "admin")
     page.visit("/clusters/shop/db3")
-    begin(page, "Begin maintenance", "Server db3")
+    begin(page, "Begin maintenance", "What can be done with db3")
     assert page.button("Begin maintenance now").isDisabled()
     page.getByLabel("Reason").fill(MARKUP)
     assert "Done" in confirm(page, "Begin maintenance")
     page.button("Close").click()
     assert stage.group.status_now()["servers"][2]["maintenance"]["reason"] == MARKUP
     why_not(page, "Switch over to db3", "maintenance")
-    begin(page, "End maintenance", "Server db3")
+    begin(page, "End maintenance", "What can be done with db3")
     assert "Done" in confirm(page, "End maintenance")
     page.button("Close").click()
 
-    page.getByRole("link", name="Scale").click()
+    page.visit("/scale")  # Its address in earlier releases.
     page.see("No host waits")
     new = stage.add_bare_host()
     stage.agents[new.name].start()
     page.see("db9 for shop")
     look(page, "scale")
     page.button("Add server").click()
-    page.getByLabel("Address").fill("db9.example")
+    assert page.getByLabel("Address").inputValue() == f"db9:{stage.cluster.master.port}"
+    page.getByLabel("Address").fill("db9.example:port")
     page.see("is no address", "dialog")
     page.getByLabel("Address").fill(f" {new.address} ")
     page.see("db3", "dialog .steps")
@@ -303,19 +367,91 @@ def test_maintenance_add_and_rebuild(scene):
     page.see("Done", "tr:has-text('db9')")
     stage.cluster.wait_followers(stage.cluster.master, [new])
 
-    page.getByLabel("Pages").getByRole("link", name="Host Management").click()
     page.see("4 hosts, 4 with an agent at work")
     page.see(re.compile(r"version \d.*connected.* free of "), "tr:has-text('db9')")
     look(page, "hosts")
     page.getByRole("link", name="db3").click()
     stage.cluster.servers[2].sql("SET sql_log_bin = 0", "CREATE DATABASE stray")
-    begin(page, "Rebuild", "Server db3")
+    begin(page, "Rebuild", "What can be done with db3")
     assert "Done" in confirm(page, "Rebuild")
     assert not stage.cluster.servers[2].sql("SHOW DATABASES LIKE 'stray'")
     page.button("Close").click()
     page.getByRole("link", name="Incidents", exact=True).click()
     page.see("over", "tr:has-text('Maintenance of db3')")
+    page.see("admin", "tr:has-text('New server db9')")
     look(page, "incidents")
+
+
+@needs_browser
+@pytest.mark.mariadb_in_full
+def test_actions_of_a_server(scene):
+    stage, api, page = set_up(scene)
+    stage.writer.stop()
+    stage.add_agents()
+    stage.cluster.master.type("GRANT SELECT ON *.* TO 'regent'@'%'")  # For the verification.
+    replica = stage.cluster.servers[2]
+    page.log_in(api.url(follower_of(stage.group)), "admin")
+    page.visit("/clusters/shop/db3")
+    why_not(page, "Start", "db3 runs already")
+    carry_out(page, "Take a backup", "db3", "monday")
+    page.see("monday", "td")
+    page.see("Free disk space", ".chart")
+    look(page, "server")
+
+    replica.sql("SET sql_log_bin = 0", "CREATE DATABASE stray")
+    carry_out(page, "Restore a backup", "db3")
+    assert not replica.sql("SHOW DATABASES LIKE 'stray'")
+    carry_out(page, "Stop", "db3")
+    page.see("db3 has not answered since")
+    carry_out(page, "Start", "db3")
+    page.see("ok", ".heading .badge.good")
+    replica.sql("SET GLOBAL max_connect_errors = 4711")
+    carry_out(page, "Restart", "db3")
+    assert replica.value("@@max_connect_errors") != 4711
+    carry_out(page, "Verify data", "db3")
+    carry_out(page, "Rename", "db3", "reports")
+    page.visit("/clusters/shop/reports")
+    carry_out(page, "Remove", "reports")
+    assert [server["name"] for server in stage.group.status_now()["servers"]] == ["db1", "db2"]
+
+    page.visit("/clusters/shop")
+    carry_out(page, "Write a note", "the cluster", "one is gone")
+    page.visit("/events")
+    page.getByLabel("Show").selectOption("What operators did")
+    page.see("admin", "tr:has-text('one is gone')")
+
+
+@needs_browser
+@pytest.mark.mariadb_in_full
+def test_manual_lasting_login_and_refused_stream(scene):
+    group = Group(scene, tls=True)
+    api = Api(group)
+    page = Page(scene)
+    page.refuseStreams()
+    page.goto(api.url(group.start()))
+    page.getByLabel("Stay logged in").check()
+    page.getByLabel("API token").fill(token_of("viewer"))
+    page.button("Log in").click()
+    page.see("their stream was refused. This manager has too many clients", "[role=alert]")
+    page.see("Not known without the events")
+    look(page, "no-events")
+    page.unrouteAll()
+    page.see("None is on record")
+
+    page.evaluate("sessionStorage.clear()")  # As in a new tab.
+    page.reload()
+    page.visit("/managers")
+    page.getByRole("link", name="quorum").click()
+    page.see("Glossary", "#glossary")
+    look(page, "concepts")
+    for link, name in (("Runbook", "runbook"), ("Contents", "manual")):
+        title = page.innerText("h1")
+        page.locator(".buttons").getByRole("link", name=link).click()
+        page.getByRole("heading", name=title, level=1, exact=True).waitFor(state="detached")
+        look(page, name)
+    page.button("Log out").click()
+    assert token_of("viewer") not in page.evaluate("JSON.stringify([sessionStorage, localStorage])")
+    group.stop()
 
 
 @needs_browser
@@ -334,7 +470,7 @@ def test_rejoin_that_discards_needs_the_name(scene):
         old.wait_ready()
         old.sql("SET GLOBAL rpl_semi_sync_master_enabled = 0", "INSERT INTO shop.writes VALUES (999999, 0, 'late')")
     page.see("Only with a loss", ".action:has-text('Rejoin')")
-    begin(page, "Rejoin", "Server db1")
+    begin(page, "Rejoin", "What can be done with db1")
     page.see("Not possible", "dialog")
     page.getByLabel("Also undo").check()
     page.locator("dialog .steps").waitFor()
@@ -362,9 +498,10 @@ def test_ring_is_drawn_with_its_detour(scene):
     page.see("detour", "tr:has-text('west-north')")
     page.see("lost", ".ring .stop:has-text('west')")
     assert page.locator(".arrow.warn[d*=L]").count() == 1
-    page.see("No failover begins now", ".card:has(h2 a:text-is('west'))")
+    page.see("No failover begins by itself", ".card:has(h2 a:text-is('west'))")
     look(page, "ring-healed")
     assert page.getByRole("link", name="Trouble with the master").count() == 0  # One fault is one incident.
+    page.see("Return to the ring", ".note:has-text('west:') button")
     page.getByRole("link", name="west was lost to its ring").click()
     page.see("regent channel return", ".story")
 
@@ -408,8 +545,9 @@ def refused(page, text, focus):
 
 
 def wizard_makes_the_package_of_the_command(scene, page):
-    page.getByRole("link", name="New Cluster").click()
+    page.getByRole("link", name="New cluster").click()
     refused(page, "cluster has no value, expected at most 31 letters", ".field:has(#cluster)")
+    page.see("This is needed, too", ".field:has(#memory)")
     page.getByLabel("Name of the cluster").fill('a"\u2028port: "1')
     refused(page, 'cluster is "a"', ".field:has(#cluster)")
     for label, choice in (("Flavour", "mysql"), ("Workload", "write-heavy"), ("Durability", "lossless")):
@@ -484,8 +622,7 @@ def host_is_added_by_the_service(service, page):
     page.button("Show progress").click()
     service.let_end()
     page.see("Done. db5 has its server and its agent", "dialog")
-    page.locator("dialog").getByRole("link", name="Scale").click()
-    page.see("Hosts that can be added")
+    page.see('With "Add server" on this page it gets its data', "dialog")
     command = "host add db5=10.0.0.5 --cluster shop"
     assert service.calls()[1:] == [f"{command} --dry-run", command, "ended"]
 

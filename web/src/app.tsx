@@ -1,12 +1,12 @@
 // The frame of all pages: login, navigation, and the warning when what is shown may be out of date.
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { get, hasToken, login, setToken, urlOf } from "./data/api";
 import { LiveContext } from "./data/live";
 import { type Query, useQuery } from "./data/query";
 import { useStream } from "./data/stream";
 import type { Status, User } from "./data/types";
-import { clock, linkTo } from "./logic/format";
-import { toneOf } from "./logic/words";
+import { linkTo } from "./logic/format";
+import { summaryOf } from "./logic/problems";
 import { ClusterPage } from "./pages/cluster";
 import { ClustersPage } from "./pages/clusters";
 import { ConfigurePage } from "./pages/configure";
@@ -16,25 +16,25 @@ import { IncidentPage, IncidentsPage } from "./pages/incidents";
 import { LoginPage } from "./pages/login";
 import { ManagersPage } from "./pages/managers";
 import { ManualPage } from "./pages/manual";
-import { ScalePage } from "./pages/scale";
+import { ServerPage } from "./pages/server";
 import { Missing, Note } from "./parts/basics";
 import { Dialogues } from "./parts/dialogue";
+import { Outage, outageOf } from "./parts/outage";
 import { ThemeButton } from "./parts/theme";
 
 const PAGES = [
     ["clusters", "Clusters"],
     ["incidents", "Incidents"],
     ["events", "Events"],
-    ["hosts", "Host Management"],
-    ["scale", "Scale"],
+    ["hosts", "Hosts"],
     ["managers", "Managers"],
-    ["configure", "New Cluster"],
     ["manual", "Manual"],
 ] as const;
 
 function readPath(): string[] {
     try {
         const path = location.hash.split("/").slice(1).filter(Boolean).map(decodeURIComponent);
+        if (path[0] === "scale") return ["hosts"]; // For old bookmarks.
         return path.length > 0 ? path : ["clusters"];
     } catch {
         return [location.hash];
@@ -53,14 +53,14 @@ function usePath(): string[] {
 
 function Page({ path }: { path: string[] }) {
     const [page, name, server] = path;
-    if (page === "clusters") return name ? <ClusterPage key={name} name={name} chosen={server} /> : <ClustersPage />;
+    if (page === "clusters" && name && server)
+        return <ServerPage key={path.join("/")} clusterName={name} name={server} />;
+    if (page === "clusters") return name ? <ClusterPage key={name} name={name} /> : <ClustersPage />;
     if (page === "incidents") return name ? <IncidentPage id={Number(name)} /> : <IncidentsPage />;
     if (page === "events") return <EventsPage />;
     if (page === "hosts") return <HostsPage />;
-    if (page === "scale") return <ScalePage />;
     if (page === "managers") return <ManagersPage />;
     if (page === "configure") return <ConfigurePage />;
-    if (page === "manual") return <ManualPage path={path.slice(1)} />;
     return <Missing>There is no such page.</Missing>;
 }
 
@@ -93,50 +93,31 @@ function Header({ user, page, logOut }: { user: User; page?: string; logOut: () 
     );
 }
 
-function outageOf(status: Query<Status>, leader: string | null | undefined, user: User): string {
-    if (status.failure?.status === 0) return `The manager ${user.manager} does not answer.`;
-    if (leader === null || status.data?.stale) return `The manager ${user.manager} knows no leader.`;
-    return status.failure?.error ?? "";
-}
-
-function Outage({ outage, status }: { outage: string; status: Query<Status> }) {
-    const advice =
-        status.failure?.status === 0
-            ? "The other managers may be at work: open the dashboard of one of them, or wait while this page retries."
-            : "An election takes a second. If this stays, no failover is possible until a majority of the managers " +
-              "run and reach each other.";
-    return (
-        <Note tone="bad">
-            <strong>{outage}</strong> What you see may be out of date
-            {status.readAt !== undefined && !status.data?.stale && `: it is of ${clock(status.readAt)}`}. {advice}
-        </Note>
-    );
-}
-
 /** For a screen reader, and for the title of a tab in the background. */
-function troubleOf(status: Status | undefined): string[] {
-    const troubled = status?.clusters.filter((c) => toneOf(c.state) !== "good") ?? [];
-    return troubled.map((c) => `${c.name}: ${c.state.replaceAll("_", " ")}`);
+function stateOf(status: Query<Status>, outage: string): string {
+    if (status.failure?.status === 0) return "no connection";
+    if (status.data === undefined || (outage !== "" && !status.data.stale)) return "state not known";
+    return summaryOf(status.data);
 }
 
 function Dashboard({ user, logOut }: { user: User; logOut: () => void }) {
     const path = usePath();
     const status = useQuery<Status>(urlOf("status"), 1000);
-    const { events, leader } = useStream();
+    const { events, leader, refusal } = useStream();
     const outage = outageOf(status, leader, user);
-    const trouble = troubleOf(status.data);
+    const state = stateOf(status, outage);
     const main = useRef<HTMLElement>(null);
-    const place = path.slice(0, 2).join("/");
+    const place = path.slice(0, 3).join("/");
     const firstPlace = useRef(place);
-    useEffect(() => {
+    // Before the effects of the page, which may scroll to a heading.
+    useLayoutEffect(() => {
         if (firstPlace.current === place) return;
         firstPlace.current = "";
         scrollTo(0, 0);
         main.current?.focus({ preventScroll: true });
     }, [place]);
     useEffect(() => {
-        const mark = outage !== "" ? "(?) " : trouble.length > 0 ? `(${trouble.length}) ` : "";
-        document.title = `${mark}${main.current?.querySelector("h1")?.textContent ?? "Dashboard"} · Regent`;
+        document.title = `${state} · ${main.current?.querySelector("h1")?.textContent ?? "Dashboard"} · Regent`;
     });
     return (
         <>
@@ -146,15 +127,28 @@ function Dashboard({ user, logOut }: { user: User; logOut: () => void }) {
             <Header user={user} page={path[0]} logOut={logOut} />
             <div role="alert" class="outage">
                 {outage !== "" && <Outage outage={outage} status={status} />}
+                {outage === "" && refusal !== undefined && (
+                    <Note tone="warn">
+                        <strong>Events and incidents are not up to date: their stream was refused.</strong> {refusal}
+                    </Note>
+                )}
             </div>
-            <main ref={main} tabIndex={-1} class={outage !== "" ? "stale" : ""}>
+            <main
+                ref={main}
+                tabIndex={-1}
+                class={outage !== "" && !["manual", "managers"].includes(path[0]!) ? "stale" : ""}
+            >
                 <p role="status" class="unseen">
-                    {trouble.join("; ") || (status.data && outage === "" && "All clusters are ok")}
+                    {state}
                 </p>
-                {status.data === undefined ? (
+                {path[0] === "manual" ? (
+                    <ManualPage path={path.slice(1)} />
+                ) : status.data === undefined ? (
                     <p class="faint">Reading the status…</p>
                 ) : (
-                    <LiveContext.Provider value={{ user, status: status.data, events, outage }}>
+                    <LiveContext.Provider
+                        value={{ user, status: status.data, events, lacksEvents: refusal !== undefined, outage }}
+                    >
                         <Dialogues>
                             <Page path={path} />
                         </Dialogues>

@@ -58,6 +58,11 @@ const extras = {
         return download.suggestedFilename();
     },
 
+    /** As a manager does whose streams are all taken. */
+    async refuseStreams() {
+        await page.route("**/v1/events?*", (route) => route.fulfill({ status: 429, json: {} }));
+    },
+
     /** The managers get the next changes, but their answers are lost. */
     async loseAnswers(n) {
         await page.route("**/v1/**", async (route) => {

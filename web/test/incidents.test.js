@@ -116,3 +116,52 @@ test("a server that is added does not prolong an incident that is over", () => {
     Object.assign(added, { codes: ["server_declared"], fields: { server: "db5" } });
     assert.equal(told(find(363, [...until(408), added]))["Left to do"], "Nothing. It was over after 6.6 s.");
 });
+
+test("the list has cause, outage, loss and who acted", () => {
+    assert.deepEqual(logic.briefOf(find(115)), {
+        cause: "db1 refused connections: its process was gone",
+        outage: "134 ms",
+        loss: "possible",
+        actors: "Regent",
+    });
+    const named = EVENTS.map((e) => (e.index === 138 ? { ...e, by: "api:anna" } : e));
+    assert.deepEqual(logic.briefOf(find(138, named)), {
+        cause: "on request",
+        outage: "195 ms",
+        loss: "none",
+        actors: "anna",
+    });
+    assert.equal(logic.briefOf(find(363)).loss, "none");
+    assert.equal(logic.briefOf(find(532, until(585))).loss, "not known");
+    assert.match(logic.briefOf(find(616)).outage, /^over /);
+});
+
+/** An event about the old master of the switchover 138, at the time of another one. */
+function beside(event, index, kind, codes, fields) {
+    return { ...event, index, kind, codes, fields: { server: pay(1), ...fields } };
+}
+
+test("a rebuild is no part of a switchover, before it or after it", () => {
+    const { events } = find(138);
+    const titles = (all) => logic.incidentsOf(all).map(logic.titleOf).sort();
+    const rebuild = (at, index) => [
+        beside(at, index, "job.begin", ["job_begins"], { job: "rebuild" }),
+        beside(at, index + 1, "server.quarantined", ["quarantined", "being_rebuilt"]),
+        beside(at, index + 2, "alarm.raised", [], { cause: "server" }),
+    ];
+    const expected = [`Rebuild of ${pay(1)}`, `Switchover from ${pay(1)} to ${pay(2)}`];
+    assert.deepEqual(titles([...events, ...rebuild(events.at(-1), 200)]), expected);
+    assert.deepEqual(titles([...rebuild(events[0], 100), ...events]), expected);
+});
+
+test("only the first copy of a new server is no rebuild, and a rebuild may leave old data", () => {
+    const at = find(138).events[0];
+    const copy = (index) => [
+        beside(at, index, "job.begin", ["job_begins", "job_ordered"], { job: "rebuild" }),
+        beside(at, index + 1, "job.finished", ["job_done"], { job: "rebuild" }),
+    ];
+    const events = [beside(at, 1, "server.declared", ["server_declared"]), ...copy(2), ...copy(4)];
+    assert.equal(told(find(2, events)).title, `New server ${pay(1)}`);
+    assert.match(told(find(2, events))["Left to do"], /^Nothing/);
+    assert.match(told(find(4, events))["Left to do"], /kept the old data/);
+});

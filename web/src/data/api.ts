@@ -1,7 +1,7 @@
 // Requests to the manager that has served the page.
 //
-// The token is kept for the life of the tab, and sent in a header. With no cookie, another site cannot act as the user;
-// and every manager takes the same token, so a load balancer may choose any.
+// The API token is kept for the life of the tab, unless the user chooses to stay logged in. It is sent in a header:
+// with no cookie, another site cannot act as the user. Every manager takes it, so a load balancer may choose any.
 
 const TOKEN = "regent.token";
 /** A manager without a leader answers after 5 s. */
@@ -22,17 +22,21 @@ export interface Answer<T> {
 /** Has the event "refused" when the login is no longer valid. */
 export const login = new EventTarget();
 
-export function setToken(token: string): void {
-    if (token === "") sessionStorage.removeItem(TOKEN);
-    else sessionStorage.setItem(TOKEN, token);
+/** "" forgets it. */
+export function setToken(token: string, outlastsTab = false): void {
+    sessionStorage.removeItem(TOKEN);
+    localStorage.removeItem(TOKEN);
+    if (token !== "") (outlastsTab ? localStorage : sessionStorage).setItem(TOKEN, token);
 }
 
+const storedToken = () => sessionStorage.getItem(TOKEN) ?? localStorage.getItem(TOKEN);
+
 export function hasToken(): boolean {
-    return sessionStorage.getItem(TOKEN) !== null;
+    return storedToken() !== null;
 }
 
 export function loginHeaders(): Record<string, string> {
-    return hasToken() ? { Authorization: `Bearer ${sessionStorage.getItem(TOKEN)}` } : {};
+    return hasToken() ? { Authorization: `Bearer ${storedToken()}` } : {};
 }
 
 /** Relative, so that a proxy may serve the dashboard under a path. */

@@ -7,6 +7,8 @@ export interface Live {
     user: User;
     status: Status;
     events: LogEvent[];
+    /** The stream of events is refused. */
+    lacksEvents: boolean;
     /** Why the status may be out of date, and nothing can be done; "": it is current. */
     outage: string;
 }

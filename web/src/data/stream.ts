@@ -8,11 +8,14 @@ const EVENTS_MAX = 4096;
 const RETRY_MS = 1000;
 /** A manager sends something every 15 s. */
 const SILENCE_MS = 20_000;
+const TOO_MANY = "This manager has too many clients: close other tabs, or open another manager.";
 
 export interface Stream {
     events: LogEvent[];
     /** The leader that the manager knows; null: none; undefined: the stream has not told yet. */
     leader?: string | null;
+    /** Why the manager, or a proxy, has refused the stream. */
+    refusal?: string;
 }
 
 function field(message: string, name: string): string | undefined {
@@ -52,9 +55,11 @@ class Reader {
         const held: LogEvent[] = [];
         let timer = watch();
         let unread = "";
+        let refusal: string | undefined;
         try {
             const url = urlOf("events", { since: this.lastId + 1 });
             const response = await fetch(url, { headers: loginHeaders(), signal: connection.signal });
+            if (!response.ok) refusal = response.status === 429 ? TOO_MANY : `The answer was HTTP ${response.status}.`;
             const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
             for (let piece = await reader.read(); response.ok && !piece.done; piece = await reader.read()) {
                 clearTimeout(timer);
@@ -67,7 +72,7 @@ class Reader {
             // The status tells the user whether the manager is gone.
         }
         clearTimeout(timer);
-        this.stream = { events: this.stream.events };
+        this.stream = { events: this.stream.events, refusal };
         this.show(this.stream);
         announceChange();
     }

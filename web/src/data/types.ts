@@ -73,6 +73,33 @@ export interface Forecast {
     text: string;
 }
 
+export interface Problem {
+    code: string;
+    severity: "critical" | "warning" | "info";
+    server: string | null;
+    what: string;
+    doing: string | null;
+    /** null: nothing is to be done. */
+    next: string | null;
+    command: string | null;
+    action: { operation: string; server: string | null } | null;
+    /** A heading of the runbook. */
+    runbook: string | null;
+}
+
+export interface ServerFacts {
+    answers: boolean;
+    age_ms: number | null;
+    facts: { group: string; key: string; label: string; text: string }[];
+}
+
+export interface Verification {
+    id: number;
+    state: string;
+    text: string;
+    began: string;
+}
+
 export interface Cluster {
     name: string;
     state: string;
@@ -93,9 +120,13 @@ export interface Cluster {
     nodes?: { name: string; role: string; address: string; health: string; reason: string }[];
     lease?: { state: string; length_ms: number };
     advice: string[];
-    /** An older leader sends neither. */
+    verification?: Verification | null;
+    /** An older leader sends none of these. */
+    problems?: Problem[];
     caveats?: string[];
     writers?: string[];
+    /** Those of the writers that are no problem. */
+    privileged?: string[];
 }
 
 export interface Status {
@@ -104,6 +135,9 @@ export interface Status {
     index: number;
     stale: boolean;
     clusters: Cluster[];
+    /** Of the managers. An older one sends neither. */
+    problems?: Problem[];
+    managers?: { name: string; answers: boolean }[];
 }
 
 export interface Explanation {
@@ -120,6 +154,10 @@ export interface LogEvent {
     kind: string;
     text: string;
     evidence: string;
+    /** The user whose request it records. */
+    by?: string | null;
+    /** An older manager sends none. */
+    severity?: string;
     /** Of an event of a plan: its text without the plan and the step. Older managers lack this, and the next two. */
     summary?: string;
     /** As in fsm/phrases.h. */
@@ -132,6 +170,8 @@ export interface Alarm {
     severity: string;
     cluster: string | null;
     manager: string | null;
+    title?: string;
+    runbook?: string;
     time: string;
     text: string;
 }
@@ -185,6 +225,8 @@ export interface History {
     step_s: number;
     lag_ms: (number | null)[];
     commits: (number | null)[];
+    connections: (number | null)[];
+    free_mb: (number | null)[];
 }
 
 export interface Plan {

@@ -35,8 +35,8 @@ export const HOST_QUESTIONS: Question[] = [
 
 const HINTS: Record<string, string> = {
     "version mysql": "MySQL: 8.0, 8.4 or 9.x",
-    "durability lossless": "Without an acker, writes wait",
-    "durability prefer-lossless": "Without an acker, writes go on with an alarm",
+    "durability lossless": "Without a semi-sync replica, writes wait",
+    "durability prefer-lossless": "Without a semi-sync replica, writes continue with an alarm",
     "durability async": "A failover may lose writes",
 };
 

@@ -20,7 +20,8 @@ export function count(n: number, noun: string): string {
     return `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
 }
 
-const CLOCK = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
+const CLOCK = new Intl.DateTimeFormat("en-GB", { timeStyle: "long" });
+const MINUTE = new Intl.DateTimeFormat("en-GB", { timeStyle: "short" });
 const MOMENT = new Intl.DateTimeFormat("en-GB", {
     day: "numeric",
     month: "short",
@@ -31,7 +32,9 @@ const MOMENT = new Intl.DateTimeFormat("en-GB", {
 });
 const DAY = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium" });
 
-/** All three in the zone of the browser. */
+/** All in the zone of the browser. A minute does not name it, so zone() stands nearby. */
+export const minute = (time: number) => MINUTE.format(time);
+export const zone = (time: number) => CLOCK.formatToParts(time).find((part) => part.type === "timeZoneName")!.value;
 export const clock = (time: string | number) => CLOCK.format(new Date(time));
 export const moment = (time: string | number) => MOMENT.format(new Date(time));
 export const day = (time: string | number) => DAY.format(new Date(time));

@@ -15,6 +15,8 @@ export interface Incident {
     open: Map<string, LogEvent>;
     /** The trouble of its master has ended, but no event says when. */
     isEndUnknown?: boolean;
+    /** Its rebuild gives a new server its first data. */
+    isAddition?: boolean;
 }
 
 export const says = (event: LogEvent, code: string) => event.codes?.includes(code) ?? false;
@@ -119,6 +121,16 @@ function expectsMove(incident: Incident): boolean {
 
 const isMoving = (incident: Incident) => [...incident.open.values()].some(movesMaster);
 
+const beginsSwitchover = (event: LogEvent) => movesMaster(event) && planOf(event)?.kind === "switchover";
+const beginsRebuild = (event: LogEvent) => event.kind === "job.begin" && jobOf(event)?.kind === "rebuild";
+
+/** A switchover damages no server. So a rebuild has a cause of its own, which the planned change would hide. */
+function isForeign(incident: Incident, event: LogEvent): boolean {
+    if (movesMaster(event)) return incident.events.some(beginsRebuild) && !incident.open.has("master");
+    const isDamage = beginsRebuild(event) || (event.kind === "server.quarantined" && !isMoving(incident));
+    return isDamage && incident.events.some(beginsSwitchover);
+}
+
 /** A cluster that is lost to its ring has no verdicts: its return ends the incident. */
 function endsTrouble(event: LogEvent): boolean {
     return (
@@ -146,6 +158,7 @@ function isSequel(incident: Incident, event: LogEvent): boolean {
 class Sorter {
     private owners = new Map<string, Incident>();
     private recent?: Incident;
+    private newServers = new Set<string | undefined>();
 
     constructor(private all: Incident[]) {}
 
@@ -162,7 +175,7 @@ class Sorter {
         }
         if (event.kind === "server.quarantined" && this.recent?.events.at(-1)?.index === event.index) return near;
         const server = planOf(event)?.server ?? jobOf(event)?.server;
-        const subjects = [subjectOf(event), `server ${server}`, `maintenance ${server}`];
+        const subjects = [subjectOf(event), `server ${server}`, `maintenance ${server}`, `job ${serverOf(event)}`];
         const owner = subjects.map((subject) => this.owners.get(subject)).find(Boolean);
         if (owner !== undefined) return owner;
         if (event.kind === "ring.lost") return this.owners.get("master");
@@ -212,10 +225,14 @@ class Sorter {
     add(event: LogEvent): void {
         if (event.kind === "cluster.remove") return this.endAll(event);
         if (movesMaster(event) || troubleOf(event) !== undefined) this.endPastTrouble(event);
-        let incident = this.find(event);
+        if (says(event, "server_declared")) this.newServers.add(serverOf(event));
+        if (event.kind === "server.cleared" || planOf(event)?.kind === "admit") this.newServers.delete(serverOf(event));
+        const isAddition = beginsRebuild(event) && this.newServers.delete(serverOf(event));
+        let incident = isAddition ? undefined : this.find(event);
+        if (incident !== undefined && isForeign(incident, event)) incident = undefined;
         if (incident === undefined && !isCause(event)) return;
         if (incident === undefined) {
-            incident = { id: event.index, cluster: event.cluster!, events: [], open: new Map() };
+            incident = { id: event.index, cluster: event.cluster!, events: [], open: new Map(), isAddition };
             this.all.push(incident);
         }
         incident.events.push(event);

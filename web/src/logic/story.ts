@@ -1,5 +1,6 @@
 // An incident in a few sentences: the fault, the repair, the data, and what is left. Each rests on an event.
 import type { LogEvent } from "../data/types";
+import { actorOf } from "./events";
 import { between, capitalised, duration, moment, sentence } from "./format";
 import {
     alarmOf,
@@ -80,9 +81,10 @@ export function titleOf(incident: Incident): string {
     if (first.kind.startsWith("maintenance.")) return `Maintenance of ${serverOf(first)}`;
     if (incident.events.some((e) => e.kind === "ring.lost")) return `${incident.cluster} was lost to its ring`;
     if (move?.kind === "adopt") return `${move.to} was promoted by hand`;
-    if (move !== undefined && move.from === move.to) return `The master ${move.to} was opened again`;
+    if (move !== undefined && move.from === move.to) return `The master ${move.to} was made writable again`;
     if (move !== undefined) return `${PLANS.get(move.kind)} from ${move.from} to ${move.to}`;
     if (troubleOf(first) !== undefined) return `Trouble with the master ${probed(first)}`;
+    if (incident.isAddition) return `New server ${job?.server}`;
     if (job !== undefined) return `${capitalised(job.kind)} of ${job.server}`;
     if (first.kind === "server.quarantined") return `${serverOf(first)} was quarantined`;
     if (first.kind === "alarm.raised") return `Alarm: ${alarmOf(first)}`;
@@ -131,9 +133,9 @@ function decision(move: Move, isFaultTold: boolean): string {
     const silence = silenceMs(begin);
     if (byOperator(begin)) {
         const master = silence > 0 ? `${from} had not answered for ${duration(silence)}` : `was ${from}`;
-        return `On ${moment(begin.time)} an operator asked for this ${move.kind}. The master ${master}.`;
+        return `On ${moment(begin.time)} ${actorOf(begin)} asked for this ${move.kind}. The master ${master}.`;
     }
-    const fault = `the master ${from} ${FAULTS.get(move.verdict) ?? `had the verdict ${move.verdict}`}`;
+    const fault = `the master ${from} ${FAULTS.get(move.verdict) ?? `had the diagnosis ${move.verdict}`}`;
     if (isFaultTold) return `On ${moment(begin.time)} Regent acted, because ${fault}.`;
     const took = silence > 0 ? ` Regent had enough evidence after ${duration(silence)}.` : "";
     return `On ${moment(failedAt(begin))} ${fault}.${took}`;
@@ -141,6 +143,7 @@ function decision(move: Move, isFaultTold: boolean): string {
 
 function cause(incident: Incident, move: Move | undefined): string {
     const first = incident.events[0]!;
+    if (incident.isAddition) return `On ${moment(first.time)} ${actorOf(first)} added ${serverOf(first)}.`;
     const isOfMaster = movesMaster(first) || troubleOf(first) !== undefined;
     const fault = troubles(incident);
     const why = field(first, "verdict") === "replica-restarted" ? `${serverOf(first)} is back from a restart. ` : "";
@@ -183,6 +186,12 @@ function whereabouts({ events }: Incident, move: Move): string {
 }
 
 /** No promise is made without the event that proves it. */
+function isLossless(move: Move): boolean {
+    if (opening(move) === undefined) return false;
+    if (move.kind === "switchover") return move.events.some((e) => says(e, "same_position"));
+    return move.kind === "failover" && FENCES.has(fenceOf(move));
+}
+
 function data(incident: Incident, move: Move): Paragraph[] {
     const label = "The data";
     const loss = incident.events.find(isLoss);
@@ -191,8 +200,8 @@ function data(incident: Incident, move: Move): Paragraph[] {
         .map((e) => ` ${sentence(capitalised(e.text))}`);
     if (loss !== undefined) {
         const why = says(loss, "not_proven")
-            ? "an operator accepted a failover without proof"
-            : "commits did not wait for an acker at that time";
+            ? "an operator accepted a failover that was not known to be lossless"
+            : "commits did not wait for a semi-sync replica at that time";
         return [
             {
                 label,
@@ -201,15 +210,11 @@ function data(incident: Incident, move: Move): Paragraph[] {
             },
         ];
     }
-    const isProven =
-        move.kind === "switchover"
-            ? move.events.some((e) => says(e, "same_position"))
-            : move.kind === "failover" && ["acks-revoked", "closed", "lease", "device"].includes(fenceOf(move));
-    if (!isProven || opening(move) === undefined) return [];
+    if (!isLossless(move)) return [];
     const text =
         move.kind === "switchover"
             ? `Nothing was lost: ${move.to} had every transaction of ${move.from}.`
-            : `No acknowledged write was lost: ${move.to} had all that the ackers had received.`;
+            : `No acknowledged write was lost: ${move.to} had all that the semi-sync replicas had received.`;
     const rest = saved.length > 0 ? ` There were also commits for which no client had got OK.${saved.join("")}` : "";
     return [{ label, tone: "good", text: text + rest }];
 }
@@ -231,20 +236,24 @@ function afterwards(incident: Incident): Paragraph[] {
     return told.length > 0 ? [{ label: "Afterwards", text }] : [];
 }
 
+/** The advice of an event may be out of date: the status has the next step. */
+function unfinished(event: LogEvent): string {
+    if (troubleOf(event) !== undefined) return `Look at the master ${probed(event)}: it was not seen to work again.`;
+    return event.kind === "server.quarantined" ? `${serverOf(event)} is quarantined.` : sentence(event.text);
+}
+
 function left(incident: Incident): Paragraph {
     const first = incident.events[0]!;
     const failed = lastFailure(incident);
-    const texts = [...incident.open.values(), ...(failed ? [failed] : [])].map((e) =>
-        troubleOf(e) === undefined
-            ? sentence(e.text)
-            : `Look at the master ${probed(e)}: it was not seen to work again.`,
-    );
+    const texts = [...incident.open.values(), ...(failed ? [failed] : [])].map(unfinished);
     const took = duration(Date.parse(incident.events.at(-1)!.time) - startOf(incident));
     // The fault that a repair or a job answers may be much older than its first event.
     const isRepair = /^(plan|job)\./.test(first.kind) && !movesMaster(first);
     const span = isRepair ? `The work took ${took}` : `It was over after ${took}`;
     const end = incident.isEndUnknown ? "The log does not say when it ended" : span;
-    if (texts.length === 0) return { label: "Left to do", tone: "good", text: `Nothing. ${end}.` };
+    const isRebuilt = !incident.isAddition && incident.events.some((e) => jobOf(e)?.kind === "rebuild");
+    const rest = isRebuilt ? "If the agent has kept the old data, delete it when you no longer need it" : "Nothing";
+    if (texts.length === 0) return { label: "Left to do", tone: "good", text: `${rest}. ${end}.` };
     return { label: "Left to do", tone: "warn", text: texts.join(" ") };
 }
 
@@ -261,6 +270,60 @@ export function storyOf(incident: Incident): Paragraph[] {
     ];
 }
 
+function briefCause(incident: Incident, move: Move | undefined): string {
+    const first = incident.events[0]!;
+    const trouble = incident.events.findLast(troubleOf);
+    if (move !== undefined && FAULTS.has(move.verdict)) return `${move.from} ${FAULTS.get(move.verdict)}`;
+    if (trouble !== undefined) return `${probed(trouble)} ${FAULTS.get(troubleOf(trouble)!)}`;
+    if (move !== undefined && silenceMs(move.begin) > 0) return `${move.from} did not answer`;
+    return byOperator(first) || says(first, "job_ordered") ? "on request" : plainText(first);
+}
+
+/** For how long no master took writes. */
+function outage(incident: Incident, moves: Move[]): string {
+    const [first, last] = [moves[0], moves.at(-1)];
+    const trouble = incident.events.find(troubleOf);
+    if (first === undefined || last === undefined) {
+        const mayHaveWaited = incident.events.some((e) => e.kind === "ring.lost" || planOf(e)?.kind === "degrade");
+        return trouble !== undefined || mayHaveWaited ? "not known" : "none on record";
+    }
+    const opened = opening(last);
+    if (opened === undefined || last.kind === "adopt") return "not known";
+    const held = last.events.find((e) => ["hold", "freeze"].includes(field(e, "next") ?? ""));
+    const begin = trouble ?? held ?? first.begin;
+    const took = duration(Date.parse(opened.time) - failedAt(begin));
+    return silenceMs(begin) > 0 || (trouble === undefined && byOperator(first.begin)) ? took : `over ${took}`;
+}
+
+/** For a row of the list. */
+export function briefOf(incident: Incident): { cause: string; outage: string; loss: string; actors: string } {
+    const moves = movesOf(incident);
+    const last = moves.at(-1);
+    const isLost = incident.open.has("master") || incident.events.some((e) => e.kind === "ring.lost");
+    const isSafe = last === undefined ? !isLost : last.kind === "switchover" || isLossless(last);
+    const users = incident.events.map(actorOf).filter((actor) => actor !== "Regent");
+    const isUntouched = incident.events.every((e) => /^(verdict|brake\.refused|alarm\.|hook\.)/.test(e.kind));
+    return {
+        cause: briefCause(incident, moves[0]),
+        outage: outage(incident, moves),
+        loss: incident.events.some(isLoss) ? "possible" : isSafe ? "none" : "not known",
+        actors: isUntouched
+            ? "no one"
+            : [...new Set([actorOf(last?.begin ?? incident.events[0]!), ...users])].join(", "),
+    };
+}
+
+/** Each change of the master, for the charts. */
+export function marksOf(incident: Incident): { timeMs: number; text: string; tone: Tone }[] {
+    return movesOf(incident)
+        .filter((move) => opening(move) !== undefined && move.from !== move.to)
+        .map((move) => ({
+            timeMs: Date.parse(move.begin.time),
+            text: `${move.kind === "adopt" ? "change by hand" : move.kind} to ${move.to}`,
+            tone: move.kind === "switchover" ? "busy" : "bad",
+        }));
+}
+
 /** Without the number of its plan, which a heading shows. */
 export function plainText(event: LogEvent): string {
     return event.summary ?? event.text;
@@ -274,6 +337,6 @@ export function headlineOf(event: LogEvent, before: LogEvent | undefined): strin
     if (event.kind === "plan.begin") return `${name} (plan ${plan.token})`;
     if (event.kind !== "plan.step" && event.kind !== "plan.done") return `Plan ${plan.token} did not succeed`;
     const step = says(event, "step_done") ? field(event, "step") : before?.fields?.next;
-    const fallback = event.kind === "plan.done" ? `Plan ${plan.token} is done` : step ? `Step ${step} is done` : "";
+    const fallback = event.kind === "plan.done" ? `Plan ${plan.token} is done` : "";
     return STEPS.get(`${plan.kind} ${step}`) ?? fallback;
 }

@@ -10,6 +10,8 @@ const TONES = table<Tone>({
     ok: "good",
     in: "good",
     finished: "good",
+    same: "good",
+    repaired: "good",
     failing_over: "busy",
     running: "busy",
     new: "busy",
@@ -28,13 +30,41 @@ const TONES = table<Tone>({
     detour: "warn",
     warning: "warn",
     aborted: "warn",
+    incomplete: "warn",
+    cancelled: "warn",
     unknown: "plain",
+    info: "plain",
 });
 
 /** Of the state of a cluster, server, channel or job. A word that is not known needs a look. */
 export function toneOf(state: string): Tone {
     return TONES.get(state) ?? "bad";
 }
+
+const ROLES = table({ backup: "backup master", standby: "non-voter" });
+
+/** Of a server or a manager. */
+export const roleName = (role: string) => ROLES.get(role) ?? role;
+
+/** Tooltips. The glossary of the manual says more. */
+export const TERMS = {
+    agent: "The program on a database host that starts, copies and rebuilds its server.",
+    "backup master": "The replica that takes over first.",
+    epoch: "Counts the masters of a cluster: it rises with each failover and switchover.",
+    leader: "The one manager that acts.",
+    lossless: "A failover loses no write for which a client has received OK.",
+    quorum: "A majority of the managers that vote. Without it there is no failover.",
+    "semi-sync replica": "A replica for whose acknowledgement a commit waits.",
+};
+
+export const JOBS = table({
+    start: "starting",
+    stop: "stopping",
+    rebuild: "getting a copy of the data",
+    backup: "taking a backup",
+    donate: "sending a copy of its data",
+    pause: "stopping its replication",
+});
 
 export const FLAVOURS = table({ mariadb: "MariaDB", mysql: "MySQL", ndb: "NDB" });
 
@@ -49,11 +79,11 @@ export const FAULTS = table({
     closed: "was found read-only, made so by hand",
     alarm: "answered, but not properly",
     "receivers-alive": "could not be reached by the managers, while its replicas still heard it",
-    "promoted-by-hand": "was replaced by hand, with a server that waits for regent adopt",
+    "promoted-by-hand": "was replaced by hand",
 });
 
 export const FENCES = table({
-    "acks-revoked": "its ackers stopped receiving, so it could confirm no further commit to a client",
+    "acks-revoked": "its semi-sync replicas stopped receiving, so it could confirm no further commit to a client",
     closed: "it was read-only without clients, or its process was gone",
     lease: "its lease had run out, so its host had closed its ports",
     device: "a device had switched its host off",
@@ -62,17 +92,17 @@ export const FENCES = table({
 export const PLANS = table({
     failover: "Failover",
     switchover: "Switchover",
-    reopen: "The restarted master is opened again",
-    adopt: "A server that was promoted by hand is adopted",
-    close: "The old master is closed for clients",
+    reopen: "The restarted master is made writable",
+    adopt: "A promotion by hand is accepted",
+    close: "The old master is made read-only",
     follow: "A replica is connected again",
-    degrade: "The master goes on without an acker",
-    protect: "Commits wait for an acker again",
-    attach: "A replica becomes an acker",
+    degrade: "The master continues without a semi-sync replica",
+    protect: "Commits wait for a semi-sync replica again",
+    attach: "A replica begins to acknowledge commits",
     detach: "A replica stops acknowledging",
     rejoin: "The old master becomes a replica",
     neutralise: "A replica's own transactions are read, and cured if they change no row",
-    admit: "A server becomes a member",
+    admit: "A server is registered",
     enrol: "The cluster is taken under management",
     account: "A replica gets its own account",
     shape: "A replica gets another source",
@@ -82,7 +112,7 @@ export const PLANS = table({
     route: "A channel between clusters is moved",
     discard: "Writes that were not sent are saved and undone",
     halt: "A server that may have lost rows stops replicating",
-    enlist: "An SQL node becomes a member",
+    enlist: "An SQL node is registered",
 });
 
 /** By "KIND STEP": what was true when the step had ended. */
@@ -91,7 +121,7 @@ export const STEPS = table({
     "failover apply": "The successor has executed all that it had received",
     "failover catch_up": "The successor has fetched the rest from another replica",
     "failover promote": "The successor has stopped replicating",
-    "failover establish": "The successor is ready, with its ackers if it has any",
+    "failover establish": "The successor is ready, with its semi-sync replicas if it has any",
     "failover open": "The new master takes writes",
     "failover repoint": "The replicas follow the new master",
     "switchover verify": "No long transaction or lock is in the way",
@@ -107,7 +137,7 @@ export const STEPS = table({
     "attach prepare": "The replica may acknowledge",
     "attach establish": "The replica acknowledges",
     "detach revoke": "The replica no longer acknowledges",
-    "detach catch_up": "The other ackers have all that it had acknowledged",
+    "detach catch_up": "The other semi-sync replicas have all that it had acknowledged",
     "follow repoint": "The replica receives again",
     "switchover undo": "The old master takes writes again",
 });

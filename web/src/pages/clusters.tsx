@@ -2,34 +2,37 @@
 import { useState } from "preact/hooks";
 import { useLive } from "../data/live";
 import type { Cluster } from "../data/types";
-import { count, duration, linkTo, shortName } from "../logic/format";
+import { count, duration, linkTo, sentence, shortName } from "../logic/format";
+import { conditionOf, problemsOf, summaryOf, worstFirst } from "../logic/problems";
 import { FLAVOURS, toneOf } from "../logic/words";
 import { Alarms } from "../parts/alarms";
-import { Facts, Heading, Note, State } from "../parts/basics";
+import { Facts, Heading, Note } from "../parts/basics";
 import { outlookOf } from "../parts/outlook";
+import { Condition, Problems } from "../parts/problems";
 import { Rings } from "../parts/ring";
 import { RecentIncidents } from "./incidents";
 
 /** With more clusters than this, there is a field to find one. */
 const FEW = 6;
 
-function urgency(cluster: Cluster): number {
-    return ["bad", "busy", "warn", "plain", "good"].indexOf(toneOf(cluster.state));
-}
-
 function Card({ cluster }: { cluster: Cluster }) {
     const outlook = outlookOf(cluster, useLive().outage);
     const short = (name: string) => shortName(name, cluster.servers);
+    const [worst, ...more] = problemsOf(cluster);
     const lags = cluster.servers.flatMap((s) => (s.name === cluster.master || s.delay_s ? [] : (s.lag_ms ?? [])));
     return (
-        <li class={`panel card ${toneOf(cluster.state)}`}>
+        <li class={`panel card ${conditionOf(cluster).tone}`}>
             <header>
                 <h2>
                     <a href={linkTo("clusters", cluster.name)}>{cluster.name}</a>
                 </h2>
-                <State state={cluster.state} />
+                <Condition cluster={cluster} />
             </header>
-            {cluster.text !== "" && <p class="brief">{cluster.text}</p>}
+            {worst && (
+                <p>
+                    {sentence(worst.what)} {more.length > 0 && <span class="faint">And {more.length} more.</span>}
+                </p>
+            )}
             <ul class="servers" aria-label="Servers">
                 {cluster.servers.map((s) => (
                     <li key={s.name} class={`badge ${toneOf(s.health)}`}>
@@ -41,7 +44,7 @@ function Card({ cluster }: { cluster: Cluster }) {
             <Facts
                 rows={[
                     ["Master", cluster.master && short(cluster.master)],
-                    ["Ackers", cluster.master !== null && (cluster.ackers.map(short).join(", ") || "none")],
+                    ["Semi-sync", cluster.master !== null && (cluster.ackers.map(short).join(", ") || "none")],
                     ["Highest lag", lags.length > 0 && duration(Math.max(...lags))],
                     [
                         "Type",
@@ -55,28 +58,36 @@ function Card({ cluster }: { cluster: Cluster }) {
 }
 
 export function ClustersPage() {
-    const { clusters } = useLive().status;
+    const { status, outage } = useLive();
+    const { clusters } = status;
     const [search, setSearch] = useState("");
     const serversN = clusters.flatMap((c) => c.servers).length;
-    const troubledN = clusters.filter((c) => c.state !== "ok").length;
     const matches = (c: Cluster) =>
         [c.name, ...c.servers.flatMap((s) => [s.name, s.address])].some((text) =>
             text.toLowerCase().includes(search.trim().toLowerCase()),
         );
-    const shown = clusters.filter(matches).sort((a, b) => urgency(a) - urgency(b) || a.name.localeCompare(b.name));
+    const shown = worstFirst(clusters.filter(matches));
     return (
         <>
-            <Heading title="Clusters">
+            <Heading
+                title="Clusters"
+                badge={
+                    <a class="aside" href={linkTo("configure")}>
+                        New cluster
+                    </a>
+                }
+            >
                 {clusters.length === 0 ? (
                     <>
-                        No cluster is declared yet. Begin with <code>regent cluster check</code>.
+                        No cluster is declared yet. <a href={linkTo("manual", "start", "adopt")}>Adopt one that runs</a>
+                        , or make a new one.
                     </>
                 ) : (
                     `${count(clusters.length, "cluster")} with ${count(serversN, "server")}` +
-                    `: ${troubledN === 0 ? "all ok" : `${troubledN} not ok`}.`
+                    (outage === "" ? ` · ${summaryOf(status)}` : "")
                 )}
             </Heading>
-            <Alarms />
+            {outage === "" && <Problems problems={status.problems} />}
             {(clusters.length > FEW || search !== "") && (
                 <label class="field">
                     Find a cluster or server
@@ -88,6 +99,7 @@ export function ClustersPage() {
                     <Card key={cluster.name} cluster={cluster} />
                 ))}
             </ul>
+            <Alarms />
             <Rings />
             <RecentIncidents />
         </>

@@ -1,4 +1,4 @@
-// New Cluster: the wizard of `regent configure`, from its questions to the deployment package.
+// New cluster: the wizard of `regent configure`, from its questions to the deployment package.
 import { useEffect, useRef, useState } from "preact/hooks";
 import { post } from "../data/api";
 import { useLive } from "../data/live";
@@ -18,7 +18,7 @@ export function ConfigurePage() {
     const [made, setMade] = useState<Package>();
     const form = useRef<HTMLFormElement>(null);
     useEffect(() => {
-        const wrong = form.current?.querySelector<HTMLElement>("[aria-invalid=true]");
+        const wrong = form.current?.querySelector<HTMLElement>("[aria-describedby=mistake]");
         (wrong ?? form.current?.querySelector<HTMLElement>(".mistake"))?.focus();
     }, [mistake]);
 
@@ -41,7 +41,7 @@ export function ConfigurePage() {
 
     return (
         <>
-            <Heading title="New Cluster">
+            <Heading title="New cluster">
                 A few answers become a deployment package: the files for each host, and a script that installs them over
                 SSH. This page changes nothing, and the package holds no secret.
             </Heading>

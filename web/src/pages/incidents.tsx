@@ -2,8 +2,10 @@
 import { useLive } from "../data/live";
 import { linkTo } from "../logic/format";
 import { asOfNow, type Incident, incidentsOf, silenceMs } from "../logic/incidents";
-import { outcomeOf, startOf, storyOf, titleOf } from "../logic/story";
-import { Badge, Heading, Missing, Moment, Panel, State, Table } from "../parts/basics";
+import { problemsOf } from "../logic/problems";
+import { briefOf, outcomeOf, startOf, storyOf, titleOf } from "../logic/story";
+import { Badge, Heading, Missing, Moment, Panel, Table } from "../parts/basics";
+import { Condition, Problems } from "../parts/problems";
 import { Timeline } from "../parts/timeline";
 
 const RECENT_N = 5;
@@ -19,18 +21,29 @@ function Outcome({ incident }: { incident: Incident }) {
     return <Badge tone={tone}>{text}</Badge>;
 }
 
+function cellsOf(incident: Incident) {
+    const { cause, outage, loss, actors } = briefOf(incident);
+    return [
+        <>
+            <a href={linkTo("incidents", incident.id)}>{titleOf(incident)}</a>
+            <div class="faint">
+                {incident.cluster}, <Moment time={startOf(incident)} />
+            </div>
+        </>,
+        <span class="brief">{cause}</span>,
+        <span class="whole">{outage}</span>,
+        loss === "possible" ? <Badge tone="bad">{loss}</Badge> : <span class="whole">{loss}</span>,
+        actors,
+        <Outcome incident={incident} />,
+    ];
+}
+
 function List({ incidents }: { incidents: Incident[] }) {
-    const rows = incidents.map((incident) => ({
-        key: String(incident.id),
-        cells: [
-            <a href={linkTo("incidents", incident.id)}>{titleOf(incident)}</a>,
-            incident.cluster,
-            <Moment time={startOf(incident)} />,
-            <Outcome incident={incident} />,
-        ],
-    }));
-    if (rows.length === 0) return <p class="faint">None is on record.</p>;
-    return <Table columns={["Incident", "Cluster", "Began", "State"]} rows={rows} />;
+    const { lacksEvents } = useLive();
+    const rows = incidents.map((incident) => ({ key: String(incident.id), cells: cellsOf(incident) }));
+    if (rows.length === 0)
+        return <p class="faint">{lacksEvents ? "Not known without the events." : "None is on record."}</p>;
+    return <Table columns={["Incident", "Cause", "Outage", "Data loss", "Who acted", "State"]} rows={rows} />;
 }
 
 export function RecentIncidents({ cluster }: { cluster?: string }) {
@@ -86,13 +99,14 @@ export function IncidentPage({ id }: { id: number }) {
                         <div class="plain">
                             <dt>The cluster now</dt>
                             <dd>
-                                <State state={cluster.state} />{" "}
-                                {cluster.text || (cluster.master && `${cluster.master} is the master.`)}
+                                <Condition cluster={cluster} />{" "}
+                                {cluster.state !== "no_master" && cluster.master && `${cluster.master} is the master.`}
                             </dd>
                         </div>
                     )}
                 </dl>
             </Panel>
+            {cluster && incident.open.size > 0 && <Problems problems={problemsOf(cluster)} cluster={cluster.name} />}
             <Panel title="Time line">
                 <Timeline
                     events={incident.events}

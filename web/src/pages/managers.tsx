@@ -4,7 +4,9 @@ import { useLive } from "../data/live";
 import { useQuery } from "../data/query";
 import type { Member, Members } from "../data/types";
 import { count, day, duration } from "../logic/format";
-import { Badge, Facts, Heading, Moment, Note, Panel, Pending, Table } from "../parts/basics";
+import { roleName } from "../logic/words";
+import { Badge, Facts, Heading, Moment, Note, Panel, Pending, Table, Term } from "../parts/basics";
+import { Problems } from "../parts/problems";
 
 /** As the alarm `certificate`. */
 const SOON_DAYS = 30;
@@ -27,17 +29,19 @@ function Certificate({ expires }: { expires: string | null }) {
         <>
             {day(expires)}{" "}
             <Badge tone={days < 7 ? "bad" : "warn"}>{days < 0 ? "expired" : `in ${count(days, "day")}`}</Badge>
-            <div>
-                Renew it: <code>regent pki issue</code>
-            </div>
         </>
     );
 }
 
 function Contact({ member, isKnown }: { member: Member; isKnown: boolean }) {
+    const { status } = useLive();
+    // Without a leader, only the manager that serves the page can tell.
+    const seen = status.stale ? status.managers?.find((manager) => manager.name === member.name) : undefined;
+    if (seen !== undefined)
+        return <Badge tone={seen.answers ? "good" : "bad"}>{seen.answers ? "answers" : "does not answer"}</Badge>;
     if (!isKnown) return <Badge tone="plain">not known</Badge>;
     if (member.leader) return <Badge tone="busy">leader</Badge>;
-    if (answers(member)) return <Badge tone="good">follows</Badge>;
+    if (answers(member)) return <Badge tone="good">answers</Badge>;
     return <Badge tone="bad">silent{member.contact_ms !== null && ` for ${duration(member.contact_ms)}`}</Badge>;
 }
 
@@ -70,7 +74,9 @@ export function ManagersPage() {
                     <div class="faint">{member.address}</div>
                 </>,
                 <Contact member={member} isKnown={isKnown} />,
-                member.want === member.role ? member.role : `${member.role}, to be ${member.want}`,
+                member.want === member.role
+                    ? roleName(member.role)
+                    : `${roleName(member.role)}, to be ${roleName(member.want)}`,
                 member.lag !== null && count(member.lag, "command"),
                 member.version,
                 <Certificate expires={member.certificate_expires} />,
@@ -79,9 +85,12 @@ export function ManagersPage() {
     const tokens = group?.tokens.map((t) => ({ key: t.name, cells: [t.name, t.address, <Moment time={t.expires} />] }));
     return (
         <>
-            <Heading title="Managers">A majority of them elects the leader, which alone acts.</Heading>
+            <Heading title="Managers">
+                A <Term word="quorum" /> of them elects the <Term word="leader" />, which alone acts.
+            </Heading>
+            {outage === "" && <Problems problems={status.problems} />}
             {group && isKnown && <Majority members={group.members} />}
-            <Panel title="Members">
+            <Panel title="All managers">
                 {group === undefined ? (
                     <Pending query={query} />
                 ) : (
@@ -92,7 +101,7 @@ export function ManagersPage() {
                 )}
             </Panel>
             {!!tokens?.length && (
-                <Panel title="Invited to join">
+                <Panel title="Unused join tokens">
                     <Table columns={["Manager", "Address", "Until"]} rows={tokens} />
                 </Panel>
             )}

@@ -3,7 +3,7 @@ import { type ComponentChildren, createElement } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { linkTo } from "../logic/format";
 import { type Node, readMarkdown } from "../logic/markdown";
-import { Missing, Note } from "../parts/basics";
+import { Missing, Note, RunbookLink } from "../parts/basics";
 
 /** The Markdown of each page, by its path without ".md". */
 type Pages = Map<string, string>;
@@ -40,13 +40,20 @@ export function ManualPage({ path: [folder = "README", name, anchor = ""] }: { p
     );
     useEffect(() => void fetchPages().then(setPages, () => setPages(null)), []);
     useEffect(() => {
-        // After the frame of all pages has scrolled to the top.
-        const frame = requestAnimationFrame(() => (document.getElementById(anchor) ?? document.body).scrollIntoView());
-        return () => cancelAnimationFrame(frame);
+        document.getElementById(anchor)?.scrollIntoView();
     }, [content, anchor]);
     if (pages === undefined) return <p class="faint">Reading the manual…</p>;
     if (pages === null)
         return <Note tone="bad">The manager did not send the manual. Its host has it in /usr/share/doc/regent.</Note>;
     if (!pages.has(page)) return <Missing>The manual has no such page.</Missing>;
-    return <article class="panel manual">{content}</article>;
+    return (
+        <>
+            <p class="buttons">
+                <a href={linkTo("manual")}>Contents</a>
+                <RunbookLink />
+                <a href={linkTo("manual", "start", "concepts", "glossary")}>Glossary</a>
+            </p>
+            <article class="panel manual">{content}</article>
+        </>
+    );
 }

@@ -3,9 +3,9 @@ import { useContext, useId } from "preact/hooks";
 import { urlOf } from "../data/api";
 import { useLive } from "../data/live";
 import { type Query, useQuery } from "../data/query";
-import type { Action } from "../data/types";
+import type { Action, Cluster } from "../data/types";
 import { sentence } from "../logic/format";
-import { obstacle, OPERATIONS } from "../logic/operations";
+import { labelOf, obstacle, OPERATIONS } from "../logic/operations";
 import { Pending } from "./basics";
 import { OpenDialogue } from "./dialogue";
 
@@ -15,15 +15,12 @@ export function useActions(cluster: string): Actions {
     return useQuery(urlOf("actions", { cluster }), 2000);
 }
 
-/** Each undoes another, or ends something, and is shown only when there is something to end. */
-const ENDINGS = ["maintenance off", "cluster resume", "ack", "server cancel"];
-
 /** A button that cannot be used can still be reached, so that a screen reader reads why. */
 export function ActionButton({ cluster, action }: { cluster: string; action: Action }) {
     const { user, outage } = useLive();
     const open = useContext(OpenDialogue);
     const id = useId();
-    const { label, purpose, target } = OPERATIONS[action.command]!;
+    const { purpose } = OPERATIONS[action.command]!;
     const why = obstacle(action, user, outage);
     const text = why || (action.needs !== undefined ? `Only with a loss: ${action.reason}` : purpose);
     return (
@@ -33,8 +30,7 @@ export function ActionButton({ cluster, action }: { cluster: string; action: Act
                 aria-describedby={id}
                 onClick={() => why === "" && open({ command: action.command, cluster, server: action.server })}
             >
-                {label}
-                {target && action.server !== null && ` to ${action.server}`}
+                {labelOf(action)}
             </button>
             <span id={id} class="faint">
                 {sentence(text)}
@@ -43,20 +39,33 @@ export function ActionButton({ cluster, action }: { cluster: string; action: Act
     );
 }
 
-export function ActionList({ cluster, server, query }: { cluster: string; server: string | null; query: Actions }) {
-    if (query.data === undefined) return <Pending query={query} />;
-    const shown = query.data.actions.filter(
-        (a) =>
-            a.server === server &&
-            a.command in OPERATIONS &&
-            a.command !== "server add" &&
-            (a.possible || !ENDINGS.includes(a.command)),
-    );
+interface ListProps {
+    cluster: Cluster;
+    server: string | null;
+    commands: string[];
+    query: Actions;
+}
+
+function findAction(command: string, { cluster, server, query }: ListProps): Action[] {
+    const { isOfCluster, isUnjudged, isOccasional, needsAgent } = OPERATIONS[command]!;
+    const subject = isOfCluster ? null : server;
+    if (isUnjudged) return [{ command, server: subject, possible: true, reason: "" }];
+    const action = query.data?.actions.find((a) => a.command === command && a.server === subject);
+    if (action === undefined || (isOccasional && !action.possible && action.needs === undefined)) return [];
+    const hasAgent = cluster.servers.some((s) => s.agent !== undefined && (server === null || s.name === server));
+    return [needsAgent && !hasAgent ? { ...action, reason: "This needs an agent on the host" } : action];
+}
+
+export function ActionList(props: ListProps) {
+    const { outage } = useLive();
+    if (outage !== "") return <p class="faint">Nothing can be done here until the managers work again.</p>;
+    if (props.query.data === undefined) return <Pending query={props.query} />;
+    const shown = props.commands.flatMap((command) => findAction(command, props));
     return (
-        <>
+        <div class="actions">
             {shown.map((action) => (
-                <ActionButton key={action.command} cluster={cluster} action={action} />
+                <ActionButton key={action.command} cluster={props.cluster.name} action={action} />
             ))}
-        </>
+        </div>
     );
 }

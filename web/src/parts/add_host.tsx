@@ -36,11 +36,7 @@ function NextStep({ run }: { run: HostRun }) {
             </>
         );
     }
-    return (
-        <>
-            On the page <a href={linkTo("scale")}>Scale</a> it gets its data, and joins {run.cluster}.
-        </>
-    );
+    return <>With "Add server" on this page it gets its data, and joins {run.cluster}.</>;
 }
 
 function RunView({ run }: { run: HostRun }) {

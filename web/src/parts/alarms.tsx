@@ -3,7 +3,7 @@ import { urlOf } from "../data/api";
 import { useQuery } from "../data/query";
 import type { Alarm } from "../data/types";
 import { linkTo } from "../logic/format";
-import { Moment, Panel, State, Table } from "./basics";
+import { Moment, Panel, RunbookLink, State, Table } from "./basics";
 
 export function Alarms() {
     const { data, failure } = useQuery<{ alarms: Alarm[] }>(urlOf("alarm list"), 3000);
@@ -14,12 +14,15 @@ export function Alarms() {
             <State state={alarm.severity} />,
             <a href={alarm.cluster ? linkTo("clusters", alarm.cluster) : linkTo("managers")}>{alarm.id}</a>,
             <Moment time={alarm.time} />,
-            alarm.text,
+            alarm.title || alarm.text,
+            <span class="whole">
+                <RunbookLink anchor={alarm.runbook} />
+            </span>,
         ],
     }));
     return (
         <Panel title="Alarms">
-            <Table columns={["Severity", "Alarm", "Since", "Cause"]} rows={rows} />
+            <Table columns={["Severity", "Alarm", "Since", "Cause", "Help"]} rows={rows} />
         </Panel>
     );
 }

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import type { Query } from "../data/query";
 import { linkTo, moment } from "../logic/format";
-import { type Tone, toneOf } from "../logic/words";
+import { TERMS, type Tone, toneOf } from "../logic/words";
 
 interface Parent {
     children: ComponentChildren;
@@ -14,6 +14,19 @@ export function Badge({ tone, children }: Parent & { tone: Tone }) {
 
 export function State({ state }: { state: string }) {
     return <Badge tone={toneOf(state)}>{state.replaceAll("_", " ")}</Badge>;
+}
+
+/** One of Regent's own words. */
+export function Term({ word, children }: Partial<Parent> & { word: keyof typeof TERMS }) {
+    return (
+        <a class="term" href={linkTo("manual", "start", "concepts", "glossary")} title={TERMS[word]}>
+            {children ?? word}
+        </a>
+    );
+}
+
+export function RunbookLink({ anchor }: { anchor?: string | null }) {
+    return <a href={linkTo("manual", "operate", "runbook", anchor ?? "")}>Runbook</a>;
 }
 
 export function Note({ tone, children }: Parent & { tone: Tone }) {

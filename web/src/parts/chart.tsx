@@ -1,6 +1,8 @@
-// Lines over time. A minute without a sample is a gap.
+// Lines over time, with a mark at each change of the master. A minute without a sample is a gap.
 import { useState } from "preact/hooks";
-import { clock } from "../logic/format";
+import { type Axis, timeTicks } from "../logic/axes";
+import { minute } from "../logic/format";
+import type { Tone } from "../logic/words";
 
 const COLOURS_N = 6;
 const WIDTH = 1000;
@@ -8,68 +10,102 @@ const HEIGHT = 100;
 
 export interface Series {
     name: string;
+    /** A server has the same one in all charts. */
+    colour: number;
     values: (number | null)[];
 }
 
-interface Props {
+export interface Measure {
     title: string;
-    series: Series[];
-    startMs: number;
-    stepMs: number;
-    /** The least that the axis shows. */
-    floor: number;
+    axis: (highest: number) => Axis;
     print: (value: number) => string;
+    /** Of free space the lowest value matters. */
+    worst: "highest" | "lowest";
 }
 
-/** 1, 2 or 5 times a power of ten. */
-function roundUp(value: number): number {
-    const power = 10 ** Math.floor(Math.log10(value));
-    return power * [1, 2, 5, 10].find((factor) => factor * power >= value)!;
+interface Props {
+    measure: Measure;
+    series: Series[];
+    marks: { timeMs: number; tone: Tone }[];
+    startMs: number;
+    stepMs: number;
 }
+
+/** A sample stands in the middle of its minute. */
+const placeOf = (i: number, samplesN: number) => (WIDTH * (i + 0.5)) / samplesN;
 
 function pathOf(values: (number | null)[], top: number): string {
     return values
         .map((value, i) => {
             if (value === null) return "";
-            const point = [(WIDTH * i) / (values.length - 1), HEIGHT * (1 - value / top)].map((n) => n.toFixed(1));
-            return (values[i - 1] ?? null) === null ? `M${point}h0` : `L${point}`;
+            const [x, y] = [placeOf(i, values.length), HEIGHT * (1 - value / top)].map((n) => n.toFixed(1));
+            // A line begins with its minute, so that a single sample can be seen.
+            return (values[i - 1] ?? null) === null ? `M${(WIDTH * i) / values.length},${y}H${x}` : `L${x},${y}`;
         })
         .join("");
 }
 
-function highest(values: (number | null)[]): number | null {
-    return values.reduce((most, value) => (value === null ? most : Math.max(most ?? 0, value)), null);
+function extreme({ values }: Series, which: Measure["worst"]): number | null {
+    const known = values.filter((value) => value !== null);
+    return known.length === 0 ? null : which === "highest" ? Math.max(...known) : Math.min(...known);
 }
 
-export function Chart({ title, series, startMs, stepMs, floor, print }: Props) {
+function Times({ startMs, spanMs }: { startMs: number; spanMs: number }) {
+    return (
+        <div class="times" aria-hidden="true">
+            {timeTicks(startMs, startMs + spanMs - 1).map((ms) => (
+                <span key={ms} style={{ left: `${(100 * (ms - startMs)) / spanMs}%` }}>
+                    {minute(ms)}
+                </span>
+            ))}
+        </div>
+    );
+}
+
+export function Chart({ measure: { title, axis, print, worst }, series, marks, startMs, stepMs }: Props) {
     const [pointed, point] = useState<number | null>(null);
-    const last = (series[0]?.values.length ?? 1) - 1;
-    const top = roundUp(Math.max(floor, ...series.map((s) => highest(s.values) ?? 0)));
-    const timeAt = (i: number) => clock(startMs + i * stepMs).slice(0, 5);
+    const samplesN = series[0]?.values.length ?? 1;
+    const last = samplesN - 1;
+    const spanMs = samplesN * stepMs;
+    const { top, label } = axis(Math.max(...series.map((s) => extreme(s, "highest") ?? 0)));
+    const timeAt = (i: number) => minute(startMs + i * stepMs);
+    const upright = (timeMs: number) => `M${WIDTH * Math.min(1, (timeMs - startMs) / spanMs)},0V${HEIGHT}`;
     const at = pointed === null ? null : Math.min(pointed, last);
     const valueOf = (s: Series) => {
-        const value = at === null ? highest(s.values) : (s.values[at] ?? null);
+        const value = at === null ? extreme(s, worst) : (s.values[at] ?? null);
         return value === null ? "no sample" : print(value);
     };
     return (
         <figure class="chart">
-            <figcaption>{title}</figcaption>
+            <figcaption class="legend">
+                <strong>{title}</strong>
+                <span class="faint">{at === null ? worst : timeAt(at)}</span>
+                {series.map((s) => (
+                    <span key={s.name}>
+                        <i class={`c${s.colour % COLOURS_N}`} />
+                        {s.name}: {valueOf(s)}
+                    </span>
+                ))}
+            </figcaption>
             <div class="scale" aria-hidden="true">
-                <span>{print(top)}</span>
-                <span>{print(top / 2)}</span>
+                <span>{label(top)}</span>
+                <span>{label(top / 2)}</span>
                 <span>0</span>
             </div>
             <div
                 class="plot"
                 onPointerLeave={() => point(null)}
-                onPointerMove={(e) => point(Math.round((last * e.offsetX) / e.currentTarget.clientWidth))}
+                onPointerMove={(e) => point(Math.floor((samplesN * e.offsetX) / e.currentTarget.clientWidth))}
             >
                 <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" aria-hidden="true">
                     <path class="grid" d={`M0,0H${WIDTH}M0,${HEIGHT / 2}H${WIDTH}M0,${HEIGHT}H${WIDTH}`} />
-                    {series.map((s, i) => (
-                        <path key={s.name} class={`c${i % COLOURS_N}`} d={pathOf(s.values, top)} />
+                    {marks.map((mark) => (
+                        <path key={mark.timeMs} class={`mark ${mark.tone}`} d={upright(mark.timeMs)} />
                     ))}
-                    {at !== null && <path class="cursor" d={`M${(WIDTH * at) / last},0V${HEIGHT}`} />}
+                    {series.map((s) => (
+                        <path key={s.name} class={`c${s.colour % COLOURS_N}`} d={pathOf(s.values, top)} />
+                    ))}
+                    {at !== null && <path class="cursor" d={`M${placeOf(at, samplesN)},0V${HEIGHT}`} />}
                 </svg>
                 <input
                     type="range"
@@ -83,20 +119,7 @@ export function Chart({ title, series, startMs, stepMs, floor, print }: Props) {
                     onInput={(e) => point(e.currentTarget.valueAsNumber)}
                 />
             </div>
-            <div class="times" aria-hidden="true">
-                {[0, 1, 2, 3, 4].map((part) => (
-                    <span key={part}>{timeAt(Math.round((last * part) / 4))}</span>
-                ))}
-            </div>
-            <p class="legend">
-                <span class="faint">{at === null ? "highest" : timeAt(at)}</span>
-                {series.map((s, i) => (
-                    <span key={s.name}>
-                        <i class={`c${i % COLOURS_N}`} />
-                        {s.name} {valueOf(s)}
-                    </span>
-                ))}
-            </p>
+            <Times startMs={startMs} spanMs={spanMs} />
         </figure>
     );
 }

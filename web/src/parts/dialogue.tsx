@@ -5,7 +5,7 @@ import { type Answer, type Params, post } from "../data/api";
 import { useChange } from "../data/change";
 import { useLive } from "../data/live";
 import type { DryRun } from "../data/types";
-import { type Operation, OPERATIONS } from "../logic/operations";
+import { firstParams, OPERATIONS, type Request } from "../logic/operations";
 import { Note } from "./basics";
 import { DryRunView } from "./dry_run";
 import { Field } from "./field";
@@ -15,21 +15,15 @@ import { Progress } from "./progress";
 /** After a key, until the dry run is asked for. */
 const TYPING_MS = 300;
 
-export interface Request {
-    command: string;
-    cluster: string;
-    server: string | null;
-}
-
 export const OpenDialogue = createContext<(request: Request) => void>(() => undefined);
 
-function paramsOf({ cluster, server }: Request, operation: Operation, options: Params): Params {
+/** Without those that are left empty. */
+function paramsOf(options: Params): Params {
     const given = Object.entries(options).map(([name, value]) => [
         name,
         typeof value === "string" ? value.trim() : value,
     ]);
-    const named = server !== null && operation.target === undefined ? { server } : {};
-    return { cluster, ...named, ...Object.fromEntries(given.filter(([, value]) => value !== "" && value !== false)) };
+    return Object.fromEntries(given.filter(([, value]) => value !== "" && value !== false));
 }
 
 /** The dry run of exactly these parameters; undefined until it has come. */
@@ -59,15 +53,19 @@ function pinned(command: string, dryRun: DryRun | undefined): Params {
 
 function Form({ request, send, close }: { request: Request; send: (params: Params) => void; close: () => void }) {
     const operation = OPERATIONS[request.command]!;
-    const { outage } = useLive();
-    const [options, setOptions] = useState<Params>(operation.target && request.server ? { to: request.server } : {});
+    const { outage, status } = useLive();
+    const cluster = status.clusters.find((c) => c.name === request.cluster);
+    const [options, setOptions] = useState<Params>(() => firstParams(request, cluster, new Date()));
     const [typed, setTyped] = useState("");
     const [round, setRound] = useState(0);
-    const params = paramsOf(request, operation, options);
-    const missing = operation.options.find((option) => option.type === "text" && !(option.name in params));
+    const params = paramsOf(options);
+    const missing = operation.options.find(
+        (o) => ["text", "backup"].includes(o.type) && !o.isOptional && !(o.name in params),
+    );
     const dryRun = useDryRun(request.command, operation.hasDryRun && !missing ? params : null, round);
-    const loses = operation.options.some((option) => option.loses && option.name in params);
-    const isReady = outage === "" && (!operation.hasDryRun || dryRun?.isOk) && (!loses || typed === request.cluster);
+    const loses = operation.loses || operation.options.some((option) => option.loses && option.name in params);
+    const isAllowed = operation.hasDryRun ? dryRun?.isOk : !missing;
+    const isReady = outage === "" && isAllowed && (!loses || typed === request.cluster);
     const waits = operation.end === "plan" || operation.end === "job" ? { wait: false } : undefined;
     const confirm = () => isReady && send({ ...pinned(request.command, dryRun?.body), ...params, ...waits });
     return (
@@ -88,7 +86,7 @@ function Form({ request, send, close }: { request: Request; send: (params: Param
             {outage !== "" && <Note tone="bad">{outage}</Note>}
             {loses && (
                 <label class="field">
-                    This can lose data. To go on, type the name of the cluster
+                    This can lose data. To continue, type the name of the cluster
                     <input value={typed} autocomplete="off" onInput={(e) => setTyped(e.currentTarget.value)} />
                 </label>
             )}
@@ -110,7 +108,7 @@ function Dialogue({ request, onClose }: { request: Request; onClose: () => void 
     const operation = OPERATIONS[request.command]!;
     const isAsking = change.phase === "none";
     if (isAsking) since.current = status.index;
-    const subject = request.server === null || operation.target ? "" : `${request.server} of `;
+    const subject = request.server === null || operation.target || operation.isOfCluster ? "" : `${request.server} of `;
     return (
         <Modal title={`${operation.label}: ${subject}${request.cluster}`} phase={isAsking} onClose={onClose}>
             {(close) =>

@@ -1,21 +1,22 @@
 // One option of a dialogue.
 import { useLive } from "../data/live";
-import type { Option } from "../logic/operations";
-import type { Request } from "./dialogue";
-
-const TIMES = [
-    ["", "1 hour"],
-    ["4h", "4 hours"],
-    ["1d", "1 day"],
-    ["7d", "7 days"],
-    ["30d", "30 days"],
-];
+import type { Cluster } from "../data/types";
+import { moment } from "../logic/format";
+import { backupsOf, type Option, type Request } from "../logic/operations";
 
 interface Props {
     option: Option;
     request: Request;
     value: string | number | boolean | undefined;
     set: (value: string | boolean) => void;
+}
+
+function choicesOf({ option, request, value }: Omit<Props, "set">, cluster: Cluster | undefined) {
+    if (option.type === "backup")
+        return backupsOf(cluster, request.server).map((b) => [b.name, `${b.name} (${moment(b.time)})`]);
+    const excluded = option.name === "to" ? cluster?.master : request.server;
+    const servers = cluster?.servers.filter((s) => s.name !== excluded || s.name === value) ?? [];
+    return [["", option.hint], ...servers.map((s) => [s.name, s.name])];
 }
 
 export function Field({ option, request, value, set }: Props) {
@@ -28,9 +29,7 @@ export function Field({ option, request, value, set }: Props) {
             </label>
         );
     }
-    const excluded = option.name === "to" ? cluster?.master : request.server;
-    const servers = cluster?.servers.filter((s) => s.name !== excluded || s.name === value) ?? [];
-    const choices = option.type === "time" ? TIMES : [["", option.hint], ...servers.map((s) => [s.name, s.name])];
+    const choices = option.choices ?? choicesOf({ option, request, value }, cluster);
     return (
         <label class="field">
             {option.label}
@@ -39,7 +38,7 @@ export function Field({ option, request, value, set }: Props) {
                     value={String(value ?? "")}
                     placeholder={`for example ${option.hint}`}
                     autocomplete="off"
-                    required
+                    required={!option.isOptional}
                     onInput={(e) => set(e.currentTarget.value)}
                 />
             ) : (

@@ -1,9 +1,10 @@
 // What would happen if the master failed now, and why.
+import { useState } from "preact/hooks";
 import { urlOf } from "../data/api";
 import { useQuery } from "../data/query";
 import type { Cluster, Explanation, Forecast } from "../data/types";
 import { count, duration, sentence } from "../logic/format";
-import { type Tone, toneOf } from "../logic/words";
+import { PLANS, type Tone, toneOf } from "../logic/words";
 import { Facts, Pending } from "./basics";
 
 export interface Outlook {
@@ -21,7 +22,7 @@ function protection(cluster: Cluster): string {
     const why =
         cluster.durability === "async"
             ? "The cluster is asynchronous"
-            : "The ackers are not proven to have every commit";
+            : "No semi-sync replica is known to have every commit";
     return loss.transactions === null
         ? `${why}, and the positions of the replicas are not known.`
         : `${why}: ${loss.server} lacks ${count(loss.transactions, "transaction")}, and may lack later ones.`;
@@ -39,11 +40,14 @@ export function outlookOf(cluster: Cluster, outage: string): Outlook {
         return { tone: "plain", headline: "NDB has no master", text: "Regent moves its channels between SQL nodes." };
     }
     if (failover === null && plan !== null) {
-        const text = `Plan ${plan.token} (${plan.kind}) is at step ${plan.step}.`;
-        return { tone: "busy", headline: "A plan runs", text };
+        return {
+            tone: "busy",
+            headline: "Regent is at work",
+            text: `${PLANS.get(plan.kind) ?? plan.kind} (plan ${plan.token}).`,
+        };
     }
     if (failover === null && toneOf(cluster.state) === "bad") {
-        return { tone: "bad", headline: "No failover begins now", text: "" };
+        return { tone: "bad", headline: "No failover begins by itself", text: "" };
     }
     if (failover === null) return { tone: "plain", headline: "Not known whether a failover is possible", text: "" };
     if (!failover.possible)
@@ -55,19 +59,30 @@ export function outlookOf(cluster: Cluster, outage: string): Outlook {
     return { tone: "good", headline: "Failover is possible now", text };
 }
 
-/** What the managers see of the master now. */
-export function Evidence({ cluster }: { cluster: string }) {
+function Diagnosis({ cluster }: { cluster: string }) {
     const query = useQuery<Explanation>(urlOf("explain", { cluster }), 2000);
     if (query.data === undefined) return <Pending query={query} />;
     const { means, evidence, change, next } = query.data;
     return (
         <Facts
             rows={[
-                ["Verdict", means],
+                ["Diagnosis", means],
                 ["Evidence", evidence.length > 0 && <pre>{evidence.join("\n")}</pre>],
-                ["It changes with", change],
-                ["Next", next],
+                ["What would change it", change],
+                ["Regent's next step", next],
             ]}
         />
+    );
+}
+
+/** What the managers see of the master now. It is read only while it is open. */
+export function Evidence({ cluster, remark }: { cluster: string; remark?: string }) {
+    const [isOpen, setOpen] = useState(false);
+    return (
+        <details onToggle={(e) => setOpen(e.currentTarget.open)}>
+            <summary>What the managers see</summary>
+            {remark && <p>{remark}</p>}
+            {isOpen && <Diagnosis cluster={cluster} />}
+        </details>
     );
 }

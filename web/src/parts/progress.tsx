@@ -4,21 +4,20 @@ import { urlOf } from "../data/api";
 import type { Change } from "../data/change";
 import { useLive } from "../data/live";
 import { useQuery } from "../data/query";
-import type { Job, Plan } from "../data/types";
-import { duration, sentence, size } from "../logic/format";
-import { OPERATIONS } from "../logic/operations";
-import { JOB_STEPS } from "../logic/words";
+import type { Job, Plan, Verification } from "../data/types";
+import { capitalised, duration, sentence, size } from "../logic/format";
+import { OPERATIONS, type Request } from "../logic/operations";
+import { JOB_STEPS, JOBS, toneOf } from "../logic/words";
 import { Note } from "./basics";
-import type { Request } from "./dialogue";
 import { Timeline } from "./timeline";
 
 const WORKING = <Note tone="busy">The managers are at work…</Note>;
 
-export function JobProgress({ job }: { job: Job }) {
+export function JobProgress({ job, afterwards }: { job: Job; afterwards?: string }) {
     if (job.state === "finished")
         return (
             <Note tone="good">
-                <strong>Done.</strong> {sentence(job.text)}
+                <strong>Done.</strong> {sentence(job.text)} {afterwards}
             </Note>
         );
     if (job.state !== "running") {
@@ -29,7 +28,7 @@ export function JobProgress({ job }: { job: Job }) {
             </Note>
         );
     }
-    const doing = JOB_STEPS.get(job.step) ?? `The agent works: ${job.kind}`;
+    const doing = JOB_STEPS.get(job.step) ?? capitalised(JOBS.get(job.kind) ?? job.kind);
     const isCounted = job.step === "copy" && job.total_bytes > 0;
     return (
         <Note tone="busy">
@@ -67,6 +66,15 @@ function PlanEnd({ token, command }: { token: number; command: string }) {
     );
 }
 
+function VerificationEnd({ token, last }: { token: number; last?: Verification | null }) {
+    if (!last || last.id < token || last.state === "running") return WORKING;
+    return (
+        <Note tone={toneOf(last.state)}>
+            <strong>{last.state === "failed" ? "Failed." : "Done."}</strong> {sentence(last.text)}
+        </Note>
+    );
+}
+
 function Outcome({ request, change }: { request: Request; change: Change }) {
     const cluster = useLive().status.clusters.find((c) => c.name === request.cluster);
     const server = cluster?.servers.find((s) => s.name === request.server);
@@ -86,14 +94,23 @@ function Outcome({ request, change }: { request: Request; change: Change }) {
             </Note>
         );
     }
-    const { end } = OPERATIONS[request.command]!;
+    const { end, afterwards } = OPERATIONS[request.command]!;
     if (end === "plan") return <PlanEnd token={body.token!} command={request.command} />;
-    if (server?.job?.kind === "rebuild" && server.job.id >= body.token!) job.current = server.job;
-    if (end === "job") return job.current ? <JobProgress job={job.current} /> : WORKING;
+    if (end === "verification") return <VerificationEnd token={body.token!} last={cluster?.verification} />;
+    if (end === "ring") return <Note tone="plain">It has begun. The channels on the page show how far it is.</Note>;
+    if (end === "removal" && server !== undefined) return WORKING;
+    // The leader may have chosen the server of a backup. A rebuild that is retried has a later id.
+    const jobs = cluster?.servers.flatMap((s) => s.job ?? []) ?? [];
+    const isOwn = (j: Job) =>
+        request.command === "backup take"
+            ? j.id === body.token
+            : j === server?.job && j.kind === "rebuild" && j.id >= body.token!;
+    job.current = jobs.find(isOwn) ?? job.current;
+    if (end === "job") return job.current ? <JobProgress job={job.current} afterwards={afterwards} /> : WORKING;
     if (end === "return" && server?.maintenance) return <Note tone="busy">{sentence(server.maintenance.text)}</Note>;
     return (
         <Note tone="good">
-            <strong>Done.</strong>
+            <strong>Done.</strong> {afterwards}
         </Note>
     );
 }

@@ -11,6 +11,7 @@ import {
     type Values,
 } from "../logic/answers";
 import { sentence } from "../logic/format";
+import { roleName } from "../logic/words";
 import { Panel } from "./basics";
 
 export interface Mistake {
@@ -39,10 +40,12 @@ interface AskProps {
 function Ask({ question, place, values, mistake, set }: AskProps) {
     const hint = hintOf(question, values);
     const isWrong = mistake?.place === place;
+    // The manager names only the first mistake, but empty fields can all be shown with it.
+    const isMissing = mistake !== undefined && !isWrong && !values[question.key]?.trim();
     const shared = {
         id: place,
         value: values[question.key] ?? "",
-        "aria-invalid": isWrong,
+        "aria-invalid": isWrong || isMissing,
         "aria-describedby": isWrong ? "mistake" : hint && `${place}.hint`,
         onInput: (e: Event) => set({ ...values, [question.key]: (e.currentTarget as HTMLInputElement).value }),
     };
@@ -52,7 +55,9 @@ function Ask({ question, place, values, mistake, set }: AskProps) {
             {question.choices ? (
                 <select {...shared}>
                     {question.choices.map((choice) => (
-                        <option key={choice}>{choice}</option>
+                        <option key={choice} value={choice}>
+                            {roleName(choice)}
+                        </option>
                     ))}
                 </select>
             ) : (
@@ -63,6 +68,7 @@ function Ask({ question, place, values, mistake, set }: AskProps) {
                     {hint}
                 </small>
             )}
+            {isMissing && <small class="missing">This is needed, too.</small>}
             <MistakeAt place={place} mistake={mistake} />
         </div>
     );
@@ -116,8 +122,8 @@ function Hosts({ hosts, mistake, set }: { hosts: Values[]; mistake?: Mistake; se
     return (
         <Panel title="Hosts">
             <p class="faint">
-                An address is an IP address or a name in DNS. The backup takes over first. A host of the role manager
-                has no database. A failover is quickest when no manager is lost with the master.
+                An address is an IP address or a name in DNS. The backup master takes over first. A host of the role
+                manager has no database. A failover is quickest when no manager is lost with the master.
             </p>
             {hosts.map((host, i) => (
                 <HostRow key={i} i={i} host={host} mistake={mistake} set={(row) => setRow(i, row)} />

@@ -6,6 +6,7 @@ import { duration, linkTo } from "../logic/format";
 import { Circle, NODE_RADIUS, type Ring, ringsOf } from "../logic/rings";
 import { toneOf } from "../logic/words";
 import { Note, Panel, State, Table } from "./basics";
+import { StepButton } from "./problems";
 
 const TONES = ["good", "warn", "bad", "busy", "plain"];
 
@@ -109,6 +110,13 @@ export function Rings({ only }: { only?: string }) {
                             .map((c) => (
                                 <Note key={c.name} tone={toneOf(c.state)}>
                                     <strong>{c.name}:</strong> {c.problem}
+                                    {c.state === "lost" && (
+                                        <div class="buttons">
+                                            <StepButton
+                                                request={{ command: "channel return", cluster: c.name, server: null }}
+                                            />
+                                        </div>
+                                    )}
                                 </Note>
                             ))}
                         <div class="beside">

@@ -1,17 +1,9 @@
 // Events one below the other, each with its meaning and its evidence.
 import type { LogEvent } from "../data/types";
+import { actorOf, toneOfEvent } from "../logic/events";
 import { clock, duration } from "../logic/format";
-import { endsOpen, isLoss, movesMaster, planOf } from "../logic/incidents";
+import { movesMaster, planOf } from "../logic/incidents";
 import { headlineOf, plainText } from "../logic/story";
-import type { Tone } from "../logic/words";
-
-function toneOfEvent(event: LogEvent): Tone {
-    if (/\.(failed|lost|veto|refused)$/.test(event.kind) || isLoss(event)) return "bad";
-    if (/\.(quarantined|degraded|unproven|aborted|raised|lowered|set)$/.test(event.kind)) return "warn";
-    if (/\.(done|finished|cleared|proven|returned|resolved|back)$/.test(event.kind)) return "good";
-    if (endsOpen(event)) return "good";
-    return event.kind.endsWith(".begin") ? "busy" : "plain";
-}
 
 function Entry({ event, before, startMs }: { event: LogEvent; before?: LogEvent; startMs: number }) {
     const headline = headlineOf(event, before);
@@ -25,6 +17,7 @@ function Entry({ event, before, startMs }: { event: LogEvent; before?: LogEvent;
             <div>
                 {headline !== "" && <strong>{headline}</strong>}
                 {text !== "" && <p class={headline !== "" ? "faint" : ""}>{text}</p>}
+                {event.by && event.by !== before?.by && <p class="faint">By {actorOf(event)}</p>}
                 {event.evidence !== "" && (
                     <details open={movesMaster(event)}>
                         <summary>Evidence</summary>
@@ -53,11 +46,13 @@ export function Timeline({ events, faultMs }: { events: LogEvent[]; faultMs?: nu
                     </div>
                 </li>
             )}
-            {events.map((event, i) => {
-                const before = lastOfPlan.get(planOf(event)?.token);
-                lastOfPlan.set(planOf(event)?.token, event);
-                return <Entry key={i} event={event} before={before} startMs={startMs} />;
-            })}
+            {events
+                .filter((event) => event.kind !== "hook.done")
+                .map((event, i) => {
+                    const before = lastOfPlan.get(planOf(event)?.token);
+                    lastOfPlan.set(planOf(event)?.token, event);
+                    return <Entry key={i} event={event} before={before} startMs={startMs} />;
+                })}
         </ol>
     );
 }

@@ -1,7 +1,7 @@
 // The servers of a cluster as a tree: each below the one from which it replicates.
 import type { Cluster, Server } from "../data/types";
-import { duration, linkTo, shortName } from "../logic/format";
-import { toneOf } from "../logic/words";
+import { duration, linkTo, shortName, shortVersion } from "../logic/format";
+import { JOBS, roleName, toneOf } from "../logic/words";
 import { Badge, State } from "./basics";
 
 interface Branch {
@@ -23,39 +23,36 @@ function branchesOf(cluster: Cluster): Branch[] {
 }
 
 function replication(server: Server, cluster: Cluster): string {
-    if (server.read_only === null) return "cannot be read";
-    if (cluster.flavour === "ndb") return server.read_only ? "read-only" : "takes writes";
-    if (server.name === cluster.master) {
-        return `${server.read_only ? "read-only" : "takes writes"} · semi-sync ${server.semi_sync ? "on" : "off"}`;
-    }
+    if (server.read_only === null) return "does not answer";
+    const access = server.read_only ? "read-only" : "writable";
+    if (cluster.flavour === "ndb") return access;
+    if (server.name === cluster.master) return `${access} · semi-sync ${server.semi_sync ? "on" : "off"}`;
     const lag = server.lag_ms === null ? "lag unknown" : `lag ${duration(server.lag_ms)}`;
-    if (server.delay_s) return `${lag} · delayed by ${duration(server.delay_s * 1000)}`;
-    return `${lag} · ${server.semi_sync ? "semi-sync" : "asynchronous"}`;
+    return `${access} · ${lag}${server.delay_s ? ` · delayed by ${duration(server.delay_s * 1000)}` : ""}`;
 }
 
-function Node({ server, cluster, chosen }: { server: Server; cluster: Cluster; chosen: string }) {
+function Node({ server, cluster }: { server: Server; cluster: Cluster }) {
     return (
-        <a
-            class={`node ${toneOf(server.health)}`}
-            href={linkTo("clusters", cluster.name, server.name)}
-            aria-current={server.name === chosen ? "true" : undefined}
-        >
+        <a class={`node ${toneOf(server.health)}`} href={linkTo("clusters", cluster.name, server.name)}>
             <span class="line">
                 <strong title={server.name}>{shortName(server.name, cluster.servers)}</strong>{" "}
-                <span class={`role ${server.role}`}>{server.role}</span> <State state={server.health} />
+                <span class={`role ${server.role}`}>{roleName(server.role)}</span> <State state={server.health} />
             </span>
-            <span class="faint">{server.address}</span>
+            <span class="faint">
+                {server.address}
+                {server.version && ` · ${shortVersion(server.version)}`}
+            </span>
             <span>{replication(server, cluster)}</span>
-            {server.acker && (
+            {server.acker && server.health !== "waiting" && (
                 <span>
                     <Badge tone={server.semi_sync ? "busy" : "warn"}>
-                        {server.semi_sync ? "acknowledges commits" : "acker, not attached"}
+                        {server.semi_sync ? "acknowledges commits" : "does not acknowledge now"}
                     </Badge>
                 </span>
             )}
             {server.job?.state === "running" && (
                 <span>
-                    <Badge tone="busy">{server.job.kind} runs</Badge>
+                    <Badge tone="busy">{JOBS.get(server.job.kind) ?? server.job.kind}</Badge>
                 </span>
             )}
         </a>
@@ -63,18 +60,19 @@ function Node({ server, cluster, chosen }: { server: Server; cluster: Cluster; c
 }
 
 function linkClass(server: Server): string {
+    if (server.health === "waiting") return "idle";
     if (server.receiver !== "running" || server.applier !== "running") return "broken";
     return server.acker ? "acker" : "";
 }
 
-function Limb({ branch, ...rest }: { branch: Branch; cluster: Cluster; chosen: string }) {
+function Limb({ branch, cluster }: { branch: Branch; cluster: Cluster }) {
     return (
         <li class={linkClass(branch.server)}>
-            <Node server={branch.server} {...rest} />
+            <Node server={branch.server} cluster={cluster} />
             {branch.followers.length > 0 && (
                 <ul aria-label={`Replicas of ${branch.server.name}`}>
                     {branch.followers.map((follower) => (
-                        <Limb key={follower.server.name} branch={follower} {...rest} />
+                        <Limb key={follower.server.name} branch={follower} cluster={cluster} />
                     ))}
                 </ul>
             )}
@@ -82,7 +80,7 @@ function Limb({ branch, ...rest }: { branch: Branch; cluster: Cluster; chosen: s
     );
 }
 
-export function Tree({ cluster, chosen }: { cluster: Cluster; chosen: string }) {
+export function Tree({ cluster }: { cluster: Cluster }) {
     const branches = branchesOf(cluster);
     const attached = cluster.flavour === "ndb" ? [] : branches.filter((b) => b.server.name === cluster.master);
     const apart = branches.filter((b) => !attached.includes(b));
@@ -90,7 +88,7 @@ export function Tree({ cluster, chosen }: { cluster: Cluster; chosen: string }) 
         some.length > 0 && (
             <ul class={`tree ${shape}`}>
                 {some.map((branch) => (
-                    <Limb key={branch.server.name} branch={branch} cluster={cluster} chosen={chosen} />
+                    <Limb key={branch.server.name} branch={branch} cluster={cluster} />
                 ))}
             </ul>
         );

@@ -2,10 +2,10 @@
 import { useLive } from "../data/live";
 import type { Action, Host } from "../data/types";
 import { linkTo, shortVersion } from "../logic/format";
-import { ActionButton, useActions } from "../parts/actions";
-import { Heading, Moment, Panel, Pending, State, Table } from "../parts/basics";
-import { JobProgress } from "../parts/progress";
-import { AgentState, Disk, useHosts } from "./hosts";
+import { ActionButton, useActions } from "./actions";
+import { AddHost } from "./add_host";
+import { Moment, Panel, Pending, State, Table } from "./basics";
+import { JobProgress } from "./progress";
 
 function AddButton({ host }: { host: Host }) {
     const query = useActions(host.cluster);
@@ -16,10 +16,8 @@ function AddButton({ host }: { host: Host }) {
     return <ActionButton cluster={host.cluster} action={action} />;
 }
 
-function Spares() {
-    const query = useHosts();
-    if (query.data === undefined) return <Pending query={query} />;
-    const rows = query.data.servers
+function Spares({ hosts }: { hosts: Host[] }) {
+    const rows = hosts
         .filter((host) => !host.declared)
         .map((host) => ({
             key: `${host.cluster}/${host.server}`,
@@ -28,13 +26,11 @@ function Spares() {
                     <strong>{host.server}</strong> for {host.cluster}
                     <div class="faint">server version {shortVersion(host.agent?.mysqld_version ?? "")}</div>
                 </>,
-                <AgentState agent={host.agent} />,
-                host.agent && <Disk agent={host.agent} />,
                 <AddButton host={host} />,
             ],
         }));
     if (rows.length === 0) return <p class="faint">No host waits. One appears here as soon as its agent runs.</p>;
-    return <Table columns={["Host", "Agent", "Disk", "Action"]} rows={rows} />;
+    return <Table columns={["Host", "Action"]} rows={rows} />;
 }
 
 function Copies() {
@@ -57,38 +53,26 @@ function Copies() {
                   ],
         ),
     );
-    if (rows.length === 0) return <p class="faint">No server is being added or rebuilt.</p>;
-    return <Table columns={["Server", "State", "Since", "Progress"]} rows={rows} />;
+    if (rows.length === 0) return null;
+    return (
+        <Panel title="Provisioning">
+            <Table columns={["Server", "State", "Since", "Progress"]} rows={rows} />
+        </Panel>
+    );
 }
 
-export function ScalePage() {
+export function Scale({ hosts }: { hosts: Host[] }) {
     return (
         <>
-            <Heading title="Scale">A new host gets a copy of the data from a replica, and joins its cluster.</Heading>
-            <Panel title="Hosts that can be added">
-                <Spares />
+            <Panel title="Scale: add a replica">
+                <h3>
+                    1. Install its host, here or <a href={linkTo("manual", "operate", "agent", "set-it-up")}>by hand</a>
+                </h3>
+                <AddHost />
+                <h3>2. Give it a copy of the data</h3>
+                <Spares hosts={hosts} />
             </Panel>
-            <Panel title="Provisioning">
-                <Copies />
-            </Panel>
-            <Panel title="Prepare a host">
-                <p>
-                    <a href={linkTo("hosts")}>Host Management</a> and <code>regent host add</code> do it over SSH. By
-                    hand:
-                </p>
-                <ol class="steps">
-                    <li>Install the packages of the database server and of Regent there.</li>
-                    <li>
-                        Make its certificate where the CA is: <code>regent pki issue agent NAME</code>.
-                    </li>
-                    <li>
-                        Name cluster, server and managers in its <code>/etc/regent/agent.yaml</code>.
-                    </li>
-                    <li>
-                        Start the agent: <code>systemctl enable --now regent-agent</code>.
-                    </li>
-                </ol>
-            </Panel>
+            <Copies />
         </>
     );
 }
