@@ -291,7 +291,8 @@ int task_swap(struct task *task, struct err *e)
 int task_clean(struct task *task, struct err *e)
 {
     const struct site *site = task->site;
-    bool keeps = (task->order->flags & JOB_KEEPS_OLD) != 0 && gauges_has_data(OLD(task));
+    bool has_old = gauges_has_data(OLD(task));
+    bool keeps = (task->order->flags & JOB_KEEPS_OLD) != 0 && has_old;
     int rv = keeps ? 0 : remove_old(task, e);
     if (rv == 0) rv = tree_remove(PATH("%s/manifest", site->work), e);
     if (rv == 0) rv = tree_remove(MOVED(task), e);
@@ -300,6 +301,7 @@ int task_clean(struct task *task, struct err *e)
     if (keeps)
         task_say(task, "its old data may have transactions of its own, or the copy was not compared in full: it stays "
                        "in %s until you delete it", OLD(task));
-    else task_say(task, "it replicates, and its old data is deleted");
+    else if (has_old) task_say(task, "it replicates, and its old data is deleted");
+    else task_say(task, "it replicates");
     return rv;
 }

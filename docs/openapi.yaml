@@ -384,6 +384,7 @@ components:
         text: {type: string}
         evidence: {type: string}
         by: {type: string, nullable: true}
+        severity: {type: string}
         summary: {type: string}
         codes: {type: array, items: {type: string}}
         fields: {type: object}
@@ -460,6 +461,10 @@ components:
         warning: {type: string}
         codes: {type: array, items: {type: string}}
         fields: {type: object}
+        cause: {type: string}
+        server: {type: string, nullable: true}
+        by: {type: string, nullable: true}
+        data_loss: {type: string, nullable: true}
     position:
       type: object
       required: [server, received, executed]
@@ -474,6 +479,7 @@ components:
         step: {type: string}
         at: {type: string, nullable: true}
         took_ms: {type: integer, nullable: true}
+        text: {type: string}
     salvages:
       type: object
       required: [salvages]
@@ -736,7 +742,7 @@ paths:
     get:
       operationId: events
       x-role: viewer
-      summary: "show what happened, with the evidence"
+      summary: "show what happened, and who acted"
       parameters:
         - name: cluster
           in: query

@@ -66,7 +66,7 @@ static enum fsm_code check_unused(struct fsm_apply *a, const struct fsm_cluster 
     const char *name = cluster->servers[server].name;
 
     if (server == cluster->master) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "%s is the master of %s: fail over first", name, cluster->name);
+        return FSM_REFUSE(a, FSM_UNSAFE, "%s is the master of %s: run regent switchover first", name, cluster->name);
     }
     if (!plan_uses(fsm_apply_running(a->state, cluster), server)) return FSM_OK;
     return FSM_REFUSE(a, FSM_BUSY, "plan %llu uses %s: wait until it ends", (unsigned long long)cluster->plan, name);

@@ -92,7 +92,7 @@ static enum fsm_code check_servers(struct fsm_apply *a, const struct fsm_cluster
     }
     if (sql_n + spec->nodes.n > 0) return FSM_REFUSE(a, FSM_INVALID, "only NDB has nodes, and it has no roles");
     if (masters != 1) return FSM_REFUSE(a, FSM_INVALID, "a cluster declares one master, not %u", masters);
-    if (backups > 1) return FSM_REFUSE(a, FSM_INVALID, "a cluster declares at most one backup, not %u", backups);
+    if (backups > 1) return FSM_REFUSE(a, FSM_INVALID, "a cluster declares at most one backup master, not %u", backups);
     return FSM_OK;
 }
 
@@ -209,7 +209,7 @@ static enum fsm_code check_change(struct fsm_apply *a, const struct fsm_cluster 
                               s->name, cluster->name);
         }
         if (s->state == SERVER_MEMBER && !text_equal(s->address, spec->servers[at].address)) {
-            return FSM_REFUSE(a, FSM_INVALID, "%s is a member, and keeps its address: regent server move changes it",
+            return FSM_REFUSE(a, FSM_INVALID, "%s is managed, and keeps its address: regent server move changes it",
                               s->name);
         }
     }

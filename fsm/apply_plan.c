@@ -15,7 +15,7 @@ static enum fsm_code check_kind(struct fsm_apply *a, const struct fsm_cluster *c
     bool needs_master = needs_reign || kind->precondition == FSM_NEEDS_MASTER;
 
     if (kind->precondition != FSM_NEEDS_NOTHING && !fsm_cluster_is_managed(cluster)) {
-        return FSM_REFUSE(a, FSM_INVALID, "cluster %s is not enrolled yet", cluster->name);
+        return FSM_REFUSE(a, FSM_INVALID, "cluster %s is not registered yet", cluster->name);
     }
     if ((needs_master && c->to != cluster->master) || (needs_reign && fsm_reign_current(cluster) == NULL)) {
         return FSM_REFUSE(a, FSM_INVALID, "%s: %s is not the master of %s", fsm_plan_kind_name(c->kind),
@@ -33,11 +33,12 @@ static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *
         return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s", (unsigned long long)cluster->plan, cluster->name);
     }
     if (c->epoch != cluster->epoch) {
-        return FSM_REFUSE(a, FSM_STALE, "%s is at epoch %llu now, not %llu: look again", cluster->name,
-                          (unsigned long long)cluster->epoch, (unsigned long long)c->epoch);
+        return FSM_REFUSE(a, FSM_STALE, "%s is at epoch %llu now, not %llu: check regent status, then try again",
+                          cluster->name, (unsigned long long)cluster->epoch, (unsigned long long)c->epoch);
     }
     if (c->removals != cluster->removals) {
-        return FSM_REFUSE(a, FSM_STALE, "a server of %s was removed just now: look again", cluster->name);
+        return FSM_REFUSE(a, FSM_STALE, "a server of %s was removed just now: check regent status, then try again",
+                          cluster->name);
     }
     if (fsm_brake_check(a, cluster) != FSM_OK || fsm_ring_check(a, cluster) != FSM_OK) return FSM_UNSAFE;
     kind = fsm_kind_find(c->kind);
@@ -189,7 +190,7 @@ static enum fsm_code check_step(const struct fsm_step_context *s, const struct f
     return code == FSM_OK && row->check != NULL ? row->check(s) : code;
 }
 
-/* Servers that the step leaves behind. Their reason tells an operator what to do. */
+/* Servers that the step leaves behind. */
 static void enact_set_aside(const struct fsm_step_context *s)
 {
     char buffer[FSM_TEXT_SIZE];
@@ -277,8 +278,8 @@ static enum fsm_code check_end(struct fsm_apply *a, const struct fsm_plan *plan)
         return FSM_REFUSE(a, FSM_INVALID, "a plan ends as failed or aborted");
     }
     if (c->state == PLAN_STATE_ABORTED && kind->must_go_on != NULL && kind->must_go_on(plan)) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "plan %llu is at step %s: its new master may be open, it must continue",
-                          (unsigned long long)plan->token, fsm_step_name(plan->step));
+        return FSM_REFUSE(a, FSM_UNSAFE, "plan %llu cannot be aborted now: its new master may take writes, it must "
+                          "continue", (unsigned long long)plan->token);
     }
     return FSM_OK;
 }

@@ -67,7 +67,7 @@ static enum fsm_code add(const struct change *x)
 static enum fsm_code take_rebuilt(const struct change *x)
 {
     if (x->server == x->cluster->master) {
-        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is the master: fail over first", x->s->name);
+        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is the master: run regent switchover first", x->s->name);
     }
     if (fsm_job_check_release(x->a, x->s) != FSM_OK) return FSM_UNSAFE;
     for (uint8_t i = 0; i < x->cluster->servers_n; i++) {
@@ -102,8 +102,8 @@ static enum fsm_code enrol(const struct change *x)
     }
     if (x->c->server_id != 0) return take_rebuilt(x);
     if (x->s->state == SERVER_MEMBER) return FSM_OK;
-    return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is quarantined, and still has its table regent.fence: rebuild it, or vouch "
-                      "for its data with regent server trust", x->s->name);
+    return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is quarantined, and was not rebuilt (it has its table regent.fence): "
+                                        "rebuild it (last resort: regent server trust)", x->s->name);
 }
 
 static enum fsm_code give_name(const struct change *x)
@@ -158,10 +158,13 @@ const char *fsm_removal_problem(const struct fsm_cluster *cluster, uint8_t serve
 
         if (r->epoch == cluster->epoch || (r->master != server && !fsm_set_has(r->ackers, server))) continue;
         if (r->is_prepared && r->master != server && (leaving & FSM_LEAVE_GONE) != 0) continue;
-        if (r->is_prepared) return "a switchover has lost its next acker: bring that back, or remove it with --gone";
+        if (r->is_prepared)
+            return "a switchover has lost its next semi-sync replica: bring that back (if it will never run again: "
+                   "--gone)";
         if (!r->loss_accepted) return "it has a part in a failover that did not finish: regent failover ends that";
         if ((leaving & FSM_LEAVE_GONE) != 0) continue;
-        return "it may still answer or acknowledge for a reign that was given up: stop it for good, then use --gone";
+        return "it may still answer or acknowledge for an old master that was not fenced: stop it for good, then use "
+               "--gone";
     }
     return NULL;
 }
@@ -237,8 +240,8 @@ enum fsm_code fsm_apply_server_change(struct fsm_apply *a)
     if (x.cluster == NULL) return FSM_NOT_FOUND;
     if (x.cluster->plan != 0) return fsm_refuse_busy(a, x.cluster);
     if (x.cluster->epoch == 0 && !(x.cluster->flavour == FLAVOUR_NDB && c->act == SERVER_ACT_MOVE)) {
-        return FSM_REFUSE(a, FSM_INVALID, "%s is not enrolled yet: correct its file, then regent cluster remove and "
-                          "regent cluster add", c->cluster);
+        return FSM_REFUSE(a, FSM_INVALID, "%s is not registered yet: correct its file, then regent cluster remove and "
+                                          "regent cluster add", c->cluster);
     }
     x.server = fsm_server_find(x.cluster, c->server);
     if (x.server == FSM_SERVER_NONE) {

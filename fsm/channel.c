@@ -67,7 +67,7 @@ static enum fsm_code check_end(const struct fsm_state *state, const char *name, 
                       "see docs/reference/limits.md", FSM_RING_PLACES, name);
     }
     if (fsm_cluster_is_managed(cluster)) return FSM_OK;
-    return REFUSE(why, FSM_INVALID, "%s is not enrolled yet: see regent status", name);
+    return REFUSE(why, FSM_INVALID, "%s is not registered yet: see regent status", name);
 }
 
 static enum fsm_code check_servers(const struct fsm_cluster *from, const struct fsm_cluster *to,

@@ -93,7 +93,7 @@ static enum fsm_code ask(struct fsm_apply *a, struct fsm_cluster *cluster, const
         return FSM_REFUSE(a, FSM_STALE, "the declaration of %s has changed", cluster->name);
     }
     if ((confirmers & ~fsm_set_all(cluster)) != 0 || fsm_set_has(confirmers, cluster->master)) {
-        return FSM_REFUSE(a, FSM_INVALID, "a confirmer of the lease is no follower");
+        return FSM_REFUSE(a, FSM_INVALID, "a confirmer of the lease is no replica");
     }
     cluster->lease.phase = LEASE_ASKED;
     cluster->lease.epoch = cluster->epoch;
@@ -121,7 +121,7 @@ enum fsm_code fsm_apply_lease(struct fsm_apply *a)
         FSM_RECORD(a, cluster, lease_ended, fsm_server_name(cluster, cluster->master));
         return FSM_OK;
     }
-    if (plan != NULL && fsm_kind_of(plan)->moves_mode) return FSM_REFUSE(a, FSM_BUSY, "a plan opens or closes servers");
+    if (plan != NULL && fsm_kind_of(plan)->moves_mode) return FSM_REFUSE(a, FSM_BUSY, "a plan is changing read_only");
     if (c->act == LEASE_ACT_ASK) return ask(a, cluster, c);
     if (c->act == LEASE_ACT_HOLD && phase == LEASE_ASKED) {
         cluster->lease.phase = LEASE_HELD;

@@ -138,7 +138,7 @@ const char *fsm_filters_problem(const char *declared, enum fsm_flavour flavour, 
     }
     if (is_chained && fsm_filters_leave_gaps(declared, flavour)) {
         return "binlog_ settings, or replicas_from: master: with MariaDB's replicate_ filters the replicas of a backup "
-               "do not reach the master's position";
+               "master do not reach the master's position";
     }
     if (!fsm_filters_leave_out(declared, "regent", "reign")) return NULL;
     return "filters that let the schema regent through, where each failover writes a row: add it to a do list, or take "

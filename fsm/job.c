@@ -32,7 +32,7 @@ const char *fsm_job_problem(const struct fsm_cluster *cluster, uint8_t server, e
     const struct fsm_server *s = &cluster->servers[server];
     bool is_acker = fsm_set_has(fsm_reign_awaited(cluster, fsm_reign_current(cluster)), server);
 
-    if (cluster->epoch == 0) return "its cluster is not enrolled yet";
+    if (cluster->epoch == 0) return "its cluster is not registered yet";
     if (kind == JOB_START) return NULL;
     if (kind == JOB_STOP || kind == JOB_PAUSE) {
         bool is_left = s->maintenance || s->window.is_in_place || fsm_window_runs(&cluster->window);
@@ -40,10 +40,17 @@ const char *fsm_job_problem(const struct fsm_cluster *cluster, uint8_t server, e
     }
     if (s->maintenance) return "it is in maintenance: end that first";
     if (kind == JOB_REBUILD) return server == cluster->master ? "it is the master: regent switchover first" : NULL;
-    if (s->state != SERVER_MEMBER) return "it is no member, so its data may differ";
+    if (s->state != SERVER_MEMBER) return "it is not in service, so its data may differ";
     if (kind == JOB_DONATE) return fsm_is_last_acker(cluster, server) ? "commits wait for its acknowledgement" : NULL;
-    return server == cluster->master || is_acker ? "it is the master or an acker, and a backup would delay commits"
-                                                 : NULL;
+    if (server != cluster->master && !is_acker) return NULL;
+    return "it is the master or a semi-sync replica, and a backup would delay commits";
+}
+
+static void say_origin(const struct change *x)
+{
+    if ((x->job->flags & JOB_IS_RETRY) != 0) FSM_SAY(x->a, job_retried);
+    else if ((x->job->flags & JOB_BY_OPERATOR) != 0) FSM_SAY(x->a, job_ordered);
+    if (x->job->kind == JOB_REBUILD && x->cluster->servers[x->server].state == SERVER_NEW) FSM_SAY(x->a, new_server);
 }
 
 static enum fsm_code record(const struct change *x, enum phrase what)
@@ -54,8 +61,7 @@ static enum fsm_code record(const struct change *x, enum phrase what)
     if (x->job->kind == JOB_DONATE) return FSM_OK; /* The events of the rebuild name it. */
     const char *step = what == PHRASE_job_step ? fsm_job_step_name(x->job->step) : NULL;
     fsm_record(x->a, x->cluster, &(struct phrase_use){what, {fsm_job_kind_name(x->job->kind), x->c->server, step}});
-    bool is_order = (x->job->flags & (JOB_BY_OPERATOR | JOB_IS_RETRY)) == JOB_BY_OPERATOR;
-    if (what == PHRASE_job_begins && is_order) FSM_SAY(x->a, job_ordered);
+    if (what == PHRASE_job_begins) say_origin(x);
     fsm_say_why(x->a, x->c->text);
     return FSM_OK;
 }
@@ -78,7 +84,7 @@ static enum fsm_code check_aside(const struct change *x)
     bool is_aside = x->cluster->servers[x->server].state != SERVER_MEMBER && x->server != x->cluster->master;
 
     if (!is_aside && !MUTANT(swaps_member)) {
-        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is a member, so its data stays", x->c->server);
+        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is in service, so its data stays", x->c->server);
     }
     return x->cluster->plan == 0 ? FSM_OK : FSM_REFUSE(x->a, FSM_BUSY, "a plan runs on %s", x->cluster->name);
 }
@@ -178,10 +184,10 @@ static enum fsm_code advance(const struct change *x)
     enum fsm_code code = next == JOB_STEP_DISCARD || next == JOB_STEP_SWAP ? check_aside(x) : FSM_OK;
     if (code != FSM_OK) return code;
     if (next == JOB_STEP_FOLLOW && x->cluster->servers[x->server].state == SERVER_MEMBER && !MUTANT(swaps_member)) {
-        return FSM_REFUSE(x->a, FSM_STALE, "%s is a member: only plans change its channel", x->c->server);
+        return FSM_REFUSE(x->a, FSM_STALE, "%s is in service: only plans change its channel", x->c->server);
     }
     if (next == JOB_STEP_CLEAN && x->cluster->servers[x->server].state != SERVER_MEMBER && !MUTANT(cleans_early)) {
-        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is no member yet, so its old data stays", x->c->server);
+        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is not in service yet, so its old data stays", x->c->server);
     }
     if (next == JOB_STEP_SWAP) x->job->rebuilt = x->a->command->time;
     if (x->job->step == JOB_STEP_SWAP) take_new_data(x);

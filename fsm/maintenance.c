@@ -108,7 +108,8 @@ const char *fsm_maintenance_problem(const struct fsm_cluster *cluster, uint8_t s
         if (r->epoch == cluster->epoch || (r->master != server && !fsm_set_has(r->ackers, server))) continue;
         if (r->is_prepared) return "it has a part in a switchover that is not undone yet: see regent status";
         if (!r->loss_accepted) return unfinished;
-        return "it may still answer or acknowledge for a reign that was given up, so Regent must stay free to stop it";
+        return "it may still answer or acknowledge for an old master that was not fenced, so Regent must stay free to "
+               "stop it";
     }
     return NULL;
 }
@@ -117,7 +118,7 @@ static enum fsm_code check_ready(const struct change *x)
 {
     const char *problem = fsm_maintenance_problem(x->cluster, x->server);
 
-    if (x->cluster->epoch == 0) return FSM_REFUSE(x->a, FSM_INVALID, "%s is not enrolled yet", x->cluster->name);
+    if (x->cluster->epoch == 0) return FSM_REFUSE(x->a, FSM_INVALID, "%s is not registered yet", x->cluster->name);
     if (x->cluster->plan != 0) return fsm_refuse_busy(x->a, x->cluster);
     return problem == NULL ? FSM_OK : FSM_REFUSE(x->a, FSM_UNSAFE, "%s: %s", name_of(x), problem);
 }
@@ -162,7 +163,7 @@ static enum fsm_code grant(const struct change *x)
     MUST(reign != NULL);
     bool is_listed = fsm_set_has(reign->ackers, x->server) && !MUTANT(maintenance_at_once);
     if (x->server == cluster->master || (is_listed && cluster->durability != DURABILITY_ASYNC)) {
-        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is still the master or an acker", name_of(x));
+        return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is still the master or a semi-sync replica", name_of(x));
     }
     if (is_listed) fsm_reign_lose_acker(reign, x->server); /* An async reign of version 1 lists its backup. */
     if (x->server == cluster->backup) cluster->backup = FSM_SERVER_NONE;

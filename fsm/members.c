@@ -17,7 +17,7 @@ static enum fsm_code change_row(struct fsm_apply *a, const struct fsm_cmd_member
     const struct fsm_member *m = fsm_member_find(a->state, c->id);
 
     if (m != NULL) return change(a, c, &a->state->members[m - a->state->members]);
-    return FSM_REFUSE(a, FSM_NOT_FOUND, "the group has no member with the id %llu", (unsigned long long)c->id);
+    return FSM_REFUSE(a, FSM_NOT_FOUND, "the group has no manager with the id %llu", (unsigned long long)c->id);
 }
 
 static void drop_row(struct fsm_state *state, const struct fsm_member *row)
@@ -69,7 +69,7 @@ static enum fsm_code check_free(struct fsm_apply *a, uint64_t id, const char *ad
         const struct fsm_member *m = &a->state->members[i];
 
         if (m->id == id || !text_equal(m->address, address)) continue;
-        return FSM_REFUSE(a, FSM_EXISTS, "member %s has the address %s", m->name, address);
+        return FSM_REFUSE(a, FSM_EXISTS, "manager %s has the address %s", m->name, address);
     }
     return FSM_OK;
 }
@@ -78,19 +78,19 @@ static enum fsm_code check_free(struct fsm_apply *a, uint64_t id, const char *ad
 
 static enum fsm_code check_first(struct fsm_apply *a, const struct fsm_cmd_member *c)
 {
-    if (a->state->members_next != 0) return FSM_REFUSE(a, FSM_EXISTS, "the first members are recorded already");
-    if (c->members_n < 1 || c->members_n > FSM_MEMBERS_MAX) return FSM_REFUSE(a, FSM_INVALID, "no members");
+    if (a->state->members_next != 0) return FSM_REFUSE(a, FSM_EXISTS, "the first managers are recorded already");
+    if (c->members_n < 1 || c->members_n > FSM_MEMBERS_MAX) return FSM_REFUSE(a, FSM_INVALID, "no managers");
     for (uint8_t i = 0; i < c->members_n; i++) {
         enum fsm_code code = check_place(a, c->members[i].name, c->members[i].address);
 
         if (code != FSM_OK) return code;
         if (c->members[i].id == 0 || c->members[i].id == UINT64_MAX) {
-            return FSM_REFUSE(a, FSM_INVALID, "member %s has no id", c->members[i].name);
+            return FSM_REFUSE(a, FSM_INVALID, "manager %s has no id", c->members[i].name);
         }
         for (uint8_t j = 0; j < i; j++) {
             if (c->members[j].id == c->members[i].id || text_equal(c->members[j].name, c->members[i].name) ||
                 text_equal(c->members[j].address, c->members[i].address)) {
-                return FSM_REFUSE(a, FSM_INVALID, "member %s is there twice", c->members[i].name);
+                return FSM_REFUSE(a, FSM_INVALID, "manager %s is there twice", c->members[i].name);
             }
         }
     }
@@ -121,8 +121,8 @@ static enum fsm_code apply_first(struct fsm_apply *a, const struct fsm_cmd_membe
 static enum fsm_code repeat_join(struct fsm_apply *a, const struct fsm_cmd_member *c, struct fsm_member *m)
 {
     if (memcmp(m->nonce, c->nonce, sizeof(m->nonce)) != 0 || memcmp(m->hash, c->hash, sizeof(m->hash)) != 0) {
-        return FSM_REFUSE(a, FSM_EXISTS, "the token of %s was used by another data directory: if that one is lost, "
-                          "remove %s and create a token under a new name or id", m->name, m->name);
+        return FSM_REFUSE(a, FSM_EXISTS, "the join token of %s was used by another data directory: if that one is "
+                                         "lost, remove %s and create another under a new name or id", m->name, m->name);
     }
     if (!text_equal(m->address, c->address)) {
         return FSM_REFUSE(a, FSM_EXISTS, "%s joined with the address %s: start it there, or change it by `regent member"
@@ -135,18 +135,19 @@ static enum fsm_code repeat_join(struct fsm_apply *a, const struct fsm_cmd_membe
 static enum fsm_code check_token(struct fsm_apply *a, const struct fsm_cmd_member *c, const struct fsm_token *t)
 {
     if (t == NULL || memcmp(t->hash, c->hash, sizeof(t->hash)) != 0) {
-        return FSM_REFUSE(a, FSM_NOT_FOUND, "the token is not valid: it was used, replaced, revoked or never made: "
-                          "`regent token create %s` makes one", c->name);
+        return FSM_REFUSE(a, FSM_NOT_FOUND, "the join token is not valid: it was used, replaced, revoked or never "
+                                            "made: `regent token create %s` makes one", c->name);
     }
     if (a->command->time.us >= t->expires.us) {
-        return FSM_REFUSE(a, FSM_STALE, "the token of %s has expired: `regent token create %s` makes another", t->name,
-                          t->name);
+        return FSM_REFUSE(a, FSM_STALE, "the join token of %s has expired: `regent token create %s` makes another",
+                          t->name, t->name);
     }
     if (!text_equal(t->name, c->name)) {
-        return FSM_REFUSE(a, FSM_INVALID, "the token was made for %s, not for %s", t->name, c->name);
+        return FSM_REFUSE(a, FSM_INVALID, "the join token was made for %s, not for %s", t->name, c->name);
     }
     if (t->address[0] != '\0' && !text_equal(t->address, c->address)) {
-        return FSM_REFUSE(a, FSM_INVALID, "the token was made for the address %s, not for %s", t->address, c->address);
+        return FSM_REFUSE(a, FSM_INVALID, "the join token was made for the address %s, not for %s",
+                          t->address, c->address);
     }
     return FSM_OK;
 }
@@ -164,10 +165,10 @@ static enum fsm_code apply_join(struct fsm_apply *a, const struct fsm_cmd_member
     if (code == FSM_OK) code = check_free(a, c->id, c->address);
     if (code != FSM_OK) return code;
     if (c->role != MEMBER_STANDBY && c->role != MEMBER_VOTER) {
-        return FSM_REFUSE(a, FSM_INVALID, "a member joins to become a standby or a voter");
+        return FSM_REFUSE(a, FSM_INVALID, "a manager joins to become a non-voter or a voter");
     }
     if (a->state->members_n == FSM_MEMBERS_MAX) {
-        return FSM_REFUSE(a, FSM_FULL, "the group has %d members: that is the limit; remove one first",
+        return FSM_REFUSE(a, FSM_FULL, "the group has %d managers: that is the limit; remove one first",
                           FSM_MEMBERS_MAX);
     }
     m = add_row(a->state, c->id, c->name, c->address);
@@ -202,7 +203,7 @@ static const char *want_kind(enum fsm_member_role role)
 static enum fsm_code apply_want(struct fsm_apply *a, const struct fsm_cmd_member *c, struct fsm_member *m)
 {
     if (c->role != MEMBER_STANDBY && c->role != MEMBER_VOTER && c->role != MEMBER_GONE) {
-        return FSM_REFUSE(a, FSM_INVALID, "a member can be a standby, a voter or be removed");
+        return FSM_REFUSE(a, FSM_INVALID, "a manager can be a non-voter, a voter or be removed");
     }
     if (m->want == c->role) return FSM_OK;
     if (m->want == MEMBER_GONE) return FSM_REFUSE(a, FSM_BUSY, "%s is being removed", m->name);
@@ -275,9 +276,9 @@ static enum fsm_code apply_revoke(struct fsm_apply *a, const struct fsm_cmd_memb
         return FSM_OK;
     }
     if (fsm_member_named(a->state, c->name) == NULL)
-        return FSM_REFUSE(a, FSM_NOT_FOUND, "there is no token of %s", c->name);
-    return FSM_REFUSE(a, FSM_NOT_FOUND, "the token of %s was used: %s is a member, `regent member remove %s` removes "
-                                        "it", c->name, c->name, c->name);
+        return FSM_REFUSE(a, FSM_NOT_FOUND, "there is no join token of %s", c->name);
+    return FSM_REFUSE(a, FSM_NOT_FOUND, "the join token of %s was used: %s is in the group, `regent member remove %s` "
+                                        "removes it", c->name, c->name, c->name);
 }
 
 enum fsm_code fsm_apply_member(struct fsm_apply *a)
@@ -295,7 +296,7 @@ enum fsm_code fsm_apply_member(struct fsm_apply *a)
     case fsm_member_act_none:
     case fsm_member_act_count: break;
     }
-    return FSM_REFUSE(a, FSM_INVALID, "no such change of a member");
+    return FSM_REFUSE(a, FSM_INVALID, "no such change of a manager");
 }
 
 /* --- TOKEN --- */
@@ -319,18 +320,20 @@ enum fsm_code fsm_apply_token(struct fsm_apply *a)
 
     if (code != FSM_OK) return code;
     if (a->state->members_next == 0) {
-        return FSM_REFUSE(a, FSM_BUSY, "the leader has not recorded the first members yet: try again");
+        return FSM_REFUSE(a, FSM_BUSY, "the leader has not recorded the first managers yet: try again");
     }
     if (fsm_member_named(a->state, c->name) != NULL) {
-        return FSM_REFUSE(a, FSM_EXISTS, "the group has a member %s: remove it first, or choose another name", c->name);
+        return FSM_REFUSE(a, FSM_EXISTS, "the group has a manager %s: remove it first, or choose another name",
+                          c->name);
     }
     if (c->address[0] != '\0') code = check_free(a, 0, c->address);
     if (code != FSM_OK) return code;
-    if (c->expires.us <= a->command->time.us) return FSM_REFUSE(a, FSM_INVALID, "the token would have expired already");
+    if (c->expires.us <= a->command->time.us)
+        return FSM_REFUSE(a, FSM_INVALID, "the join token would have expired already");
     if (a->state->members_next == UINT64_MAX) return FSM_REFUSE(a, FSM_FULL, "all ids were given");
     drop_void_tokens(a->state, c->name, a->command->time);
     if (a->state->tokens_n == FSM_TOKENS_MAX) {
-        return FSM_REFUSE(a, FSM_FULL, "%d unused tokens are the limit: wait until one expires", FSM_TOKENS_MAX);
+        return FSM_REFUSE(a, FSM_FULL, "%d unused join tokens are the limit: wait until one expires", FSM_TOKENS_MAX);
     }
     t = &a->state->tokens[a->state->tokens_n++];
     t->id = a->state->members_next++;

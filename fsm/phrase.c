@@ -5,6 +5,7 @@
 
 #include "fsm/phrase_old.h"
 #include "fsm/version.h"
+#include "fsm/words.h"
 
 /* A stored phrase is BEGIN, its code, VALUE before each value, and END. These are the separators of ASCII. */
 #define BEGIN "\x1e"
@@ -55,7 +56,8 @@ unsigned phrase_take_field(enum phrase code, const char **wording)
     char buffer[FSM_NAME_SIZE];
     struct text name = TEXT_ON(buffer);
 
-    take_until(&name, wording, "}");
+    take_until(&name, wording, ":}");
+    *wording += strcspn(*wording, "}");
     unsigned place = find_field(code, buffer + 1);
     MUST(**wording == '}' && place < PHRASE_FIELDS_MAX);
     (*wording)++;
@@ -70,15 +72,51 @@ const char *phrase_number(char buffer[21], uint64_t n)
     return buffer;
 }
 
+/* What the phrases of a message have said so far, where the words of later ones depend on it. */
+struct subject {
+    char plan[FSM_NAME_SIZE];
+    bool is_new_server;
+};
+
+static void note_subject(struct subject *subject, const struct phrase_use *use)
+{
+    unsigned place = find_field(use->code, "plan");
+
+    if (place < PHRASE_FIELDS_MAX && use->values[place] != NULL) (void)TEXT_COPY(subject->plan, use->values[place]);
+    if (use->code == PHRASE_new_server) subject->is_new_server = true;
+}
+
+/* The value as "{name}" or "{name:form}" at 'field' asks for it. */
+static const char *in_form(const char *field, const struct subject *subject, const char *value)
+{
+    char form[FSM_NAME_SIZE];
+    struct text t = TEXT_ON(form);
+
+    field += strcspn(field, ":}");
+    if (*field++ == '}') return value;
+    take_until(&t, &field, "}");
+    if (text_equal(form, "doing")) return words_doing(subject->plan, value);
+    if (text_equal(form, "done")) return words_done(subject->plan, value);
+    if (text_equal(form, "cause")) return words_cause(value);
+    if (text_equal(form, "fence")) return words_fence(value);
+    if (text_equal(form, "verb")) return words_verb(value);
+    if (text_equal(form, "role")) return words_role(value);
+    if (text_equal(form, "job_step")) return words_job_step(value);
+    MUST(text_equal(form, "job"));
+    return subject->is_new_server ? "setup" : value;
+}
+
 /* The words end where the message was cut: a value that is not whole must not look so. */
-static void add_words(struct text *t, const char *wording, const struct phrase_use *use, const char *cut_value)
+static void add_words(struct text *t, const char *wording, const struct phrase_use *use, const struct subject *subject,
+                      const char *cut_value)
 {
     take_until(t, &wording, "{");
     while (*wording != '\0') {
+        const char *field = wording;
         const char *value = use->values[phrase_take_field(use->code, &wording)];
 
         if (value == NULL) return;
-        text_add(t, value);
+        text_add(t, in_form(field, subject, value));
         if (value == cut_value) return;
         take_until(t, &wording, "{");
     }
@@ -99,9 +137,12 @@ static void add_code(struct text *t, const struct phrase_use *use)
 
 void phrase_add(struct text *t, uint32_t version, const struct phrase_use *use)
 {
+    struct subject subject = {0};
+
     if (use->code == PHRASE_none) return;
-    if (version == PHRASE_AS_SHOWN) add_words(t, phrase_rows[use->code].wording, use, NULL);
-    else if (version < FSM_VERSION_CODES) add_words(t, phrase_old_wording(use->code, version), use, NULL);
+    note_subject(&subject, use);
+    if (version == PHRASE_AS_SHOWN) add_words(t, phrase_rows[use->code].wording, use, &subject, NULL);
+    else if (version < FSM_VERSION_CODES) add_words(t, phrase_old_wording(use->code, version), use, &subject, NULL);
     else add_code(t, use);
 }
 
@@ -173,13 +214,21 @@ bool phrase_next(struct phrase_reader *r)
     return true;
 }
 
+static bool says_nothing(const struct phrase_use *use)
+{
+    return use->code == PHRASE_with_verdict && use->values[0] != NULL && words_cause(use->values[0])[0] == '\0';
+}
+
 const char *phrase_show(const char *message, char buffer[PHRASE_SHOWN_SIZE])
 {
     struct text t = text_on(buffer, PHRASE_SHOWN_SIZE);
+    struct subject subject = {0};
     struct phrase_reader r;
 
-    phrase_read(&r, "", message);
-    while (!r.is_sentence && phrase_next(&r)) add_words(&t, phrase_rows[r.use.code].wording, &r.use, r.cut_value);
+    for (phrase_read(&r, "", message); !r.is_sentence && phrase_next(&r);) {
+        note_subject(&subject, &r.use);
+        if (!says_nothing(&r.use)) add_words(&t, phrase_rows[r.use.code].wording, &r.use, &subject, r.cut_value);
+    }
     text_add(&t, r.rest);
     return buffer;
 }
@@ -193,10 +242,12 @@ static bool is_in_heading(enum phrase code)
 const char *phrase_summary(const char *kind, const char *message, char buffer[PHRASE_SHOWN_SIZE])
 {
     struct text t = text_on(buffer, PHRASE_SHOWN_SIZE);
+    struct subject subject = {0};
     struct phrase_reader r;
 
     for (phrase_read(&r, kind, message); phrase_next(&r);) {
-        if (!is_in_heading(r.use.code)) add_words(&t, phrase_rows[r.use.code].wording, &r.use, r.cut_value);
+        note_subject(&subject, &r.use);
+        if (!is_in_heading(r.use.code)) add_words(&t, phrase_rows[r.use.code].wording, &r.use, &subject, r.cut_value);
     }
     text_add(&t, r.rest);
     return buffer + strspn(buffer, ":; ");

@@ -5,22 +5,208 @@
 
 #include "fsm/version.h"
 
-/* Where they differ from today's: the wording in version 1, and in version 2. NULL: as in the next version.
- * tests/unit/test_phrase.c says when a row is missing. */
-static const char *const wordings[PHRASES_N][FSM_VERSION_CODES - 1] = {
-    [PHRASE_step_continues] = {"{step} goes on"},
-    [PHRASE_not_lossless] = {"; not lossless: nobody acknowledges"},
-    [PHRASE_interrupted] = {"the group of managers was made anew from one survivor: what this plan had done by then is "
-                            "not known"},
-    [PHRASE_may_hold_unacknowledged] = {"; it may hold transactions that nobody acknowledged; do not open it; rebuild "
-                                        "or rejoin it"},
-    [PHRASE_begins_degraded] = {"epoch {epoch} of {cluster} begins with nobody to acknowledge: a write may be lost if "
-                                "{master} fails"},
-    [PHRASE_forgotten] = {"epoch {epoch} of {master} is watched no longer, a newer reign needs its place: close "
-                          "{master} for good; ackers: {ackers}"},
-    [PHRASE_paused_by_recovery] = {"paused: the group of managers was made anew, and may not know the last master; "
-                                   "compare `regent status {cluster}` with the servers, then resume it"},
-    [PHRASE_recovered] = {"made anew from the log of {manager}, as generation {generation} with the group id {group}"},
+/* Where version 1 differs from version 2. */
+static const char *const first_wordings[PHRASES_N] = {
+    [PHRASE_step_continues] = "{step} goes on",
+    [PHRASE_not_lossless] = "; not lossless: nobody acknowledges",
+    [PHRASE_interrupted] =
+        "the group of managers was made anew from one survivor: what this plan had done by then is not known",
+    [PHRASE_may_hold_unacknowledged] =
+        "; it may hold transactions that nobody acknowledged; do not open it; rebuild or rejoin it",
+    [PHRASE_begins_degraded] =
+        "epoch {epoch} of {cluster} begins with nobody to acknowledge: a write may be lost if {master} fails",
+    [PHRASE_forgotten] =
+        "epoch {epoch} of {master} is watched no longer, a newer reign needs its place: close {master} for good; "
+        "ackers: {ackers}",
+    [PHRASE_paused_by_recovery] =
+        "paused: the group of managers was made anew, and may not know the last master; compare `regent status "
+        "{cluster}` with the servers, then resume it",
+    [PHRASE_recovered] = "made anew from the log of {manager}, as generation {generation} with the group id {group}",
+};
+
+/* Where version 2 differs from today. tests/unit/test_phrase.c says when a row is missing. */
+static const char *const second_wordings[PHRASES_N] = {
+    [PHRASE_with_verdict] = "; verdict {verdict}",
+    [PHRASE_aim_reopen] = ": {server} is to be opened again in epoch {epoch}",
+    [PHRASE_aim_stay_closed] = ": {server} gets its ackers, and stays closed",
+    [PHRASE_aim_acker] = ": {server} is to be an acker of {master}",
+    [PHRASE_aim_backup] = ": {server} is to be the backup of {master}",
+    [PHRASE_aim_protect] = ": {server} is to acknowledge for {master}",
+    [PHRASE_aim_detach] = ": {server} is to leave the ackers of {master}",
+    [PHRASE_aim_count] = ": commits on {master} are to wait for {count} of its ackers",
+    [PHRASE_aim_degrade] = ": {server} continues without an acker",
+    [PHRASE_aim_member] = ": {server} is to become a member",
+    [PHRASE_aim_pulse] = ": {server} writes a pulse",
+    [PHRASE_aim_account] = ": {server} is to replicate with its own account",
+    [PHRASE_aim_follow] = ": {server} is to receive from {master} again",
+    [PHRASE_aim_as_acker] = ", as its acker",
+    [PHRASE_aim_shape] = ": {server} is to follow the {role} {source}",
+    [PHRASE_aim_halt] = ": {server} is to stop replicating",
+    [PHRASE_aim_tune] = ": a setting of {server} is corrected",
+    [PHRASE_aim_neutralise] = ": {server} has transactions that {master} never had, and they are read",
+    [PHRASE_aim_rejoin] = ": {server}, a former master, is to become a replica of {master}",
+    [PHRASE_aim_rejoin_replica] = ": {server} is to become a replica of {master}",
+    [PHRASE_aim_discard] = ": the transactions that {cluster} had not sent are to be saved and undone",
+    [PHRASE_aim_link] = ": channel {channel} is to lead from {from} to {sink}",
+    [PHRASE_aim_cut] = ": channel {channel} is to be cut",
+    [PHRASE_aim_cut_on] = ": channel {channel} is to be cut on {sink}",
+    [PHRASE_aim_drop_links] = ": {server} is to drop the links that it has no use for",
+    [PHRASE_aim_drop_link] = ": {server} is to drop a link that no channel has",
+    [PHRASE_step_done] = "{step} is done, {next} begins",
+    [PHRASE_step_continues] = "{step} continues",
+    [PHRASE_step_failed] = "{step} failed, undo begins; ",
+    [PHRASE_fence] = "; fence {fence}",
+    [PHRASE_revoked] = ", revoked {revoked}",
+    [PHRASE_candidate] = "; candidate {candidate}",
+    [PHRASE_fetches_rest] = " fetches the rest from {holder}",
+    [PHRASE_promoted] = " has executed all, and is promoted",
+    [PHRASE_not_proven] = "; NOT PROVEN: acknowledged writes may be lost, an operator accepted that",
+    [PHRASE_may_lose] = "; an ended reign was not lossless: writes may be lost",
+    [PHRASE_choice] = "; master {master}, acker {ackers}",
+    [PHRASE_acker] = "; acker {ackers}",
+    [PHRASE_ackers] = "; ackers: {ackers}",
+    [PHRASE_not_lossless] = "; not lossless: there is no acker",
+    [PHRASE_is_acker] = "; {acker} is an acker",
+    [PHRASE_is_backup] = "; {acker} is the backup",
+    [PHRASE_commits_do_not_wait] = "; commits on {master} no longer wait for an acker",
+    [PHRASE_channel_cut] = "; channel {channel} is cut",
+    [PHRASE_plan_failed] = "{plan} {token} failed at step {step}",
+    [PHRASE_plan_aborted] = "{plan} {token} was aborted at step {step}",
+    [PHRASE_still_closed] = "{master} is still closed: see regent status. ",
+    [PHRASE_not_opened] = "{master} could not be opened again: see regent status. ",
+    [PHRASE_not_counted] =
+        "commits on {master} could not be made to wait for {count} of its ackers; Regent retries later: {error}",
+    [PHRASE_not_degraded] =
+        "semi-sync could not be switched off on {master}, so its commits still wait: SET GLOBAL {variable} = 0 there, "
+        "or bring the acker back ({error})",
+    [PHRASE_not_detached] = "{acker} stays an acker, so a failover needs it; Regent retries later: {error}",
+    [PHRASE_backup_first] = "{master} has lost its backup: that comes first",
+    [PHRASE_not_collected] =
+        "{master} stays closed: {other} may have transactions of {old} that it lacks. Bring back {old}, or regent "
+        "failover {cluster} --accept-loss ({error})",
+    [PHRASE_candidate_restarted] = "the candidate {master} was restarted at step {step}, so it must be promoted again",
+    [PHRASE_none_attaches] =
+        "no acker attaches to {master}, so another candidate is tried: check the network to it ({acker}: {error})",
+    [PHRASE_candidate_gone] = "the candidate {master} is gone at step open: bring it back",
+    [PHRASE_does_not_open] = "{master} does not open: {error}",
+    [PHRASE_candidate_lost] = "the candidate {master} is lost at step {step}: bring it back",
+    [PHRASE_verb_fails] = "{verb} on {subject} fails: {error}",
+    [PHRASE_not_adopted] = "{master} is not adopted: {error}",
+    [PHRASE_not_reopened] = "{master} was not opened; check {subject}: {error}",
+    [PHRASE_opened_by_hand] = "{master} was opened by hand meanwhile",
+    [PHRASE_works_again] = "the master works again: {count} of {total} managers read {master}",
+    [PHRASE_evidence_gone] =
+        "the evidence against {master} from the beginning of the failover is gone ({diagnosis}), but it is not "
+        "certain that it works; nothing was changed; another failover begins when it is certain",
+    [PHRASE_cannot_resume] =
+        "{master} cannot resume as master: an acker has transactions that it lacks. Bring back a replica that can "
+        "acknowledge for that acker, or the server that was master since",
+    [PHRASE_not_stopped] =
+        "{master} was not stopped: {error}. Or stop its host, then regent failover {cluster} --accept-loss",
+    [PHRASE_answers_open] = "{master} answers, but could not be closed: {error}",
+    [PHRASE_greater_token] =
+        "{subject} holds a greater token, and not from this group of managers: stop the other group, then drop the "
+        "table regent.fence there, unlogged",
+    [PHRASE_not_closed] = "{subject} could not be closed: {error}",
+    [PHRASE_not_rejoined] = "{subject} does not return: {error}",
+    [PHRASE_too_far] =
+        "{subject} is {distance_ms} ms from the leader, too far for step {step}: `regent member transfer` to a nearer "
+        "manager",
+    [PHRASE_too_slow] = "{subject} was too slow at step {step}; try again when it has less load",
+    [PHRASE_stays_closed] = "{master} is the master now, but has not opened; regent status shows what follows. ",
+    [PHRASE_positions_contradict] =
+        "the received positions of the followers contradict, so no server can be promoted without loss: compare the "
+        "positions, bring back the old master, or regent failover {cluster} --accept-loss",
+    [PHRASE_no_proof] =
+        "every acker is revoked, but one was restarted since it acknowledged, or the reign was not lossless: bring "
+        "back the old master {old}",
+    [PHRASE_candidate_unfit] = "every acker is revoked, but {master} cannot be promoted: ",
+    [PHRASE_applier_stopped] =
+        "correct the error that stops the applier of {acker}, and Regent continues: only its relay log may have all "
+        "that was acknowledged, so do not start its replication. Or bring back the old master {old}. ({error})",
+    [PHRASE_ackers_missing] = "bring back the ackers that prove what was acknowledged: ",
+    [PHRASE_may_hold_unacknowledged] =
+        "; it may hold transactions that were not acknowledged; do not open it; rebuild or rejoin it",
+    [PHRASE_may_hold_own] =
+        "; do not open it; rebuild or rejoin it; it may hold transactions that no other server has: ",
+    [PHRASE_last_seen] = "it was last seen at {position}, and {successor} opened at {target}",
+    [PHRASE_could_not_follow] = ", and could not follow it; do not open it; it has to rejoin",
+    [PHRASE_overrun] =
+        "it has missed failover {token}, and has transactions of the old master that the new one lacks; it has to "
+        "rejoin",
+    [PHRASE_has_skipped] =
+        "it has transactions that were undone on {master}, and has skipped new ones with the same GTIDs: regent "
+        "server rejoin {cluster} {server} --rebuild",
+    [PHRASE_has_undone] =
+        "it has transactions that were undone on {master}, and would skip new ones with the same GTIDs: regent server "
+        "rejoin {cluster} {server} --rebuild",
+    [PHRASE_acker_of_given_up] =
+        "may still acknowledge for {master} (epoch {epoch}), which was given up: stop its replication or rebuild it",
+    [PHRASE_set_aside] = "set aside by plan {token} at step {step}: check it",
+    [PHRASE_would_skip] =
+        "has GTIDs that another server is still to use, and would skip those transactions: rebuild it",
+    [PHRASE_being_rebuilt] =
+        "it is being rebuilt: it becomes a member when it replicates from the master, has its former server_id, and "
+        "no table regent.fence",
+    [PHRASE_not_fetched] =
+        "has transactions that {master} could not fetch from it; none was acknowledged: save its data directory, then "
+        "rebuild it",
+    [PHRASE_ahead_of_successor] =
+        "{server} has transactions that {master} lacks: save its data directory, then rebuild it; ",
+    [PHRASE_ahead_of_adopted] =
+        "may have transactions that {master} lacks, which was promoted by hand: save its data directory, then rebuild "
+        "it",
+    [PHRASE_ahead_of_master] = "has transactions that the master lacks: save its data directory, then rebuild it",
+    [PHRASE_ahead_of_ackers] = "has transactions that no acker has: save its data directory, then rebuild it",
+    [PHRASE_ahead_of_log] =
+        "has received transactions that the binary log of {master} lacks: the log was reset ({statement}) or "
+        "restored. It would skip new ones: rebuild it from {master}, then regent server trust {cluster} {server}",
+    [PHRASE_relay_log_unsaved] =
+        "its relay log may hold acknowledged transactions that no other server has, and could not be executed: save "
+        "its data directory before you rebuild it",
+    [PHRASE_not_accepted] = "not accepted at enrolment; nothing was written to it. ",
+    [PHRASE_has_discarded] = "it may have transactions that were discarded when its cluster returned: rebuild it",
+    [PHRASE_leaves_data_out] =
+        "leaves out data that the master has: remove the setting, rebuild it, then regent server trust {cluster} "
+        "{server} ({settings})",
+    [PHRASE_member_again] = "{server} is a member again",
+    [PHRASE_new_again] = "{server} is new again",
+    [PHRASE_rebuilt_by_hand] = "{server} is a member again: an operator has rebuilt it",
+    [PHRASE_rejoined] = "{server} is a member again: it replicates from {master}",
+    [PHRASE_server_declared] = "{server} at {address} is to become a member",
+    [PHRASE_examined_again] = "{server} was never enrolled, and is examined again",
+    [PHRASE_leaves_anyway] = "; also if no acker is left",
+    [PHRASE_begins_degraded] =
+        "epoch {epoch} of {cluster} begins without an acker: a write may be lost if {master} fails",
+    [PHRASE_degraded] = "epoch {epoch} of {cluster} continues without an acker: a write may be lost if {master} fails",
+    [PHRASE_forgotten] =
+        "epoch {epoch} of {master} is no longer tracked: the reign list is full; close {master} for good; ackers: "
+        "{ackers}",
+    [PHRASE_unproven] = "epoch {epoch} of {master} is not proven lossless: ",
+    [PHRASE_acker_start_unknown] = "it is not known when its acker was started",
+    [PHRASE_acker_removed] = "an acker was removed that may have had the only second copy of a write",
+    [PHRASE_salvage_dropped] = "salvage {salvage} of {server} is dropped: a newer one needs its room",
+    [PHRASE_job_begins] = "{job} of {server} begins",
+    [PHRASE_job_step] = "{job} of {server} is at step {step}",
+    [PHRASE_job_done] = "{job} of {server} is done",
+    [PHRASE_job_failed] = "{job} of {server} failed",
+    [PHRASE_job_cancelled] = "{job} of {server} is cancelled",
+    [PHRASE_with_ackers] = ", ackers {declared}",
+    [PHRASE_paused] = "paused: only an operator begins plans now",
+    [PHRASE_resumed] = "resumed: plans begin by themselves again",
+    [PHRASE_brake_set] =
+        "brake too-many-failovers: three masters were replaced within 30 minutes, so only an operator replaces the "
+        "next: find the cause, then regent ack {cluster}",
+    [PHRASE_brake_released] = "an operator has seen the failovers: their count begins again",
+    [PHRASE_ring_heal] = "an operator decides on the heal",
+    [PHRASE_ring_returned] = "{cluster} is back in its ring, and open",
+    [PHRASE_member_joins] = "{manager} at {address} joins with the id {id}, to become a {role}",
+    [PHRASE_member_wanted] = "{manager} is to become a {role}",
+    [PHRASE_member_is] = "{manager} is a {role}",
+    [PHRASE_member_kept] = "{manager} stays a {role}: ",
+    [PHRASE_token_created] = "a token reserves the id {id} for {manager}",
+    [PHRASE_token_revoked] = "the token of {manager} is revoked, and its id {id} is not given again",
+    [PHRASE_braked] = "verdict: {verdict}\n",
 };
 
 /* The words by which the released programs decide. A group with one of them must decide alike (S4). */
@@ -53,10 +239,8 @@ static bool begins(const char *s, const char *with)
 
 const char *phrase_old_wording(enum phrase code, uint32_t version)
 {
-    for (; version < FSM_VERSION_CODES; version++) {
-        if (wordings[code][version - 1] != NULL) return wordings[code][version - 1];
-    }
-    return phrase_rows[code].wording;
+    if (version == 1 && first_wordings[code] != NULL) return first_wordings[code];
+    return second_wordings[code] != NULL ? second_wordings[code] : phrase_rows[code].wording;
 }
 
 bool phrase_old_has(const char *sentence, enum phrase code)

@@ -1,7 +1,8 @@
 /* All phrases of events and reasons: PHRASE(code, kind, wording, fields...). Included several times: fsm/phrase.h.
  *
  * 'kind' is that of the events which have the phrase, or how those kinds begin. Codes and the order of fields are
- * stored, and are in JSON, so they stay. A wording may change: its former one then moves to fsm/phrase_old.c. */
+ * stored, and are in JSON, so they stay. A wording may change: its former one then moves to fsm/phrase_old.c.
+ * {step:done} shows an identifier in the words of fsm/words.h. A wording need not show all of its fields. */
 
 /* Before the detail of any message. */
 PHRASE(why, "", ": ")
@@ -10,90 +11,90 @@ PHRASE(why, "", ": ")
 PHRASE(plan_begins, "plan.begin", "{plan} {token} begins", plan, token)
 PHRASE(asked_by_operator, "plan.begin", ", asked for by an operator")
 PHRASE(loss_accepted, "plan.begin", ", loss of acknowledged writes accepted")
-PHRASE(with_verdict, "plan.begin", "; verdict {verdict}", verdict)
+PHRASE(with_verdict, "plan.begin", "; cause: {verdict:cause}", verdict)
 PHRASE(aim_master, "plan.begin", ": {server} to be master of epoch {epoch}", server, epoch)
 PHRASE(aim_again, "plan.begin", " again")
 PHRASE(aim_in_place_of, "plan.begin", " in place of {replaced}", replaced)
-PHRASE(aim_reopen, "plan.begin", ": {server} is to be opened again in epoch {epoch}", server, epoch)
-PHRASE(aim_stay_closed, "plan.begin", ": {server} gets its ackers, and stays closed", server)
+PHRASE(aim_reopen, "plan.begin", ": making {server} writable again in epoch {epoch}", server, epoch)
+PHRASE(aim_stay_closed, "plan.begin", ": connecting the semi-sync replicas of {server}, which stays read-only", server)
 PHRASE(aim_close, "plan.begin", ": make {server} read-only", server)
-PHRASE(aim_acker, "plan.begin", ": {server} is to be an acker of {master}", server, master)
-PHRASE(aim_backup, "plan.begin", ": {server} is to be the backup of {master}", server, master)
-PHRASE(aim_protect, "plan.begin", ": {server} is to acknowledge for {master}", server, master)
-PHRASE(aim_detach, "plan.begin", ": {server} is to leave the ackers of {master}", server, master)
-PHRASE(aim_count, "plan.begin", ": commits on {master} are to wait for {count} of its ackers", master, count)
-PHRASE(aim_degrade, "plan.begin", ": {server} continues without an acker", server)
-PHRASE(aim_member, "plan.begin", ": {server} is to become a member", server)
-PHRASE(aim_pulse, "plan.begin", ": {server} writes a pulse", server)
-PHRASE(aim_account, "plan.begin", ": {server} is to replicate with its own account", server)
-PHRASE(aim_follow, "plan.begin", ": {server} is to receive from {master} again", server, master)
-PHRASE(aim_as_acker, "plan.begin", ", as its acker")
-PHRASE(aim_shape, "plan.begin", ": {server} is to follow the {role} {source}", server, role, source)
-PHRASE(aim_halt, "plan.begin", ": {server} is to stop replicating", server)
-PHRASE(aim_tune, "plan.begin", ": a setting of {server} is corrected", server)
-PHRASE(aim_neutralise, "plan.begin",
-       ": {server} has transactions that {master} never had, and they are read", server, master)
-PHRASE(aim_rejoin, "plan.begin", ": {server}, a former master, is to become a replica of {master}", server, master)
-PHRASE(aim_rejoin_replica, "plan.begin", ": {server} is to become a replica of {master}", server, master)
-PHRASE(aim_discard, "plan.begin", ": the transactions that {cluster} had not sent are to be saved and undone", cluster)
-PHRASE(aim_link, "plan.begin", ": channel {channel} is to lead from {from} to {sink}", channel, from, sink)
-PHRASE(aim_cut, "plan.begin", ": channel {channel} is to be cut", channel)
-PHRASE(aim_cut_on, "plan.begin", ": channel {channel} is to be cut on {sink}", channel, sink)
-PHRASE(aim_drop_links, "plan.begin", ": {server} is to drop the links that it has no use for", server)
-PHRASE(aim_drop_link, "plan.begin", ": {server} is to drop a link that no channel has", server)
+PHRASE(aim_acker, "plan.begin", ": making {server} a semi-sync replica of {master}", server, master)
+PHRASE(aim_backup, "plan.begin", ": making {server} the backup master of {master}", server, master)
+PHRASE(aim_protect, "plan.begin", ": switching semi-sync on between {master} and {server}", server, master)
+PHRASE(aim_detach, "plan.begin", ": switching semi-sync off on {server}, a replica of {master}", server, master)
+PHRASE(aim_count, "plan.begin",
+       ": making commits on {master} wait for {count} of its semi-sync replicas", master, count)
+PHRASE(aim_degrade, "plan.begin", ": letting {server} commit without a semi-sync replica", server)
+PHRASE(aim_member, "plan.begin", ": registering {server}", server)
+PHRASE(aim_pulse, "plan.begin", ": {server} writes a heartbeat row", server)
+PHRASE(aim_account, "plan.begin", ": giving {server} its own replication account", server)
+PHRASE(aim_follow, "plan.begin", ": reconnecting {server} to {master}", server, master)
+PHRASE(aim_as_acker, "plan.begin", ", as a semi-sync replica")
+PHRASE(aim_shape, "plan.begin", ": repointing {server} to the {role:role} {source}", server, role, source)
+PHRASE(aim_halt, "plan.begin", ": stopping replication on {server}", server)
+PHRASE(aim_tune, "plan.begin", ": correcting a setting of {server}", server)
+PHRASE(aim_neutralise, "plan.begin", ": examining transactions on {server} that {master} never had", server, master)
+PHRASE(aim_rejoin, "plan.begin", ": making {server}, a former master, a replica of {master}", server, master)
+PHRASE(aim_rejoin_replica, "plan.begin", ": making {server} a replica of {master}", server, master)
+PHRASE(aim_discard, "plan.begin", ": saving and undoing the transactions that {cluster} had not sent", cluster)
+PHRASE(aim_link, "plan.begin", ": connecting channel {channel} from {from} to {sink}", channel, from, sink)
+PHRASE(aim_cut, "plan.begin", ": stopping channel {channel}", channel)
+PHRASE(aim_cut_on, "plan.begin", ": stopping channel {channel} on {sink}", channel, sink)
+PHRASE(aim_drop_links, "plan.begin", ": dropping unused replication channels on {server}", server)
+PHRASE(aim_drop_link, "plan.begin", ": dropping an unused replication channel on {server}", server)
 
 /* Its steps, and what they have found. */
 PHRASE(in_plan, "plan.", "{plan} {token}: ", plan, token)
-PHRASE(step_done, "plan.step", "{step} is done, {next} begins", step, next)
-PHRASE(step_continues, "plan.step", "{step} continues", step)
-PHRASE(step_failed, "plan.step", "{step} failed, undo begins; ", step)
+PHRASE(step_done, "plan.step", "{step:done}", step, next)
+PHRASE(step_continues, "plan.step", "still {step:doing}", step)
+PHRASE(step_failed, "plan.step", "failed while {step:doing}, and is being undone; ", step)
 PHRASE(plan_done, "plan.done", "done")
-PHRASE(fence, "plan.", "; fence {fence}", fence)
-PHRASE(revoked, "plan.", ", revoked {revoked}", revoked)
-PHRASE(candidate, "plan.", "; candidate {candidate}", candidate)
-PHRASE(fetches_rest, "plan.", " fetches the rest from {holder}", holder)
-PHRASE(promoted, "plan.", " has executed all, and is promoted")
-PHRASE(not_proven, "plan.", "; NOT PROVEN: acknowledged writes may be lost, an operator accepted that")
-PHRASE(may_lose, "plan.", "; an ended reign was not lossless: writes may be lost")
+PHRASE(fence, "plan.", "; {fence:fence}", fence)
+PHRASE(revoked, "plan.", " (semi-sync IO thread stopped on {revoked})", revoked)
+PHRASE(candidate, "plan.", "; promoting {candidate}", candidate)
+PHRASE(fetches_rest, "plan.", ", which first fetches missing transactions from {holder}", holder)
+PHRASE(promoted, "plan.", ", which has applied its relay log")
+PHRASE(not_proven, "plan.", "; NOT LOSSLESS: acknowledged writes may be lost, an operator accepted that")
+PHRASE(may_lose, "plan.", "; the old master was not protected by semi-sync: writes may be lost")
 PHRASE(fetched_from_ring, "plan.", "; {candidate} has fetched what only other clusters had", candidate)
-PHRASE(choice, "plan.", "; master {master}, acker {ackers}", master, ackers)
-PHRASE(acker, "plan.", "; acker {ackers}", ackers)
-PHRASE(ackers, "plan.", "; ackers: {ackers}", ackers)
+PHRASE(choice, "plan.", "; master {master}, semi-sync replica: {ackers}", master, ackers)
+PHRASE(acker, "plan.", "; semi-sync replica: {ackers}", ackers)
+PHRASE(ackers, "plan.", "; semi-sync replicas: {ackers}", ackers)
 PHRASE(is_master, "plan.", "; {candidate} is master of epoch {epoch}", candidate, epoch)
 PHRASE(still_master, "plan.", "; {master} is still the master", master)
 PHRASE(same_position, "plan.", "; both servers are at {position}", position)
 PHRASE(lossless, "plan.", "; lossless since {position}", position)
-PHRASE(not_lossless, "plan.", "; not lossless: there is no acker")
+PHRASE(not_lossless, "plan.", "; not lossless: there is no semi-sync replica")
 PHRASE(not_lossless_yet, "plan.", "; not lossless yet")
-PHRASE(is_acker, "plan.", "; {acker} is an acker", acker)
-PHRASE(is_backup, "plan.", "; {acker} is the backup", acker)
+PHRASE(is_acker, "plan.", "; {acker} acknowledges commits", acker)
+PHRASE(is_backup, "plan.", "; {acker} is the backup master", acker)
 PHRASE(commits_wait, "plan.", "; commits on {master} wait for {acker}", master, acker)
-PHRASE(commits_do_not_wait, "plan.", "; commits on {master} no longer wait for an acker", master)
-PHRASE(channel_cut, "plan.", "; channel {channel} is cut", channel)
+PHRASE(commits_do_not_wait, "plan.", "; commits on {master} no longer wait for a replica", master)
+PHRASE(channel_cut, "plan.", "; channel {channel} is stopped", channel)
 PHRASE(channel_reads, "plan.",
        "; channel {channel} reads {source} of {from}, in its epoch {epoch}", channel, source, from, epoch)
 PHRASE(sink_reads, "plan.", "; channel {channel}: {sink} reads {source} of {from}", channel, sink, source, from)
 
 /* Its failure, and reasons for it. */
-PHRASE(plan_failed, "plan.failed", "{plan} {token} failed at step {step}", plan, token, step)
-PHRASE(plan_aborted, "plan.aborted", "{plan} {token} was aborted at step {step}", plan, token, step)
+PHRASE(plan_failed, "plan.failed", "{plan} {token} failed (last step: {step:doing})", plan, token, step)
+PHRASE(plan_aborted, "plan.aborted", "{plan} {token} was aborted (last step: {step:doing})", plan, token, step)
 PHRASE(by_operator, "plan.", " by an operator")
 PHRASE(no_reason, "plan.", "no reason given")
 PHRASE(interrupted, "plan.",
        "the group of managers was recovered from one survivor: the progress of this plan is not known")
 PHRASE(stays_master, "plan.", "{master} stays master. ", master)
-PHRASE(still_closed, "plan.", "{master} is still closed: see regent status. ", master)
-PHRASE(not_opened, "plan.", "{master} could not be opened again: see regent status. ", master)
+PHRASE(still_closed, "plan.", "{master} is still read-only: see regent status. ", master)
+PHRASE(not_opened, "plan.", "{master} could not be made writable again: see regent status. ", master)
 PHRASE(cannot_read, "plan.", "{sink} cannot read {source}: ", sink, source)
 PHRASE(link_not_dropped, "plan.", "the link of {sink} is not dropped: ", sink)
 PHRASE(not_attached, "plan.",
        "{replica} does not become {role} of {master}; Regent retries later: {error}", replica, role, master, error)
-PHRASE(not_counted, "plan.", "commits on {master} could not be made to wait for {count} of its ackers; Regent retries "
-       "later: {error}", master, count, error)
+PHRASE(not_counted, "plan.", "commits on {master} could not be made to wait for {count} of its semi-sync replicas; "
+       "Regent retries later: {error}", master, count, error)
 PHRASE(not_degraded, "plan.", "semi-sync could not be switched off on {master}, so its commits still wait: SET GLOBAL "
-       "{variable} = 0 there, or bring the acker back ({error})", master, variable, error)
-PHRASE(not_detached, "plan.",
-       "{acker} stays an acker, so a failover needs it; Regent retries later: {error}", acker, error)
+       "{variable} = 0 there ({error})", master, variable, error)
+PHRASE(not_detached, "plan.", "{acker} stays a semi-sync replica, so a failover needs it; Regent retries "
+       "later: {error}", acker, error)
 PHRASE(not_protected, "plan.", "{acker} does not acknowledge for {master}, which continues without it; Regent retries "
        "later ({acker_error}; {error})", acker, master, acker_error, error)
 PHRASE(still_stalled, "plan.", "{acker} is attached to {master} again, but commits still wait: check its disk, and the "
@@ -101,15 +102,16 @@ PHRASE(still_stalled, "plan.", "{acker} is attached to {master} again, but commi
 PHRASE(not_reset, "plan.",
        "{replica} keeps its binary log, or too few servers could follow it: bring back {master}", replica, master)
 PHRASE(failover_first, "plan.", "the master {master} must be replaced first", master)
-PHRASE(backup_first, "plan.", "{master} has lost its backup: that comes first", master)
-PHRASE(not_collected, "plan.", "{master} stays closed: {other} may have transactions of {old} that it lacks. Bring "
-       "back {old}, or regent failover {cluster} --accept-loss ({error})", master, other, old, cluster, error)
+PHRASE(backup_first, "plan.", "{master} has lost its backup master, which is replaced first", master)
+PHRASE(not_collected, "plan.", "{master} stays read-only: {other} may have transactions of {old} that it lacks "
+       "({error}). Bring back {old} (last resort: regent failover {cluster} "
+       "--accept-loss)", master, other, old, cluster, error)
 PHRASE(no_acker, "plan.",
        "{lack} can acknowledge for {master}, and the cluster is lossless: bring one back", lack, master)
 PHRASE(candidate_restarted, "plan.",
-       "the candidate {master} was restarted at step {step}, so it must be promoted again", master, step)
-PHRASE(none_attaches, "plan.", "no acker attaches to {master}, so another candidate is tried: check the network to it "
-       "({acker}: {error})", master, acker, error)
+       "the candidate {master} was restarted during the failover, so it must be promoted again", master, step)
+PHRASE(none_attaches, "plan.", "no semi-sync replica connects to {master}, so another candidate is tried: check the "
+       "network to it ({acker}: {error})", master, acker, error)
 PHRASE(other_is_ready, "plan.", "{master} has applied nothing for {idle_s} s; {other} has executed all of it and is "
        "tried next: {error}", master, idle_s, other, error)
 PHRASE(master_is_back, "plan.",
@@ -119,64 +121,61 @@ PHRASE(cannot_fetch, "plan.",
 PHRASE(fetched_other, "plan.", "{master} fetched {position} from {holder}, which was written to by hand, not the "
        "acknowledged {target}: bring back the old master {old}, rebuild "
        "{master}", master, position, holder, target, old)
-PHRASE(candidate_gone, "plan.", "the candidate {master} is gone at step open: bring it back", master)
-PHRASE(does_not_open, "plan.", "{master} does not open: {error}", master, error)
-PHRASE(candidate_lost, "plan.", "the candidate {master} is lost at step {step}: bring it back", master, step)
-PHRASE(verb_fails, "plan.", "{verb} on {subject} fails: {error}", verb, subject, error)
-PHRASE(not_adopted, "plan.", "{master} is not adopted: {error}", master, error)
+PHRASE(candidate_gone, "plan.", "the candidate {master} went down while it was made writable: bring it back", master)
+PHRASE(does_not_open, "plan.", "{master} cannot be made writable: {error}", master, error)
+PHRASE(candidate_lost, "plan.", "the candidate {master} stopped answering: bring it back", master, step)
+PHRASE(verb_fails, "plan.", "{verb:verb} on {subject} fails: {error}", verb, subject, error)
+PHRASE(not_adopted, "plan.", "the promotion of {master} is not accepted: {error}", master, error)
 PHRASE(other_leader, "plan.", "another leader began it")
 PHRASE(lost_again, "plan.", "the master {master} is lost again", master)
-PHRASE(not_reopened, "plan.", "{master} was not opened; check {subject}: {error}", master, subject, error)
-PHRASE(opened_by_hand, "plan.", "{master} was opened by hand meanwhile", master)
+PHRASE(not_reopened, "plan.", "{master} was not made writable; check {subject}: {error}", master, subject, error)
+PHRASE(opened_by_hand, "plan.", "{master} was made writable by hand meanwhile", master)
 PHRASE(lost_transactions, "plan.", "{master} lost transactions and must be replaced; they are on ", master)
-PHRASE(works_again, "plan.", "the master works again: {count} of {total} managers read {master}", count, total, master)
-PHRASE(evidence_gone, "plan.", "the evidence against {master} from the beginning of the failover is gone "
-       "({diagnosis}), but it is not certain that it works; nothing was changed; another failover begins when it is "
-       "certain", master, diagnosis)
-PHRASE(cannot_resume, "plan.", "{master} cannot resume as master: an acker has transactions that it lacks. Bring back "
-       "a replica that can acknowledge for that acker, or the server that was master since", master)
-PHRASE(not_stopped, "plan.", "{master} was not stopped: {error}. Or stop its host, then regent failover {cluster} "
-       "--accept-loss", master, error, cluster)
-PHRASE(answers_open, "plan.", "{master} answers, but could not be closed: {error}", master, error)
+PHRASE(works_again, "plan.", "the master works again: {count} of {total} managers reach {master}", count, total, master)
+PHRASE(evidence_gone, "plan.", "it is no longer certain that {master} is down ({diagnosis}); nothing was changed; "
+       "another failover begins when it is certain", master, diagnosis)
+PHRASE(cannot_resume, "plan.", "{master} cannot resume as master: a semi-sync replica has transactions that it lacks. "
+       "Bring back another replica, or the server that was master since", master)
+PHRASE(not_stopped, "plan.", "{master} was not stopped: {error}. Last resort: stop its host, then regent failover "
+       "{cluster} --accept-loss", master, error, cluster)
+PHRASE(answers_open, "plan.", "{master} answers, but could not be made read-only: {error}", master, error)
 PHRASE(failed_on, "plan.", "{subject}: {error}", subject, error)
 PHRASE(not_as_declared, "plan.", "the cluster is declared lossless, but {error}", error)
-PHRASE(greater_token, "plan.", "{subject} holds a greater token, and not from this group of managers: stop the other "
-       "group, then drop the table regent.fence there, unlogged", subject)
+PHRASE(greater_token, "plan.", "{subject} has taken orders from another group of managers: stop the other group, then "
+       "drop the table regent.fence there, with sql_log_bin = 0", subject)
 PHRASE(no_account, "plan.",
        "{replica} does not get its own replication account; Regent retries later: {error}", replica, error)
-PHRASE(not_closed, "plan.", "{subject} could not be closed: {error}", subject, error)
+PHRASE(not_closed, "plan.", "{subject} could not be made read-only: {error}", subject, error)
 PHRASE(replica_lost, "plan.", "{replica} does not answer any more: bring it back", replica)
 PHRASE(does_not_follow, "plan.",
        "{replica} does not follow {source}; Regent retries later: {error}", replica, source, error)
 PHRASE(commits_first, "plan.", "commits on {master} wait: releasing them comes first", master)
 PHRASE(not_halted, "plan.", "{replica} still replicates; Regent retries later: {error}", replica, error)
-PHRASE(not_rejoined, "plan.", "{subject} does not return: {error}", subject, error)
+PHRASE(not_rejoined, "plan.", "{subject} cannot rejoin: {error}", subject, error)
 PHRASE(not_tuned, "plan.", "a setting of {subject} is not corrected; Regent retries later: {error}", subject, error)
 PHRASE(keeps_links, "plan.", "{sink} keeps its links; Regent retries: {error}", sink, error)
 PHRASE(not_linked, "plan.", "channel {channel} is not changed; Regent retries: {error}", channel, error)
 PHRASE(lags, "plan.", "{subject} does not keep up with the master", subject)
-PHRASE(too_far, "plan.", "{subject} is {distance_ms} ms from the leader, too far for step {step}: `regent member "
+PHRASE(too_far, "plan.", "{subject} is {distance_ms} ms from the leader, too far for a switchover: `regent member "
        "transfer` to a nearer manager", subject, distance_ms, step)
-PHRASE(too_slow, "plan.", "{subject} was too slow at step {step}; try again when it has less load", subject, step)
+PHRASE(too_slow, "plan.", "{subject} was too slow; try again when it has less load", subject, step)
 PHRASE(written_to, "plan.", "{master} was written to by an account that read_only does not stop", master)
 PHRASE(stays_closed, "plan.",
-       "{master} is the master now, but has not opened; regent status shows what follows. ", master)
+       "{master} is the master now, but is not writable yet; regent status shows what follows. ", master)
 PHRASE(sessions_late, "plan.", "{master} did not list its sessions in time; try again when it has less load", master)
 PHRASE(needed_lost, "plan.", "{subject} does not answer any more: try again when regent status shows it as ok", subject)
 PHRASE(semi_sync_changed, "plan.", "semi-sync has changed meanwhile: see regent status")
 PHRASE(holder_unfit, "plan.", "the acknowledged transactions cannot be fetched from {holder}: ", holder)
-PHRASE(positions_contradict, "plan.", "the received positions of the followers contradict, so no server can be "
-       "promoted without loss: compare the positions, bring back the old master, or regent failover {cluster} "
-       "--accept-loss", cluster)
-PHRASE(no_proof, "plan.", "every acker is revoked, but one was restarted since it acknowledged, or the reign was not "
-       "lossless: bring back the old master {old}", old)
-PHRASE(candidate_unfit, "plan.", "every acker is revoked, but {master} cannot be promoted: ", master)
+PHRASE(positions_contradict, "plan.", "no replica has all that the others received, so no server can be promoted "
+       "without loss: bring back the old master (last resort: regent failover {cluster} --accept-loss)", cluster)
+PHRASE(no_proof, "plan.", "a failover could lose writes, because a semi-sync replica was restarted since it "
+       "acknowledged, or writes were not protected: bring back the old master {old}", old)
+PHRASE(candidate_unfit, "plan.", "the semi-sync replicas are stopped, but {master} cannot be promoted: ", master)
 PHRASE(last_copy, "plan.",
        "{acker} may have the last copy of acknowledged writes, but {error}. Or bring back {old}", acker, error, old)
-PHRASE(applier_stopped, "plan.", "correct the error that stops the applier of {acker}, and Regent continues: only its "
-       "relay log may have all that was acknowledged, so do not start its replication. Or bring back the old master "
-       "{old}. ({error})", acker, old, error)
-PHRASE(ackers_missing, "plan.", "bring back the ackers that prove what was acknowledged: ")
+PHRASE(applier_stopped, "plan.", "correct the error that stops the SQL thread of {acker}, and Regent continues: only "
+       "its relay log may have all that was acknowledged, so do not start its replication ({error})", acker, old, error)
+PHRASE(ackers_missing, "plan.", "bring back the semi-sync replicas that have the acknowledged writes: ")
 PHRASE(discard_unfinished, "plan.", "the discard is not finished, and Regent retries: {error}", error)
 PHRASE(not_discarded, "plan.", "nothing was discarded: {error}", error)
 PHRASE(candidate_errant, "plan.", "{subject} has errant transactions, which its master never had: ", subject)
@@ -188,66 +187,56 @@ PHRASE(held_up, "plan.", "")
 PHRASE(would_mix, "plan.", "")
 PHRASE(log_too_short, "plan.", "")
 
-/* A quarantine, and its reasons. */
+/* A quarantine, and its reasons. They state the fact: the next step depends on the present, so status adds it. */
 PHRASE(quarantined, OF_QUARANTINE, "{server} is quarantined: ", server)
 PHRASE(replaced, OF_QUARANTINE, "replaced by {successor} in epoch {epoch}", successor, epoch)
-PHRASE(may_hold_unacknowledged, OF_QUARANTINE,
-       "; it may hold transactions that were not acknowledged; do not open it; rebuild or rejoin it")
-PHRASE(may_hold_own, OF_QUARANTINE,
-       "; do not open it; rebuild or rejoin it; it may hold transactions that no other server has: ")
+PHRASE(may_hold_unacknowledged, OF_QUARANTINE, "; it may hold transactions that were not acknowledged")
+PHRASE(may_hold_own, OF_QUARANTINE, "; it may hold transactions that no other server has: ")
 PHRASE(last_seen, OF_QUARANTINE,
-       "it was last seen at {position}, and {successor} opened at {target}", position, successor, target)
+       "it was last seen at {position}, and {successor} took over at {target}", position, successor, target)
 PHRASE(last_seen_in_plan, OF_QUARANTINE, "regent plan show {token} says where it was last seen", token)
 PHRASE(promoted_by_hand, OF_QUARANTINE, "its successor was promoted by hand at {target}", target)
-PHRASE(could_not_follow, OF_QUARANTINE, ", and could not follow it; do not open it; it has to rejoin")
-PHRASE(overrun, OF_QUARANTINE, "it has missed failover {token}, and has transactions of the old master that the new "
-       "one lacks; it has to rejoin", token)
+PHRASE(could_not_follow, OF_QUARANTINE, ", and could not follow it")
+PHRASE(overrun, OF_QUARANTINE,
+       "it has missed failover {token}, and has transactions of the old master that the new one lacks", token)
 PHRASE(has_skipped, OF_QUARANTINE, "it has transactions that were undone on {master}, and has skipped new ones with "
-       "the same GTIDs: regent server rejoin {cluster} {server} --rebuild", master, cluster, server)
+       "the same GTIDs", master, cluster, server)
 PHRASE(has_undone, OF_QUARANTINE, "it has transactions that were undone on {master}, and would skip new ones with the "
-       "same GTIDs: regent server rejoin {cluster} {server} --rebuild", master, cluster, server)
-PHRASE(acker_of_given_up, OF_QUARANTINE, "may still acknowledge for {master} (epoch {epoch}), which was given up: stop "
-       "its replication or rebuild it", master, epoch)
-PHRASE(set_aside, OF_QUARANTINE, "set aside by plan {token} at step {step}: check it", token, step)
+       "same GTIDs", master, cluster, server)
+PHRASE(acker_of_given_up, OF_QUARANTINE,
+       "may still acknowledge commits of the old master {master} (epoch {epoch}), which was not fenced", master, epoch)
+PHRASE(set_aside, OF_QUARANTINE, "plan {token} had to continue without it", token, step)
 PHRASE(errant, OF_QUARANTINE, "has errant transactions, which its master never had")
-PHRASE(would_skip, OF_QUARANTINE,
-       "has GTIDs that another server is still to use, and would skip those transactions: rebuild it")
-PHRASE(being_rebuilt, OF_QUARANTINE, "it is being rebuilt: it becomes a member when it replicates from the master, has "
-       "its former server_id, and no table regent.fence")
-PHRASE(not_fetched, OF_QUARANTINE, "has transactions that {master} could not fetch from it; none was acknowledged: "
-       "save its data directory, then rebuild it", master)
-PHRASE(ahead_of_successor, OF_QUARANTINE,
-       "{server} has transactions that {master} lacks: save its data directory, then rebuild it; ", server, master)
-PHRASE(ahead_of_adopted, OF_QUARANTINE, "may have transactions that {master} lacks, which was promoted by hand: save "
-       "its data directory, then rebuild it", master)
-PHRASE(ahead_of_master, OF_QUARANTINE,
-       "has transactions that the master lacks: save its data directory, then rebuild it")
-PHRASE(ahead_of_ackers, OF_QUARANTINE, "has transactions that no acker has: save its data directory, then rebuild it")
+PHRASE(would_skip, OF_QUARANTINE, "has GTIDs that another server is still to use, and would skip those transactions")
+PHRASE(being_rebuilt, OF_QUARANTINE, "it is being rebuilt")
+PHRASE(not_fetched, OF_QUARANTINE,
+       "has transactions that {master} could not fetch from it; none was acknowledged", master)
+PHRASE(ahead_of_successor, OF_QUARANTINE, "{server} has transactions that {master} lacks. ", server, master)
+PHRASE(ahead_of_adopted, OF_QUARANTINE, "may have transactions that {master} lacks, which was promoted by hand", master)
+PHRASE(ahead_of_master, OF_QUARANTINE, "has transactions that the master lacks")
+PHRASE(ahead_of_ackers, OF_QUARANTINE, "has transactions that no semi-sync replica has")
 PHRASE(ahead_of_log, OF_QUARANTINE, "has received transactions that the binary log of {master} lacks: the log was "
-       "reset ({statement}) or restored. It would skip new ones: rebuild it from {master}, then regent server trust "
-       "{cluster} {server}", master, statement, cluster, server)
-PHRASE(relay_log_unsaved, OF_QUARANTINE, "its relay log may hold acknowledged transactions that no other server has, "
-       "and could not be executed: save its data directory before you rebuild it")
-PHRASE(not_accepted, OF_QUARANTINE, "not accepted at enrolment; nothing was written to it. ")
-PHRASE(has_discarded, OF_QUARANTINE,
-       "it may have transactions that were discarded when its cluster returned: rebuild it")
+       "reset ({statement}) or restored, so it would skip new ones", master, statement, cluster, server)
+PHRASE(relay_log_unsaved, OF_QUARANTINE,
+       "its relay log may hold acknowledged transactions that no other server has, and could not be executed")
+PHRASE(not_accepted, OF_QUARANTINE, "could not be registered; nothing was written to it. ")
+PHRASE(has_discarded, OF_QUARANTINE, "it may have transactions that were discarded when its cluster returned")
 PHRASE(data_differs, OF_QUARANTINE, "its data differs from the master's")
 PHRASE(may_lack_rows, OF_QUARANTINE, "it may have lost rows")
-PHRASE(leaves_data_out, OF_QUARANTINE, "leaves out data that the master has: remove the setting, rebuild it, then "
-       "regent server trust {cluster} {server} ({settings})", cluster, server, settings)
+PHRASE(leaves_data_out, OF_QUARANTINE, "leaves out data that the master has ({settings})", cluster, server, settings)
 
 /* Servers. */
-PHRASE(member_again, "server.cleared", "{server} is a member again", server)
-PHRASE(new_again, "server.cleared", "{server} is new again", server)
-PHRASE(rebuilt_by_hand, "server.cleared", "{server} is a member again: an operator has rebuilt it", server)
-PHRASE(rejoined, "server.cleared", "{server} is a member again: it replicates from {master}", server, master)
-PHRASE(server_declared, "server.declared", "{server} at {address} is to become a member", server, address)
-PHRASE(examined_again, "server.declared", "{server} was never enrolled, and is examined again", server)
+PHRASE(member_again, "server.cleared", "{server} is back in service", server)
+PHRASE(new_again, "server.cleared", "{server} is waiting to be registered again", server)
+PHRASE(rebuilt_by_hand, "server.cleared", "{server} is back in service after its rebuild", server)
+PHRASE(rejoined, "server.cleared", "{server} is back in service: it replicates from {master}", server, master)
+PHRASE(server_declared, "server.declared", "{server} at {address} is declared, and will be registered", server, address)
+PHRASE(examined_again, "server.declared", "{server} was never registered, and is examined again", server)
 PHRASE(server_renamed, "server.renamed", "{server} is called {name} now", server, name)
 PHRASE(server_moved, "server.moved", "{server} has moved from {from} to {address}", server, from, address)
 PHRASE(server_leaves, "server.leaving", "{server} is to be removed", server)
 PHRASE(gone_for_good, "server.leaving", "; an operator states that it is gone for good")
-PHRASE(leaves_anyway, "server.leaving", "; also if no acker is left")
+PHRASE(leaves_anyway, "server.leaving", "; even if no semi-sync replica is left")
 PHRASE(server_stays, "server.stays", "the removal of {server} is cancelled", server)
 PHRASE(server_removed, "server.removed", "{server} at {address} is no longer managed", server, address)
 PHRASE(errant_reset, "server.neutralised",
@@ -292,21 +281,22 @@ PHRASE(several_tables, "verify.promoted", "several tables")
 PHRASE(one_table, "verify.promoted", "{table}", table)
 
 /* Reigns. */
-PHRASE(begins_degraded, "reign.degraded", "epoch {epoch} of {cluster} begins without an acker: a write may be lost if "
-       "{master} fails", epoch, cluster, master)
-PHRASE(degraded, "reign.degraded", "epoch {epoch} of {cluster} continues without an acker: a write may be lost if "
-       "{master} fails", epoch, cluster, master)
+PHRASE(begins_degraded, "reign.degraded", "epoch {epoch} of {cluster} begins without a semi-sync replica: a write may "
+       "be lost if {master} fails", epoch, cluster, master)
+PHRASE(degraded, "reign.degraded", "epoch {epoch} of {cluster} continues without a semi-sync replica: a write may be "
+       "lost if {master} fails", epoch, cluster, master)
 PHRASE(lowered, "reign.lowered", "commits on {master} wait for {count} of the {declared} declared acknowledgements: a "
        "write has fewer copies", master, count, declared)
-PHRASE(forgotten, "reign.forgotten", "epoch {epoch} of {master} is no longer tracked: the reign list is full; close "
-       "{master} for good; ackers: {ackers}", epoch, master, ackers)
+PHRASE(forgotten, "reign.forgotten", "too many old masters are not fenced, so {master} (epoch {epoch}) is no longer "
+       "watched: stop it for good; its semi-sync replicas: {ackers}", epoch, master, ackers)
 PHRASE(proven, "reign.proven", "epoch {epoch} of {master} is lossless since {position}", epoch, master, position)
-PHRASE(unproven, "reign.unproven", "epoch {epoch} of {master} is not proven lossless: ", epoch, master)
+PHRASE(unproven, "reign.unproven", "epoch {epoch} of {master} is not lossless: ", epoch, master)
 PHRASE(is_async, "reign.unproven", "the cluster is async")
 PHRASE(no_position, "reign.unproven", "no position was acknowledged")
 PHRASE(master_start_unknown, "reign.unproven", "it is not known when the master was started")
-PHRASE(acker_start_unknown, "reign.unproven", "it is not known when its acker was started")
-PHRASE(acker_removed, "reign.unproven", "an acker was removed that may have had the only second copy of a write")
+PHRASE(acker_start_unknown, "reign.unproven", "it is not known when its semi-sync replica was started")
+PHRASE(acker_removed, "reign.unproven",
+       "a semi-sync replica was removed that may have had the only second copy of a write")
 
 /* Salvages. */
 PHRASE(salvage_saved, "salvage.saved", "the transactions that only {server} has are saved ({count}, in {bytes} bytes): "
@@ -316,7 +306,7 @@ PHRASE(salvage_undone, "salvage.undone",
 PHRASE(unsent_undone, "salvage.undone",
        "the transactions that {cluster} had not sent are undone: regent salvage show {salvage}", cluster, salvage)
 PHRASE(salvage_dropped, "salvage.dropped",
-       "salvage {salvage} of {server} is dropped: a newer one needs its room", salvage, server)
+       "the saved transactions of {server} (salvage {salvage}) are dropped: newer ones need the room", salvage, server)
 PHRASE(has_copy, "salvage.dropped", "; that server has a copy in regent.undone")
 
 /* Maintenance. 'name' is that of a server, or of the cluster. */
@@ -333,12 +323,14 @@ PHRASE(maintenance_back, "maintenance.back", "{name} is back from maintenance", 
 PHRASE(for_stop, "maintenance.", "stopped by regent ")
 
 /* Jobs, leases and devices. */
-PHRASE(job_begins, "job.begin", "{job} of {server} begins", job, server)
+PHRASE(job_begins, "job.begin", "{job:job} of {server} begins", job, server)
 PHRASE(job_ordered, "job.begin", "")
-PHRASE(job_step, "job.step", "{job} of {server} is at step {step}", job, server, step)
-PHRASE(job_done, "job.finished", "{job} of {server} is done", job, server)
-PHRASE(job_failed, "job.failed", "{job} of {server} failed", job, server)
-PHRASE(job_cancelled, "job.aborted", "{job} of {server} is cancelled", job, server)
+PHRASE(job_retried, "job.begin", "")
+PHRASE(new_server, "job.begin", "") /* Put first, it makes the events of a rebuild read as those of a setup. */
+PHRASE(job_step, "job.step", "{job:job} of {server}: {step:job_step}", job, server, step)
+PHRASE(job_done, "job.finished", "{job:job} of {server} is done", job, server)
+PHRASE(job_failed, "job.failed", "{job:job} of {server} failed", job, server)
+PHRASE(job_cancelled, "job.aborted", "{job:job} of {server} is cancelled", job, server)
 PHRASE(unit_found, "unit.confirmed",
        "the agent of {server} has found KillSignal=SIGKILL and Restart=no in its unit", server)
 PHRASE(units_confirmed, "units.confirmed",
@@ -358,18 +350,18 @@ PHRASE(device_dropped, "device.dropped", "{server} has no device any more, since
 PHRASE(cluster_added, "cluster.add", "cluster {cluster} is declared with {count} servers", cluster, count)
 PHRASE(cluster_changed, "cluster.apply",
        "the declaration of {cluster} has changed: {count} servers, durability {durability}", cluster, count, durability)
-PHRASE(with_ackers, "cluster.apply", ", ackers {declared}", declared)
+PHRASE(with_ackers, "cluster.apply", ", semi-sync replicas: {declared}", declared)
 PHRASE(cluster_confirmed, "cluster.confirmed", "an operator confirms that all servers start read-only, not replicating")
 PHRASE(cluster_removed, "cluster.remove", "the cluster is no longer managed")
-PHRASE(paused, "cluster.paused", "paused: only an operator begins plans now")
+PHRASE(paused, "cluster.paused", "paused: automatic failover and repairs are off")
 PHRASE(stays_paused, "cluster.paused", "paused, also after its maintenance")
 PHRASE(paused_by_recovery, "cluster.paused", "paused: the group of managers was recovered, and may not know the last "
        "master; compare `regent status {cluster}` with the servers, then resume it", cluster)
-PHRASE(resumed, "cluster.resumed", "resumed: plans begin by themselves again")
-PHRASE(brake_set, "brake.set", "brake too-many-failovers: three masters were replaced within 30 minutes, so only an "
-       "operator replaces the next: find the cause, then regent ack {cluster}", cluster)
+PHRASE(resumed, "cluster.resumed", "resumed: automatic failover and repairs are on again")
+PHRASE(brake_set, "brake.set", "automatic failover is off, because three masters were replaced within 30 minutes: find "
+       "the cause, then regent brake release {cluster}", cluster)
 PHRASE(held_by_brake, "brake.refused", "", brake)
-PHRASE(brake_released, "brake.released", "an operator has seen the failovers: their count begins again")
+PHRASE(brake_released, "brake.released", "the brake is released: earlier failovers no longer count")
 
 /* Channels and rings. */
 PHRASE(channel_added, "channel.add",
@@ -379,26 +371,26 @@ PHRASE(channel_changed, "channel.apply",
 PHRASE(channel_removed, "channel.remove", "channel {channel} is removed", channel)
 PHRASE(ring_lost, "ring.lost",
        "{cluster} is lost to its ring: its readers get other sources, until regent channel return", cluster)
-PHRASE(ring_heal, "ring.heal", "an operator decides on the heal")
+PHRASE(ring_heal, "ring.heal", "an operator has asked to heal the ring")
 PHRASE(ring_discarding, "ring.discarding",
        "{cluster} returns to its ring: what it had not sent is saved and undone", cluster)
 PHRASE(ring_catching_up, "ring.catching_up", "{cluster} returns to its ring: it fetches what it has missed", cluster)
 PHRASE(ring_opening, "ring.opening", "{cluster} has caught up with its ring: its readers return to it", cluster)
-PHRASE(ring_returned, "ring.returned", "{cluster} is back in its ring, and open", cluster)
+PHRASE(ring_returned, "ring.returned", "{cluster} is back in its ring, and writable", cluster)
 
 /* The group of managers. */
 PHRASE(group_begins, "member.first", "the group begins with {count} managers: {managers}", count, managers)
 PHRASE(member_joins, "member.joined",
-       "{manager} at {address} joins with the id {id}, to become a {role}", manager, address, id, role)
-PHRASE(member_wanted, "member.", "{manager} is to become a {role}", manager, role)
-PHRASE(member_is, "member.", "{manager} is a {role}", manager, role)
-PHRASE(member_kept, "member.kept", "{manager} stays a {role}: ", manager, role)
+       "{manager} at {address} joins with the id {id}, to become a {role:role}", manager, address, id, role)
+PHRASE(member_wanted, "member.", "{manager} is to become a {role:role}", manager, role)
+PHRASE(member_is, "member.", "{manager} is a {role:role}", manager, role)
+PHRASE(member_kept, "member.kept", "{manager} stays a {role:role}: ", manager, role)
 PHRASE(member_moved, "member.moved", "{manager} moves from {from} to {address}", manager, from, address)
 PHRASE(member_leaves, "member.remove", "{manager} (id {id}) is to be removed", manager, id)
 PHRASE(member_removed, "member.removed", "{manager} (id {id}) is removed from the group", manager, id)
-PHRASE(token_created, "token.created", "a token reserves the id {id} for {manager}", id, manager)
+PHRASE(token_created, "token.created", "a join token reserves the id {id} for {manager}", id, manager)
 PHRASE(token_revoked, "token.revoked",
-       "the token of {manager} is revoked, and its id {id} is not given again", manager, id)
+       "the join token of {manager} is revoked, and its id {id} is not given again", manager, id)
 PHRASE(recovered, "group.recovered", "recovered from the log of {manager}, as generation {generation} with the group "
        "id {group}", manager, generation, group)
 PHRASE(version_raised, "version.raised",
@@ -419,4 +411,4 @@ PHRASE(no_veto, "hook.failed", "the {point} hook {hook} has failed, which is no 
 
 /* These begin the evidence about a master. 'silence_ms': how long most managers have had no answer from it. */
 PHRASE(probed, OF_EVIDENCE, "", master, silence_ms)
-PHRASE(braked, OF_EVIDENCE, "verdict: {verdict}\n", verdict)
+PHRASE(braked, OF_EVIDENCE, "diagnosis: {verdict:cause}\n", verdict)

@@ -43,19 +43,19 @@ static enum fsm_code check_given(struct fsm_apply *a, const struct fsm_cluster *
     const struct fsm_cmd_reign_proof *c = &a->command->u.reign_proof;
 
     if (cluster->durability == DURABILITY_ASYNC) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "%s is async: its reigns are never lossless", cluster->name);
+        return FSM_REFUSE(a, FSM_UNSAFE, "%s is async: it is never lossless", cluster->name);
     }
     if (reign->k == 0) {
         return FSM_REFUSE(a, FSM_UNSAFE, "no server acknowledges for %s", fsm_server_name(cluster, reign->master));
     }
-    if (c->since[0] == '\0') return FSM_REFUSE(a, FSM_INVALID, "the position since which the reign is lossless is "
-                                                               "missing");
+    if (c->since[0] == '\0')
+        return FSM_REFUSE(a, FSM_INVALID, "the position since which the epoch is lossless is missing");
     /* Any |A|-k+1 ackers include one of the k that have the position. */
     bool are_enough = reign->k > 1 && fsm_set_count(reign->ackers & fsm_started_known(c->started_s)) >= reign->k;
     if (are_enough && c->started_s[reign->master] != 0) return FSM_OK;
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (!fsm_set_has(members(reign), i) || c->started_s[i] != 0) continue;
-        return FSM_REFUSE(a, FSM_INVALID, "the incarnation of %s is missing", fsm_server_name(cluster, i));
+        return FSM_REFUSE(a, FSM_INVALID, "the start time of %s is missing", fsm_server_name(cluster, i));
     }
     return FSM_OK;
 }
@@ -69,8 +69,8 @@ static enum fsm_code check_proof(struct fsm_apply *a, const struct fsm_cluster *
         return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s", (unsigned long long)plan->token, cluster->name);
     }
     if (reign == NULL || c->epoch != cluster->epoch) {
-        return FSM_REFUSE(a, FSM_STALE, "%s is at epoch %llu now, not %llu: look again", cluster->name,
-                          (unsigned long long)cluster->epoch, (unsigned long long)c->epoch);
+        return FSM_REFUSE(a, FSM_STALE, "%s is at epoch %llu now, not %llu: check regent status, then try again",
+                          cluster->name, (unsigned long long)cluster->epoch, (unsigned long long)c->epoch);
     }
     if (c->lossless) return check_given(a, cluster, reign);
     if (c->reason[0] == '\0') return FSM_REFUSE(a, FSM_INVALID, "the withdrawal of a proof needs a reason");

@@ -30,7 +30,7 @@ static enum fsm_code check(struct fsm_apply *a)
                           (unsigned long long)a->state->generation, (unsigned long long)c->generation);
     }
     if (fsm_member_find(a->state, c->survivor) == NULL) {
-        return FSM_REFUSE(a, FSM_NOT_FOUND, "the group has no member with the id %llu",
+        return FSM_REFUSE(a, FSM_NOT_FOUND, "the group has no manager with the id %llu",
                           (unsigned long long)c->survivor);
     }
     return FSM_OK;

@@ -74,7 +74,7 @@ static enum fsm_code check_fences(const struct fsm_step_context *s)
         missing = reign->ackers & ~(s->c->revoked & found_set(s->c));
         if (missing == 0 && reign->lossless) missing = reign->ackers & ~fsm_reign_intact(reign, s->c->started_s);
         return FSM_REFUSE(s->a, FSM_UNSAFE,
-                          "epoch %llu of %s may still acknowledge%s: bring back or revoke %s, or close %s",
+                          "epoch %llu of %s may still acknowledge%s: Regent must reach %s, or %s, to fence it",
                           (unsigned long long)reign->epoch, fsm_server_name(s->cluster, reign->master),
                           reign->lossless ? "" : " (it was not lossless)", FSM_NAMES(s->a, s->cluster, missing),
                           fsm_server_name(s->cluster, reign->master));
@@ -95,7 +95,8 @@ static enum fsm_code check_choice(const struct fsm_step_context *s)
         return FSM_REFUSE(s->a, FSM_INVALID, "%s cannot be promoted", fsm_server_name(cluster, c->to));
     }
     if (goes_on && (c->fence != FENCE_F2_CLOSED || c->holder != FSM_SERVER_NONE)) {
-        return FSM_REFUSE(s->a, FSM_UNSAFE, "%s can continue as master only after it was closed, with all it has",
+        return FSM_REFUSE(s->a, FSM_UNSAFE, "%s can continue as master only after it was made read-only, with all it "
+                                            "has",
                           fsm_server_name(cluster, c->to));
     }
     if (!c->found[c->to].set) {

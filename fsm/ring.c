@@ -93,5 +93,6 @@ enum fsm_code fsm_ring_check(struct fsm_apply *a, const struct fsm_cluster *clus
 
     if (!opens || fsm_cluster_feeds(cluster)) return FSM_OK;
     if (c->by_operator && cluster->ring.absence != ABSENCE_DISCARDING) return FSM_OK;
-    return FSM_REFUSE(a, FSM_UNSAFE, "%s is out of its ring, and opens last: see regent ring status", cluster->name);
+    return FSM_REFUSE(a, FSM_UNSAFE, "%s is out of its ring, and becomes writable last: see regent ring status",
+                      cluster->name);
 }

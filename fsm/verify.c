@@ -28,7 +28,7 @@ static enum fsm_code begin(struct fsm_apply *a, struct fsm_cluster *cluster)
     struct fsm_verify *v = &cluster->verify;
     struct wall all_ended = v->all_ended;
 
-    if (cluster->epoch == 0) return FSM_REFUSE(a, FSM_INVALID, "%s is not enrolled yet", cluster->name);
+    if (cluster->epoch == 0) return FSM_REFUSE(a, FSM_INVALID, "%s is not registered yet", cluster->name);
     if (v->state == VERIFY_RUNNING) {
         return FSM_REFUSE(a, FSM_STALE, "a verification of %s runs already: wait, or regent verification cancel %s",
                           cluster->name, cluster->name);

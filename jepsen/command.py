@@ -52,7 +52,7 @@ def _rounds(o: argparse.Namespace, runner: Runner) -> Iterator[list[schedule.Dra
 
 def _save_state(lab: base.Lab, path: Path) -> None:
     with path.open("w") as f, contextlib.suppress(subprocess.TimeoutExpired, Failure):
-        for command in (["status"], ["explain", lab.cluster_name], ["member", "list"], ["events"]):
+        for command in (["status"], ["explain", lab.cluster_name], ["member", "list"], ["events", "--verbose"]):
             print("$ regent", *command, "\n" + "".join(lab.regent(*command, seconds=5)[1:]), file=f)
 
 

@@ -77,7 +77,7 @@ static void carry_on(struct work *w)
     }
     if (stale != FSM_SERVER_NONE) {
         MARK(stale_waits);
-        WORK_WHY(w, "%s holds a greater token than plan %llu: this leader is deposed and stops acting",
+        WORK_WHY(w, "%s has seen a newer plan than %llu: this leader is deposed and stops acting",
                  work_name(w, stale), (unsigned long long)w->plan->token);
         return;
     }
@@ -168,7 +168,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
 
     if (!input->may_act) {
         MARK(clock_in_doubt);
-        WORK_WHY(&w, "the clock of this round is in doubt: this manager observes and does not act");
+        WORK_WHY(&w, "the clock has jumped or stalled: this manager observes and does not act");
     } else if (w.plan != NULL) {
         carry_on(&w);
     } else if (traits_of(cluster)->has_sql_nodes) {

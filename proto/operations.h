@@ -66,9 +66,9 @@ COMMAND(SHOW(render_topology), "topology", "[CLUSTER]", "draw the replication tr
         .op = CLIENT_STATUS, .takes = {P_CLUSTER}, .is_everyday = true, .example = "shop")
 
 BEGIN(EVENTS, 2, OP_ANY_CLUSTER, answer_events)
-COMMAND(RUN(run_events), "events", "[CLUSTER]", "show what happened, with the evidence",
+COMMAND(RUN(run_events), "events", "[CLUSTER]", "show what happened, and who acted",
         "With --json one object a line.",
-        .op = CLIENT_EVENTS, .role = USER_VIEWER, .takes = {P_CLUSTER, P_SINCE, P_STREAM, P_FOLLOW, P_LAST},
+        .op = CLIENT_EVENTS, .role = USER_VIEWER, .takes = {P_CLUSTER, P_SINCE, P_STREAM, P_FOLLOW, P_LAST, P_VERBOSE},
         .sets = {SET(follow, true)}, .schema = "events", .is_stream = true, .is_everyday = true,
         .example = "shop --last 20")
 

@@ -41,6 +41,7 @@ PARAMETER(PLANS, LIMIT, "plans", "how many plans are kept for each 64 clusters",
 OPTION(CHECK, FLAG, check, "check", NULL,
        "as a monitoring plugin: one line, and exit code 0 (OK), 1 (WARNING), 2 (CRITICAL) or 3 (UNKNOWN)")
 OPTION(FOLLOW, FLAG, follow, "follow", NULL, "keep printing events as they happen, until Ctrl-C")
+OPTION(VERBOSE, FLAG, verbose, "verbose", NULL, "also show the evidence of routine events")
 OPTION(LAST, NUMBER, last, "last", "N", "only the last N events", .most = UINT64_MAX)
 OPTION(TO, NAME, to, "to", "SERVER", "promote this server instead of the one that the plan would choose",
        .key = "to", INTO(server))

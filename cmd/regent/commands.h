@@ -45,6 +45,7 @@ struct cli {
     bool repair;
     const char *mail, *mail_from, *mail_server, *deb, *ssh;
     enum fsm_policy policy;
+    bool verbose;
     bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, one_series, untested, drop_schema;
 };
 

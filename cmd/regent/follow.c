@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "cmd/regent/render/render.h"
+#include "fsm/words.h"
 #include "lib/clock.h"
 #include "lib/json.h"
 #include "manager/ops/procedure/procedure.h"
@@ -48,7 +49,8 @@ static void show_plan(struct screen *s, json_t *plan)
     json_t *steps = field_array(plan, "steps");
     for (; s->plan_steps_n < json_array_size(steps); s->plan_steps_n++) {
         json_t *step = json_array_get(steps, s->plan_steps_n);
-        fprintf(s->aside, "%s  %s\n", short_time(field(step, "at")), field(step, "step"));
+        fprintf(s->aside, "%s  %s\n", short_time(field(step, "at")),
+                words_doing(field(plan, "kind"), field(step, "step")));
     }
     if (!text_equal(field(plan, "state"), "finished")) return;
     if (text_equal(field(plan, "kind"), "rejoin")) {
@@ -164,7 +166,8 @@ static void show_failure(const struct procedure *p)
     if (flag_at(plan, "undone")) {
         fputs("no switchover: ", stderr);
     } else if (plan != NULL) {
-        fprintf(stderr, "plan %s %s at step %s: ", field(plan, "token"), field(plan, "state"), field(plan, "step"));
+        fprintf(stderr, "plan %s %s (last step: %s): ", field(plan, "token"), field(plan, "state"),
+                words_doing(field(plan, "kind"), field(plan, "step")));
     } else if (job != NULL) {
         fprintf(stderr, "the %s of %s %s: ", field(job, "kind"), field(job, "server"),
                 text_equal(field(job, "state"), "failed") ? "has failed" : "was cancelled");

@@ -55,7 +55,8 @@ static const struct schema {
     {"actions", "cluster epoch:integer actions:action[]"},
     {"action", "command server? possible:boolean reason | needs"},
     {"events", "events:event[] next:integer more:boolean stale:boolean"},
-    {"event", "index:integer time? cluster? epoch:integer kind text evidence | by? summary codes[] fields:object"},
+    {"event", "index:integer time? cluster? epoch:integer kind text evidence | by? severity summary codes[] "
+              "fields:object"},
     {"alarms", "alarms:alarm[] waiting:integer | stale:boolean"},
     {"alarm", "id severity cause cluster? server? channel? manager? time text | problem? title runbook"},
     {"history", "cluster server start step_s:integer lag_ms:integer?[] commits:integer?[] connections:integer?[] "
@@ -63,9 +64,10 @@ static const struct schema {
     {"plans", "plans:plan[]"},
     {"plan", "token:integer cluster kind state step from? to? epoch:integer verdict started? ended? took_ms:integer? "
              "reason | acker? ackers[] holder? fence? accept_loss:boolean by_operator:boolean revoked[] target "
-             "last_seen found:position[] steps:step[] undone:boolean details[] warning codes[] fields:object"},
+             "last_seen found:position[] steps:step[] undone:boolean details[] warning codes[] fields:object "
+             "cause server? by? data_loss?"},
     {"position", "server received executed"},
-    {"step", "step at? took_ms:integer?"},
+    {"step", "step at? took_ms:integer? | text"},
     {"salvages", "salvages:salvage[]"},
     {"salvage", "id:integer cluster server time? state transactions:integer bytes:integer after until obstacle? "
                 "doubt?"},

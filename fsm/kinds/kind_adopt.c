@@ -36,7 +36,8 @@ static enum fsm_code check_revoke(const struct fsm_step_context *s)
     if (code != FSM_OK) return code;
     if (s->c->to != s->plan->to) return FSM_REFUSE(s->a, FSM_INVALID, "adopt: no other server can be chosen");
     if (has_room(s)) return fsm_revoke_check(s);
-    return FSM_REFUSE(s->a, FSM_FULL, "%d reigns may still acknowledge: close or revoke one first", FSM_REIGNS_MAX);
+    return FSM_REFUSE(s->a, FSM_FULL, "%d old masters may still commit: bring one back, so that Regent can fence it",
+                      FSM_REIGNS_MAX);
 }
 
 static void quarantine_replaced(const struct fsm_step_context *s)

@@ -7,7 +7,7 @@
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     if (cluster->durability != DURABILITY_ASYNC && fsm_reign_current(cluster)->k == 0) {
-        return FSM_REFUSE(a, FSM_INVALID, "attach: commits of %s wait for no acker", cluster->name);
+        return FSM_REFUSE(a, FSM_INVALID, "attach: commits of %s wait for no semi-sync replica", cluster->name);
     }
     return fsm_check_replica(a, cluster, a->command->u.plan_begin.acker);
 }
@@ -34,7 +34,7 @@ static enum fsm_code check_member(const struct fsm_step_context *s)
 static enum fsm_code check_prepare(const struct fsm_step_context *s)
 {
     if (s->c->started_s[s->plan->acker] != 0) return check_member(s);
-    return FSM_REFUSE(s->a, FSM_INVALID, "the incarnation of %s is missing",
+    return FSM_REFUSE(s->a, FSM_INVALID, "the start time of %s is missing",
                       fsm_server_name(s->cluster, s->plan->acker));
 }
 

@@ -10,10 +10,12 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     const struct fsm_reign *reign = fsm_reign_current(cluster);
 
     if (k == 0 || reign->k == 0 || k > declared || k > fsm_set_count(reign->ackers)) {
-        return FSM_REFUSE(a, FSM_INVALID, "count: commits of %s cannot wait for %u ackers", cluster->name, k);
+        return FSM_REFUSE(a, FSM_INVALID, "count: commits of %s cannot wait for %u semi-sync replicas",
+                          cluster->name, k);
     }
     if (k < reign->k && k < declared && cluster->durability == DURABILITY_LOSSLESS) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "%s is lossless: its commits wait for %u ackers", cluster->name, declared);
+        return FSM_REFUSE(a, FSM_UNSAFE, "%s is lossless: its commits wait for %u semi-sync replicas",
+                          cluster->name, declared);
     }
     return FSM_OK;
 }
@@ -40,7 +42,8 @@ static enum fsm_code check_establish(const struct fsm_step_context *s)
 
     if (reign->lossless) holders &= fsm_reign_intact(reign, s->c->started_s);
     if (s->plan->k == reign->k || (s->c->target[0] != '\0' && fsm_set_count(holders) >= s->plan->k)) return FSM_OK;
-    return FSM_REFUSE(s->a, FSM_UNSAFE, "fewer than %u ackers are known to have all that %s has acknowledged",
+    return FSM_REFUSE(s->a, FSM_UNSAFE, "fewer than %u semi-sync replicas are known to have all that %s has "
+                                        "acknowledged",
                       (unsigned)s->plan->k, fsm_server_name(s->cluster, s->plan->to));
 }
 

@@ -18,7 +18,7 @@ const char *fsm_protection_invariant(const struct fsm_cluster *cluster, const st
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     if (cluster->durability == DURABILITY_LOSSLESS) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "%s is lossless: its commits wait for an acker", cluster->name);
+        return FSM_REFUSE(a, FSM_UNSAFE, "%s is lossless: its commits wait for a semi-sync replica", cluster->name);
     }
     return FSM_OK;
 }

@@ -10,7 +10,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     const struct fsm_reign *reign = fsm_reign_current(cluster);
 
     if (!fsm_set_has(reign->ackers, server)) {
-        return FSM_REFUSE(a, FSM_INVALID, "detach: %s is no acker", fsm_server_name(cluster, server));
+        return FSM_REFUSE(a, FSM_INVALID, "detach: %s is not a semi-sync replica", fsm_server_name(cluster, server));
     }
     if (!fsm_reign_can_spare(cluster, reign, server)) {
         return FSM_REFUSE(a, FSM_UNSAFE, "detach: no other server acknowledges in place of %s",

@@ -9,15 +9,15 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
 
     if (cluster->epoch != 0) {
-        return FSM_REFUSE(a, FSM_INVALID, "cluster %s is enrolled already", cluster->name);
+        return FSM_REFUSE(a, FSM_INVALID, "cluster %s is registered already", cluster->name);
     }
     if (c->to >= cluster->servers_n || cluster->servers[c->to].state == SERVER_QUARANTINED) {
-        return FSM_REFUSE(a, FSM_INVALID, "enrolment of %s: %s cannot be adopted as its master", cluster->name,
+        return FSM_REFUSE(a, FSM_INVALID, "registration of %s: %s cannot be adopted as its master", cluster->name,
                           fsm_server_name(cluster, c->to));
     }
     fsm_set others = cluster->acks_n > 1 ? fsm_set_all(cluster) & ~fsm_set_one(c->to) : 0;
     if (!fsm_acker_is_possible(cluster, c) || (c->partners & ~others) != 0) {
-        return FSM_REFUSE(a, FSM_INVALID, "enrolment of %s: no such acker", cluster->name);
+        return FSM_REFUSE(a, FSM_INVALID, "registration of %s: no such semi-sync replica", cluster->name);
     }
     return FSM_OK;
 }
@@ -45,7 +45,7 @@ static enum fsm_code check_prepare(const struct fsm_step_context *s)
         }
     }
     if (!fsm_reign_fits(s->cluster, s->plan, s->plan->to)) {
-        return FSM_REFUSE(s->a, FSM_FULL, "%d reigns may still acknowledge: that is the limit", FSM_REIGNS_MAX);
+        return FSM_REFUSE(s->a, FSM_FULL, "%d old masters may still commit: that is the limit", FSM_REIGNS_MAX);
     }
     return FSM_OK;
 }

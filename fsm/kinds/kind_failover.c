@@ -26,7 +26,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
                           fsm_server_name(cluster, c->to));
     }
     if (!fsm_acker_is_possible(cluster, c) || c->acker == c->from) {
-        return FSM_REFUSE(a, FSM_INVALID, "failover of %s: %s cannot be the acker", cluster->name,
+        return FSM_REFUSE(a, FSM_INVALID, "failover of %s: %s cannot be the semi-sync replica", cluster->name,
                           fsm_server_name(cluster, c->acker));
     }
     return FSM_OK;
@@ -161,7 +161,7 @@ static enum fsm_code check_establish(const struct fsm_step_context *s)
 
     if (code != FSM_OK) return code;
     if (s->c->acker == FSM_SERVER_NONE && s->cluster->durability == DURABILITY_LOSSLESS) {
-        return FSM_REFUSE(s->a, FSM_UNSAFE, "%s is lossless and has no acker: bring a replica back",
+        return FSM_REFUSE(s->a, FSM_UNSAFE, "%s is lossless and has no semi-sync replica: bring a replica back",
                           s->cluster->name);
     }
     code = fsm_check_partners(s->a, s->cluster, s->plan->to, s->c->acker, s->c->partners);
@@ -171,10 +171,13 @@ static enum fsm_code check_establish(const struct fsm_step_context *s)
             return FSM_REFUSE(s->a, FSM_UNSAFE, "k is raised on the master first");
         }
         if (s->c->acker != s->plan->acker || s->c->partners != s->plan->partners) return FSM_OK;
-        return FSM_REFUSE(s->a, FSM_INVALID, "%s is the acker already", fsm_server_name(s->cluster, s->c->acker));
+        return FSM_REFUSE(s->a, FSM_INVALID, "%s is the semi-sync replica already",
+                          fsm_server_name(s->cluster, s->c->acker));
     }
     if (!fsm_reign_fits(s->cluster, s->plan, s->plan->to)) {
-        return FSM_REFUSE(s->a, FSM_FULL, "%d reigns may still acknowledge: close or revoke one first", FSM_REIGNS_MAX);
+        return FSM_REFUSE(s->a, FSM_FULL, "%d old masters may still commit: bring one back, so that Regent can fence "
+                                          "it",
+                          FSM_REIGNS_MAX);
     }
     return FSM_OK;
 }
@@ -207,7 +210,7 @@ static fsm_set establish_needs(const struct fsm_step_context *s)
 static enum fsm_code check_open(const struct fsm_step_context *s)
 {
     if (fsm_step_reign(s)->k > 0 && s->c->target[0] == '\0') {
-        return FSM_REFUSE(s->a, FSM_INVALID, "the position at which the reign was acknowledged is missing");
+        return FSM_REFUSE(s->a, FSM_INVALID, "the position at which the epoch was acknowledged is missing");
     }
     return FSM_OK;
 }
@@ -340,7 +343,8 @@ static enum fsm_code check_repoint(const struct fsm_step_context *s)
     fsm_set kept = fsm_step_reign_servers(s);
 
     if ((s->c->revoked & kept) == 0 && (s->c->revoked & ~fsm_set_all(s->cluster)) == 0) return FSM_OK;
-    return FSM_REFUSE(s->a, FSM_INVALID, "revoked at the end of repoint: no such server, or the acker itself");
+    return FSM_REFUSE(s->a, FSM_INVALID, "revoked at the end of repoint: no such server, or the semi-sync replica "
+                                         "itself");
 }
 
 /* A server that follows the new master with its flag off acknowledges neither for it (A2) nor for a reign that was

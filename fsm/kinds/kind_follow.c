@@ -9,13 +9,13 @@ static enum fsm_code check_acker(struct fsm_apply *a, const struct fsm_cluster *
     const struct fsm_reign *reign = fsm_reign_current(cluster);
 
     if (fsm_set_has(fsm_given_up_ackers(cluster, NULL, 0), c->from)) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "follow: %s may still acknowledge for a reign that was given up",
+        return FSM_REFUSE(a, FSM_UNSAFE, "follow: %s may still acknowledge for an old master that was not fenced",
                           fsm_server_name(cluster, c->from));
     }
     if (c->acker == FSM_SERVER_NONE) return FSM_OK;
     if (c->acker == c->from && reign != NULL && fsm_set_has(reign->ackers, c->from)) return FSM_OK;
-    return FSM_REFUSE(a, FSM_UNSAFE, "follow: %s is not an acker of epoch %llu", fsm_server_name(cluster, c->acker),
-                      (unsigned long long)cluster->epoch);
+    return FSM_REFUSE(a, FSM_UNSAFE, "follow: %s is not a semi-sync replica of epoch %llu",
+                      fsm_server_name(cluster, c->acker), (unsigned long long)cluster->epoch);
 }
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
@@ -46,7 +46,7 @@ static enum fsm_code check_repoint(const struct fsm_step_context *s)
     MUST(reign != NULL);
     if (left != fsm_set_one(s->plan->from) || s->plan->acker != FSM_SERVER_NONE ||
         fsm_set_count(reign->ackers & ~left) < reign->k) {
-        return FSM_REFUSE(s->a, FSM_UNSAFE, "%s cannot leave the ackers of epoch %llu",
+        return FSM_REFUSE(s->a, FSM_UNSAFE, "%s cannot stop acknowledging in epoch %llu",
                           fsm_server_name(s->cluster, s->plan->from), (unsigned long long)s->cluster->epoch);
     }
     return FSM_OK;

@@ -12,7 +12,7 @@ enum fsm_code fsm_check_replica(struct fsm_apply *a, const struct fsm_cluster *c
         return FSM_REFUSE(a, FSM_INVALID, "%s is not a replica of %s", name, cluster->name);
     }
     if (!fsm_set_has(fsm_given_up_ackers(cluster, NULL, 0), server)) return FSM_OK;
-    return FSM_REFUSE(a, FSM_UNSAFE, "%s may still acknowledge for a reign that was given up", name);
+    return FSM_REFUSE(a, FSM_UNSAFE, "%s may still acknowledge for an old master that was not fenced", name);
 }
 
 bool fsm_acker_is_possible(const struct fsm_cluster *cluster, const struct fsm_cmd_plan_begin *c)
@@ -36,8 +36,8 @@ enum fsm_code fsm_check_partners(struct fsm_apply *a, const struct fsm_cluster *
         return FSM_REFUSE(a, FSM_INVALID, "these servers cannot all acknowledge for %s", fsm_server_name(cluster, to));
     }
     if (k == declared || cluster->durability != DURABILITY_LOSSLESS) return FSM_OK;
-    return FSM_REFUSE(a, FSM_UNSAFE, "%s is lossless and needs %u ackers: bring a replica back", cluster->name,
-                      declared);
+    return FSM_REFUSE(a, FSM_UNSAFE, "%s is lossless and needs %u semi-sync replicas: bring a replica back",
+                      cluster->name, declared);
 }
 
 void fsm_note_lowered(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_reign *reign)
@@ -64,7 +64,8 @@ enum fsm_code fsm_check_acker(const struct fsm_step_context *s, uint8_t to)
 
 enum fsm_code fsm_refuse_taken(const struct fsm_step_context *s, fsm_set taken)
 {
-    return FSM_REFUSE(s->a, FSM_UNSAFE, "may still acknowledge for a reign that was given up, revoke it first: %s",
+    return FSM_REFUSE(s->a, FSM_UNSAFE, "may still acknowledge for an old master that was not fenced, stop its IO "
+                                        "thread first: %s",
                       FSM_NAMES(s->a, s->cluster, taken));
 }
 

@@ -7,10 +7,10 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
 
     if (cluster->durability == DURABILITY_ASYNC) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "%s is async: it has no acker", cluster->name);
+        return FSM_REFUSE(a, FSM_UNSAFE, "%s is async: it has no semi-sync replica", cluster->name);
     }
     if (fsm_reign_current(cluster)->k > 0) {
-        return FSM_REFUSE(a, FSM_INVALID, "commits of %s wait for an acker already", cluster->name);
+        return FSM_REFUSE(a, FSM_INVALID, "commits of %s wait for a semi-sync replica already", cluster->name);
     }
     return fsm_check_replica(a, cluster, c->acker);
 }
@@ -38,7 +38,8 @@ static enum fsm_code check_establish(const struct fsm_step_context *s)
                           fsm_server_name(s->cluster, s->plan->acker));
     }
     if ((s->c->revoked & ~(reign->ackers & ~kept)) != 0) {
-        return FSM_REFUSE(s->a, FSM_INVALID, "revoked at the end of protect: no such acker, or the one that is needed");
+        return FSM_REFUSE(s->a, FSM_INVALID, "revoked at the end of protect: no such semi-sync replica, or the one "
+                          "that is needed");
     }
     return FSM_OK;
 }

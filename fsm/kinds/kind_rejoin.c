@@ -27,7 +27,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     }
     if (fsm_job_check_release(a, &cluster->servers[c->from]) != FSM_OK) return FSM_UNSAFE;
     if (fsm_rejoin_is_listed(cluster, c->from, false)) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "rejoin: %s belongs to a reign that has not ended",
+        return FSM_REFUSE(a, FSM_UNSAFE, "rejoin: %s belongs to an epoch that has not ended",
                           fsm_server_name(cluster, c->from));
     }
     return FSM_OK;
@@ -64,7 +64,7 @@ static enum fsm_code check_prepare(const struct fsm_step_context *s)
     const char *name = fsm_server_name(s->cluster, s->plan->from);
 
     if (fsm_rejoin_is_listed(s->cluster, s->plan->from, true) && !s->plan->by_operator) {
-        return FSM_REFUSE(s->a, FSM_UNSAFE, "rejoin: %s belongs to a reign that was not fenced", name);
+        return FSM_REFUSE(s->a, FSM_UNSAFE, "rejoin: %s belongs to an epoch whose master was not fenced", name);
     }
     if (s->c->next != STEP_APPLY) return FSM_OK;
     if (saved == NULL) return FSM_REFUSE(s->a, FSM_UNSAFE, "rejoin: the transactions of %s are not saved", name);

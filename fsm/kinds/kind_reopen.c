@@ -10,10 +10,11 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
 
     if (c->from != c->to || cluster->reigns_n != 1 || cluster->reigns[0].started_s[c->to] == 0) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "reopen: only a failover can open %s", fsm_server_name(cluster, c->to));
+        return FSM_REFUSE(a, FSM_UNSAFE, "reopen: only a failover can make %s writable",
+                          fsm_server_name(cluster, c->to));
     }
     if (cluster->durability == (c->acker == FSM_SERVER_NONE ? DURABILITY_LOSSLESS : DURABILITY_ASYNC)) {
-        return FSM_REFUSE(a, FSM_UNSAFE, "reopen: %s is %s, and opens %s an acker", cluster->name,
+        return FSM_REFUSE(a, FSM_UNSAFE, "reopen: %s is %s, and becomes writable %s a semi-sync replica", cluster->name,
                           fsm_durability_name(cluster->durability), c->acker == FSM_SERVER_NONE ? "with" : "without");
     }
     enum fsm_code code = c->acker != FSM_SERVER_NONE ? fsm_check_replica(a, cluster, c->acker) : FSM_OK;
@@ -61,7 +62,8 @@ static enum fsm_code check_establish(const struct fsm_step_context *s)
     fsm_set ackers = fsm_plan_ackers(s->plan);
 
     if (ackers == 0 || (s->c->target[0] != '\0' && (ackers & ~fsm_started_known(s->c->started_s)) == 0)) return FSM_OK;
-    return FSM_REFUSE(s->a, FSM_INVALID, "the acknowledged position, or the incarnation of the acker, is missing");
+    return FSM_REFUSE(s->a, FSM_INVALID, "the acknowledged position, or the start time of the semi-sync replica, is "
+                                         "missing");
 }
 
 static void enact_establish(const struct fsm_step_context *s)

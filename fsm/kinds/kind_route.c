@@ -14,7 +14,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     bool has_to = fsm_server_is(cluster, c->to, SERVER_MEMBER);
 
     if ((!has_from && c->from != FSM_SERVER_NONE) || (!has_to && c->to != FSM_SERVER_NONE)) {
-        return FSM_REFUSE(a, FSM_INVALID, "route: a sink is no member of %s", cluster->name);
+        return FSM_REFUSE(a, FSM_INVALID, "route: a sink is not in service in %s", cluster->name);
     }
     if (has_to != (c->link.source.server_id != 0)) return FSM_REFUSE(a, FSM_INVALID, "route: it has only one end");
     if (c->link.channel[0] == '\0' ? has_from && !has_to : is_known) return FSM_OK;

@@ -13,7 +13,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     }
     for (uint8_t i = 0; i < cluster->reigns_n; i++) {
         if (!fsm_set_has(cluster->reigns[i].ackers, c->from)) continue;
-        return FSM_REFUSE(a, FSM_UNSAFE, "shape: %s is an acker, so it must follow its master",
+        return FSM_REFUSE(a, FSM_UNSAFE, "shape: %s is a semi-sync replica, so it must follow its master",
                           fsm_server_name(cluster, c->from));
     }
     return fsm_check_replica(a, cluster, c->to);

@@ -19,12 +19,14 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     if (c->from != cluster->master || c->accept_loss) {
         return FSM_REFUSE(a, FSM_INVALID, "a switchover begins at the master of %s, and loses nothing", cluster->name);
     }
-    if (cluster->reigns_n != 1) return FSM_REFUSE(a, FSM_UNSAFE, "another reign of %s has not ended", cluster->name);
+    if (cluster->reigns_n != 1) return FSM_REFUSE(a, FSM_UNSAFE, "another epoch of %s has not ended", cluster->name);
     if (c->acker == c->to || fsm_set_has(cluster->reigns[0].ackers, c->acker)) {
-        return FSM_REFUSE(a, FSM_INVALID, "%s cannot be the next acker", fsm_server_name(cluster, c->acker));
+        return FSM_REFUSE(a, FSM_INVALID, "%s cannot be the next semi-sync replica",
+                          fsm_server_name(cluster, c->acker));
     }
     if (c->partners != 0 && (c->acker != c->from || (c->partners & ~cluster->reigns[0].ackers) != 0)) {
-        return FSM_REFUSE(a, FSM_INVALID, "several next ackers are the old master and ackers of its reign");
+        return FSM_REFUSE(a, FSM_INVALID, "several next semi-sync replicas are the old master and semi-sync replicas "
+                                          "of its epoch");
     }
     return fsm_check_partners(a, cluster, c->to, c->acker, c->partners);
 }
@@ -56,7 +58,8 @@ static enum fsm_code check_forward(const struct fsm_step_context *s)
     }
     if (c->next != STEP_OPEN) return FSM_OK;
     if (c->target[0] == '\0' || !text_equal(c->target, s->plan->target) || c->revoked != needed) {
-        return FSM_REFUSE(s->a, FSM_UNSAFE, "%s is not confirmed frozen at the target, with all its ackers stopped",
+        return FSM_REFUSE(s->a, FSM_UNSAFE, "%s is not confirmed frozen at the target, with all its semi-sync replicas "
+                                            "stopped",
                           fsm_server_name(s->cluster, s->plan->from));
     }
     return FSM_OK;

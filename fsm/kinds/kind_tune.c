@@ -6,7 +6,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     uint8_t from = a->command->u.plan_begin.from;
 
     if (!fsm_server_is(cluster, from, SERVER_MEMBER) || cluster->servers[from].maintenance) {
-        return FSM_REFUSE(a, FSM_INVALID, "tune: %s is not a member of %s", fsm_server_name(cluster, from),
+        return FSM_REFUSE(a, FSM_INVALID, "tune: %s is not in service in %s", fsm_server_name(cluster, from),
                           cluster->name);
     }
     return FSM_OK;

@@ -121,7 +121,7 @@ class Stage:
     def describe(self):
         """What can be said of a stage on which something failed."""
         lines = []
-        for command in (["status"], ["plan", "list"], ["events"]):
+        for command in (["status"], ["plan", "list"], ["events", "--verbose"]):
             try:
                 lines += self.group.regent(*command, check=False, seconds=5)[1:]
             except (Failure, IndexError, subprocess.TimeoutExpired) as e:

@@ -217,7 +217,7 @@ class Ring:
         if not self.group.running():
             return self.group.describe()
         return "".join("".join(self.group.regent(*words, check=False)[1:])
-                       for words in (["ring", "status"], ["status"], ["events", "--last", "40"]))
+                       for words in (["ring", "status"], ["status"], ["events", "--verbose", "--last", "40"]))
 
     # What the servers say.
 

@@ -40,7 +40,7 @@ static const char *text_of(struct events_pass *pass, uint64_t number)
     if (pass->texts[slot] != NULL && pass->numbers[slot] == number) return pass->texts[slot];
     if (pass->budget == 0) return NULL;
     pass->budget--;
-    json_t *json = report_event(event_at(pass, number));
+    json_t *json = report_event(pass->state, event_at(pass, number));
     free(pass->texts[slot]);
     pass->texts[slot] = json_dumps(json, JSON_COMPACT);
     pass->numbers[slot] = number;

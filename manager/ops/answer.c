@@ -187,7 +187,7 @@ static unsigned collect_events(const struct answer_world *w, const struct client
             *more = true;
             break;
         }
-        MUST(json_array_append_new(list, report_event(event)) == 0);
+        MUST(json_array_append_new(list, report_event(s, event)) == 0);
         *next_index = event->index + 1;
         n++;
     }

@@ -136,7 +136,7 @@ json_t *report_time(struct wall t);
 /* Sets "error" and "code". */
 void report_add_failure(json_t *object, enum client_refusal refusal, const char *text);
 /* One line of `events --json`: {index, time, cluster, epoch, kind, text, evidence, by}. */
-json_t *report_event(const struct fsm_event *event);
+json_t *report_event(const struct fsm_state *state, const struct fsm_event *event);
 /* One of `salvage list`; 'whole': with its pieces, as base64. */
 json_t *report_salvage(const struct fsm_salvage *salvage, bool whole);
 /* One entry of `plan list`, and the whole of `plan show`. */

@@ -1,5 +1,9 @@
 /* Plans as JSON: report.h. */
+#include <string.h>
+
 #include "fsm/kind.h"
+#include "fsm/words.h"
+#include "manager/ops/report_event.h"
 #include "manager/ops/report_private.h"
 
 /* The steps that the plan went through, in their order, with how long each took (the last of a running plan: null). */
@@ -17,6 +21,7 @@ static json_t *plan_steps(const struct fsm_plan *plan)
         last = json_object();
         last_at = at;
         put_string(last, "step", fsm_step_name(s));
+        put_string(last, "text", words_doing(fsm_plan_kind_name(plan->kind), fsm_step_name(s)));
         set_at(last, "at", report_time(at));
         set_at(last, "took_ms", json_null());
         push(steps, last);
@@ -59,6 +64,40 @@ static const char *step_evidence(const struct fsm_state *state, const struct fsm
     return "";
 }
 
+/* The server that the plan changes, or makes the master. */
+static uint8_t subject_of(const struct fsm_plan *plan)
+{
+    if (plan->kind == PLAN_ATTACH || plan->kind == PLAN_PROTECT) return plan->acker;
+    if (plan->to == FSM_SERVER_NONE) return plan->from;
+    if (plan->from == FSM_SERVER_NONE) return plan->to;
+    return fsm_kind_of(plan)->has_epoch || plan->kind == PLAN_ROUTE ? plan->to : plan->from;
+}
+
+/* Only this event records whether the replaced master was lossless. NULL: it is no longer kept. */
+static const struct fsm_event *find_fence_event(const struct fsm_state *state, const struct fsm_plan *plan)
+{
+    if (report_plan_begin(state, plan->token) == NULL) return NULL;
+    for (uint64_t n = fsm_events_from(state, plan->token % FSM_TOKEN_STEP); n < state->events_n; n++) {
+        const struct fsm_event *e = fsm_event_at(state, n);
+        if (!text_equal(e->kind, "plan.step") || !report_event_says(e, PHRASE_fence)) continue;
+        if (text_equal(EVENT_FIELD(e, "token"), PHRASE_NUMBER(plan->token))) return e;
+    }
+    return NULL;
+}
+
+/* Of acknowledged writes. NULL: the plan has replaced no master, or the record does not show it. */
+static const char *data_loss(const struct fsm_state *state, const struct fsm_plan *plan)
+{
+    if (!fsm_plan_moves_master(plan)) return NULL;
+    if (plan->step != STEP_REPOINT && plan->step != STEP_DONE) return NULL;
+    if (plan->kind == PLAN_SWITCHOVER) return plan->state == PLAN_STATE_FINISHED ? "none" : NULL;
+    if (plan->accept_loss || plan->fence == FENCE_UNFENCED) return "possible";
+    const struct fsm_event *e = plan->kind == PLAN_FAILOVER ? find_fence_event(state, plan) : NULL;
+    if (e == NULL) return NULL;
+    if (report_event_warns_of_loss(e)) return "possible";
+    return strlen(e->text) < FSM_TEXT_SIZE - 1 ? "none" : NULL; /* The warning comes last, and may have been cut off. */
+}
+
 json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, bool whole)
 {
     MUST(plan->cluster < FSM_CLUSTERS_MAX);
@@ -73,6 +112,12 @@ json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, 
     put_name(out, "to", server_name(cluster, plan->to));
     put_number(out, "epoch", plan->epoch);
     put_string(out, "verdict", plan->verdict);
+    put_string(out, "cause", words_cause(plan->verdict));
+    put_name(out, "server", server_name(cluster, subject_of(plan)));
+    const struct fsm_event *begin = report_plan_begin(state, plan->token);
+    put_name(out, "by", begin != NULL ? begin->by : NULL);
+    set_at(out, "by_operator", json_boolean(plan->by_operator));
+    put_name(out, "data_loss", data_loss(state, plan));
     set_at(out, "started", report_time(plan->started));
     set_at(out, "ended", report_time(plan->ended));
     int64_t took_ms = (plan->ended.us - plan->started.us) / 1000;
@@ -85,7 +130,6 @@ json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, 
     put_name(out, "holder", server_name(cluster, plan->holder));
     put_name(out, "fence", plan->fence != fsm_fence_none ? fsm_fence_name(plan->fence) : NULL);
     set_at(out, "accept_loss", json_boolean(plan->accept_loss));
-    set_at(out, "by_operator", json_boolean(plan->by_operator));
     set_at(out, "revoked", names_of_set(cluster, plan->revoked));
     put_position(out, "target", plan->target);
     put_position(out, "last_seen", last_seen(plan));

@@ -12,7 +12,7 @@ static const struct {
     {"warning", DRY_WARNING},
     {"loss_accepted", DRY_LOSS_ACCEPTED},
     {"refused", DRY_REFUSED},
-#define X(name) {#name, DRY_STEP(name)},
+#define X(name) {#name, DRY_STEP(name)}, {#name, #name ": "}, /* An older leader writes the code itself. */
     DRY_STEPS(X)
 #undef X
 };

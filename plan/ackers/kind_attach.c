@@ -28,8 +28,8 @@ static bool is_async(const struct work *w)
 static void give_up(struct work *w, const char *cause)
 {
     WORK_FAIL(w, not_attached, work_name(w, w->plan->acker),
-              text_equal(w->plan->verdict, FSM_ACKER_JOINS) ? "an acker" : "the backup", work_name(w, w->plan->to),
-              cause);
+              text_equal(w->plan->verdict, FSM_ACKER_JOINS) ? "a semi-sync replica" : "the backup master",
+              work_name(w, w->plan->to), cause);
 }
 
 static bool is_read_in_step(const struct work *w, uint8_t server)

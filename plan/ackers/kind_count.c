@@ -6,6 +6,7 @@
  * Failure modes: the plan fails, and leaves the master waiting for more ackers than the state says, which is safe; the
  * next plan sets the committed k again. A setting below k first costs the proof, and is left to
  * plan/repair/kind_tune.c. */
+#include "fsm/words.h"
 #include "lib/base/mutant.h"
 #include "plan/due/protect.h"
 #include "plan/due/repair.h"
@@ -30,11 +31,12 @@ static bool propose(struct work *w, unsigned k, const char *verdict)
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_COUNT, FSM_SERVER_NONE, w->cluster->master, verdict);
     struct text evidence = TEXT_ON(b->evidence);
     b->k = (uint8_t)k;
-    text_addf(&evidence, "%s: its count is %u, %u commits wait\nackers that work: ", work_name(w, b->to),
+    text_addf(&evidence, "%s: its count is %u, %u commits wait\nsemi-sync replicas that work: ", work_name(w, b->to),
               facts_of(w, b->to)->mysql.acks_n, facts_of(w, b->to)->wait_sessions);
     work_names(&evidence, w->cluster, ackers_working(w));
     text_add(&evidence, "\n");
-    WORK_WHY(w, "commits on %s are to wait for %u of its ackers (%s)", work_name(w, b->to), k, verdict);
+    WORK_WHY(w, "commits on %s are to wait for %u of its semi-sync replicas (%s)", work_name(w, b->to), k,
+             words_cause(verdict));
     return true;
 }
 
@@ -92,7 +94,7 @@ static bool end_raising(struct work *w)
     const struct view_reading *set = work_reading(w, w->plan->to, VERB_COUNT);
     const struct view_facts *m = facts_of(w, w->plan->to);
     fsm_set holders = find_trusted(w) & ackers_having(w, set->executed);
-    WORK_WHY(w, "waiting until %u ackers have all that %s has committed", (unsigned)w->plan->k,
+    WORK_WHY(w, "waiting until %u semi-sync replicas have all that %s has committed", (unsigned)w->plan->k,
              work_name(w, w->plan->to));
     if (!set->set || m->started_s != set->started_s) return false;
     if (m->mysql.acks_n != w->plan->k && !MUTANT(raise_unset)) return false;

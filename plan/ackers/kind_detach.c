@@ -58,7 +58,7 @@ static bool may_lock_out(const struct work *w, uint8_t server)
 static void ask_to_stop(struct work *w)
 {
     uint8_t server = w->plan->from;
-    WORK_WHY(w, "%s acknowledges until the backup has caught up", work_name(w, server));
+    WORK_WHY(w, "%s acknowledges until the backup master has caught up", work_name(w, server));
     if (is_still_needed(w)) return;
     WORK_WHY(w, "making %s unable to acknowledge", work_name(w, server));
     if (work_reads(w, server)) {
@@ -93,7 +93,7 @@ static void revoke(struct work *w)
 
 static void catch_up(struct work *w)
 {
-    const char *awaited = ackers_are_several(w) ? "another acker" : work_name(w, w->cluster->backup);
+    const char *awaited = ackers_are_several(w) ? "another semi-sync replica" : work_name(w, w->cluster->backup);
     fsm_set holders = find_successors(w) & ackers_having(w, w->plan->target);
     /* A reign without semi-sync promises nothing that the backup would have to take over (A7). */
     if (fsm_set_count(holders) < work_reign(w)->k) {
@@ -110,10 +110,11 @@ static const char *find_failure(const struct work *w)
     if (work_has_failed(w, w->plan->to, VERB_LOCK_OUT)) return locked->error;
     if (work_step_ms(w) < STEP_MS) return NULL;
     if (ackers_are_several(w) && (w->plan->step == STEP_CATCH_UP || is_still_needed(w))) {
-        return "too few of the other ackers keep up with the master";
+        return "too few of the other semi-sync replicas keep up with the master";
     }
-    if (w->plan->step == STEP_CATCH_UP) return "the backup has not received all that this server may have acknowledged";
-    return is_still_needed(w) ? "the backup is behind the master" : repair_error(w, w->plan->from, VERB_DETACH);
+    if (w->plan->step == STEP_CATCH_UP)
+        return "the backup master has not received all that this server may have acknowledged";
+    return is_still_needed(w) ? "the backup master is behind the master" : repair_error(w, w->plan->from, VERB_DETACH);
 }
 
 static void step(struct work *w)

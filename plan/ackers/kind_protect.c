@@ -86,7 +86,7 @@ static void step(struct work *w)
     }
     if (give_up(w)) return;
     if (!follow_has_master(w)) {
-        WORK_WHY(w, "%s must be readable and open before %s acknowledges for it", work_name(w, master),
+        WORK_WHY(w, "%s must be reachable and writable before %s acknowledges for it", work_name(w, master),
                  work_name(w, acker));
         return;
     }

@@ -1,6 +1,7 @@
 /* When a plan ATTACH is due, and for which servers. Its steps are in plan/ackers/kind_attach.c. PURE. */
 #include "fsm/job.h"
 #include "fsm/kind.h"
+#include "fsm/words.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/passing.h"
@@ -166,20 +167,20 @@ static void propose(struct work *w, uint8_t server, const char *verdict)
     b->acker = server;
     struct text evidence = TEXT_ON(b->evidence);
     if (backup != FSM_SERVER_NONE) {
-        text_addf(&evidence, "%s: the backup, %s\n", work_name(w, backup),
+        text_addf(&evidence, "%s: the backup master, %s\n", work_name(w, backup),
                   view_outcome_text(evidence_self(w->in->view, backup)->outcome));
     }
-    text_addf(&evidence, "%s: has received %s\n%s: open, at %s, %u commits wait\n", work_name(w, server),
+    text_addf(&evidence, "%s: has received %s\n%s: writable, at %s, %u commits wait\n", work_name(w, server),
               choose_received(w, server), work_name(w, b->to), facts_of(w, b->to)->binlog,
               facts_of(w, b->to)->wait_sessions);
-    WORK_WHY(w, "%s is to be the backup (%s)", work_name(w, server), verdict);
+    WORK_WHY(w, "%s is to be the backup master (%s)", work_name(w, server), words_cause(verdict));
 }
 
 static bool propose_further(struct work *w, uint8_t server)
 {
     if (server == FSM_SERVER_NONE) return false;
     propose(w, server, FSM_ACKER_JOINS);
-    WORK_WHY(w, "%s is to be a further acker", work_name(w, server));
+    WORK_WHY(w, "%s is to be a further semi-sync replica", work_name(w, server));
     return true;
 }
 

@@ -107,6 +107,6 @@ bool degrade_begin(struct work *w)
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_DEGRADE, FSM_SERVER_NONE, w->cluster->master, verdict);
     diagnose_describe(w->cluster, w->in->view, d);
     (void)TEXT_COPY(b->evidence, d->evidence);
-    WORK_WHY(w, "commits on %s wait, and no acker is there: it continues without one", work_name(w, b->to));
+    WORK_WHY(w, "commits on %s wait, and no semi-sync replica is there: it continues without one", work_name(w, b->to));
     return true;
 }

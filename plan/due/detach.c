@@ -82,7 +82,7 @@ bool detach_begin(struct work *w)
         if (!is_surplus(w, reign, i) || repair_pauses(w, PLAN_DETACH, i, RETRY_MS, true)) continue;
         if (!detach_is_possible(w, i)) continue;
         (void)work_begin(w, PLAN_DETACH, i, w->cluster->master, find_verdict(w, i));
-        WORK_WHY(w, "%s is to leave the ackers", work_name(w, i));
+        WORK_WHY(w, "%s is to stop acknowledging commits", work_name(w, i));
         return true;
     }
     return false;

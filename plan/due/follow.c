@@ -287,8 +287,8 @@ static const char *refusal(const struct work *w, uint8_t server)
     }
     if (!is_ours_to_start) return by_hand;
     if (fsm_set_has(fsm_given_up_ackers(w->cluster, NULL, 0), server)) {
-        return "it may still acknowledge for a reign that was given up, and may have transactions that no other server "
-               "has: save its data directory, then rebuild it";
+        return "it may still acknowledge for an old master that was not fenced, and may have transactions that no "
+               "other server has: save its data directory, then rebuild it";
     }
     if (is_diverged(w, server)) {
         return "it has transactions that the master lacks: save its data directory, then rebuild it";
@@ -384,11 +384,11 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
         return "maintenance-over";
     }
     if (is_halted(w, facts_of(w, server))) {
-        *text = "its applier was stopped by a temporary error";
+        *text = "its SQL thread was stopped by a temporary error";
         return "applier-halted";
     }
     if (is_still_source(w, facts_of(w, server))) {
-        *text = "it is still a semi-sync source, as when it was master, so its applier waits for acknowledgements";
+        *text = "it is still a semi-sync source, as when it was master, so its SQL thread waits for acknowledgements";
         return "replica-is-source";
     }
     if (is_locked_out(w, facts_of(w, server))) {
@@ -405,7 +405,7 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
     }
     const struct fsm_plan *last = fsm_plan_find(w->in->state, facts_of(w, server)->token);
     if (last != NULL && text_equal(last->verdict, STOPPED_APPLIER_VERDICT)) {
-        *text = "it left the ackers while its applier was stopped, and that runs again";
+        *text = "it stopped acknowledging commits while its SQL thread was stopped, and that runs again";
         return "applier-started";
     }
     if (was_passed_over(w, server)) {
@@ -425,8 +425,8 @@ static void propose(struct work *w, uint8_t server)
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW, server, master, find_cause(w, server, &cause));
     b->acker = is_acker ? server : FSM_SERVER_NONE;
     bool is_receiving = is_held_up(w, facts_of(w, server)) || has_old_address(w, facts_of(w, server));
-    TEXT_FORMAT(b->evidence, "%s: closed, %s%s; executed %s\n%s: open, %s\n", work_name(w, server),
-                is_receiving ? "" : "its receiver is stopped, ", cause, facts_of(w, server)->executed,
+    TEXT_FORMAT(b->evidence, "%s: read-only, %s%s; executed %s\n%s: writable, %s\n", work_name(w, server),
+                is_receiving ? "" : "its IO thread is stopped, ", cause, facts_of(w, server)->executed,
                 work_name(w, master), facts_of(w, master)->binlog);
     if (is_receiving) {
         MARK(follow_starts_applier);
@@ -434,7 +434,7 @@ static void propose(struct work *w, uint8_t server)
         return;
     }
     WORK_WHY(w, "%s does not receive: it is to follow %s again%s", work_name(w, server), work_name(w, master),
-             is_acker ? ", as its acker" : "");
+             is_acker ? ", as its semi-sync replica" : "");
 }
 
 bool follow_has_master(const struct work *w)
@@ -469,7 +469,7 @@ bool plan_report_backlog(const struct fsm_cluster *c, const struct view *view, u
     text_add(t, "still applies what it received from the old master");
     if (ch->delay_s > 0) text_addf(t, ", delayed by %u s (%s_DELAY)", ch->delay_s, words_for(&o->facts, WORD_SOURCE));
     text_addf(t, ", executed %s of %s", POSITION_PAIR(o->facts.executed, ch->received));
-    if (ch->doing[0] != '\0') text_addf(t, "; its applier: %s", ch->doing);
+    if (ch->doing[0] != '\0') text_addf(t, "; its SQL thread: %s", ch->doing);
     return true;
 }
 
@@ -483,7 +483,8 @@ static enum replica_stop describe_last(const struct work *w, uint8_t server, str
                   PHRASE_SHOWN(last->reason));
         return REPLICA_STOP_OTHER;
     } else if (is_sole_reign(w)) {
-        text_addf(t, "Regent makes it follow again while it reads %s open", work_name(w, w->cluster->master));
+        text_addf(t, "Regent makes it follow again once %s is reachable and writable",
+                  work_name(w, w->cluster->master));
     } else {
         text_addf(t, "an earlier failover did not finish, so Regent does not start it: regent failover %s",
                   w->cluster->name);
@@ -511,8 +512,8 @@ static void describe_no_master(const struct work *w, struct text *t)
     }
     const struct traits *traits = traits_of(w->cluster);
     text_addf(t, "do not %s its replication while %s is away: %s would discard its relay log, which may be the last "
-                 "copy of acknowledged transactions. Bring %s back, or regent failover %s --accept-loss, which "
-                 "executes it first", traits->start_discards_relay_log ? "start" : "change or reset", master,
+                 "copy of acknowledged transactions. Bring %s back (last resort: regent failover %s --accept-loss, "
+                 "which executes it first)", traits->start_discards_relay_log ? "start" : "change or reset", master,
               traits->product, master, w->cluster->name);
 }
 
@@ -523,7 +524,7 @@ static void describe_without_backup(const struct work *w, const struct view_fact
     const char *master = work_name(w, w->cluster->master);
     if (ch == NULL || ch->io != VIEW_IO_CONNECTING) return;
     if (evidence_channel_from(w->cluster, f, w->cluster->master) == ch) return;
-    text_addf(t, "it follows the backup; when that one is lost, it is moved to %s", master);
+    text_addf(t, "it follows the backup master; when that one is lost, it is moved to %s", master);
     if (!work_reads(w, w->cluster->master)) MARK(report_backup_lost_master_unread);
     if (!work_reads(w, w->cluster->master)) text_add(t, ", which this manager cannot read now: check the network");
 }

@@ -243,7 +243,7 @@ static void propose(struct work *w, uint8_t server, bool is_lost)
     struct text evidence = TEXT_ON(b->evidence);
     text_addf(&evidence, "%s: ", work_name(w, server));
     errant_add_of(w, server, &evidence);
-    WORK_WHY(w, "%s has errant transactions: they are read", work_name(w, server));
+    WORK_WHY(w, "%s has errant transactions: checking whether they change rows", work_name(w, server));
 }
 
 bool neutralise_begin(struct work *w)

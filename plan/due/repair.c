@@ -99,7 +99,7 @@ bool repair_yields(struct work *w)
 bool repair_may_act(struct work *w)
 {
     if (follow_has_master(w)) return !proof_withdraw(w);
-    WORK_WHY(w, "waiting until the master %s is read, and open", work_name(w, w->cluster->master));
+    WORK_WHY(w, "waiting until the master %s is reachable and writable", work_name(w, w->cluster->master));
     return false;
 }
 

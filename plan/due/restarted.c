@@ -98,8 +98,8 @@ const char *restarted_obstacle(const struct work *w)
     const struct fsm_cluster *c = w->cluster;
     const struct view_facts *f = facts_of(w, c->master);
     uint64_t started_s = c->reigns[0].started_s[c->master];
-    if (is_taken_over(w)) return "a failover did not finish, or another reign is listed";
-    if (!work_reads(w, c->master)) return "the leader cannot read it";
+    if (is_taken_over(w)) return "a failover did not finish, or an old master is not fenced";
+    if (!work_reads(w, c->master)) return "the leader cannot reach it";
     bool has_run_on = started_s == f->started_s && c->ring.absence == fsm_absence_none;
     if (!f->read_only || started_s == 0 || has_run_on) return "the leader has seen no restart";
     if (!f->supported || !f->binlog_on) return "its version is not supported, or its binary log is off";
@@ -110,7 +110,7 @@ const char *restarted_obstacle(const struct work *w)
     if (!doubt_has_all_commits(w, c->master)) return "it was not durable before its restart, and may have lost rows";
     if (restarted_ahead(w) != 0 && !MUTANT(reopen_behind)) {
         MARK(restarted_behind);
-        return "a replica has transactions that it lacks, so do not open it by hand";
+        return "a replica has transactions that it lacks, so do not make it writable by hand";
     }
     if (c->acks_n > 1 && ackers_are_too_few(w, c->master, 0)) {
         return "too few replicas can acknowledge, and the cluster is lossless: bring one back, or lower `ackers`";
@@ -175,7 +175,7 @@ static void propose(struct work *w)
     diagnose_describe(w->cluster, w->in->view, d);
     struct text evidence = diagnose_begin_evidence(w->in->state, w->cluster, w->in->view, b->evidence);
     text_add(&evidence, d->evidence);
-    WORK_WHY(w, "%s was restarted, and no other server took over: it is opened again", work_name(w, b->to));
+    WORK_WHY(w, "%s was restarted, and no other server took over: it is made writable again", work_name(w, b->to));
 }
 
 /* Records an incarnation that is open without a plan: when an operator closes it later, that is no restart. In a proven
@@ -191,7 +191,7 @@ static bool note_open(struct work *w)
     *c = (struct fsm_cmd_reign_proof){.epoch = reign->epoch, .no_tx = f->no_tx, .reason = "the master was restarted"};
     (void)TEXT_COPY(c->cluster, w->cluster->name);
     c->started_s[reign->master] = f->started_s;
-    WORK_WHY(w, "%s was restarted, and is open", work_name(w, reign->master));
+    WORK_WHY(w, "%s was restarted, and is writable", work_name(w, reign->master));
     return true;
 }
 
@@ -242,8 +242,8 @@ void restarted_report(const struct fsm_state *state, uint8_t cluster, const stru
     const struct work w = {.in = &in, .cluster = &state->clusters[cluster]};
     if (state->version < 2 || view == NULL) return;
     const char *obstacle = restarted_obstacle(&w);
-    if (obstacle != NULL) text_addf(t, "; it is not opened again in its epoch: %s", obstacle);
-    else text_add(t, "; Regent opens it again, or replaces it if that fails or it keeps restarting");
+    if (obstacle != NULL) text_addf(t, "; it is not made writable again in its epoch: %s", obstacle);
+    else text_add(t, "; Regent makes it writable again, or replaces it if that fails or it keeps restarting");
     if (obstacle != NULL) stopped_add_needed(&w, t);
 }
 

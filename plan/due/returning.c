@@ -64,14 +64,14 @@ const char *returning_doubt(const struct returning *r)
     for (uint8_t i = 0; i < end->ended_reigns_n; i++) {
         if (end->ended_reigns[i].master == r->server) reign = &end->ended_reigns[i];
     }
-    if (reign == NULL || !reign->lossless) return "its reign was not proven lossless";
+    if (reign == NULL || !reign->lossless) return "its writes were not protected";
     bool is_fenced = end->fence != fsm_fence_none && end->fence != FENCE_UNFENCED;
     if (!is_fenced || end->accept_loss || end->unproven != 0) return "its failover accepted a loss";
     bool has_run_on = r->facts->started_s == reign->started_s[r->server];
     if (has_run_on && proof_count_problem(r->facts, reign->k) != NULL) {
-        return "its commits have waited for too few ackers";
+        return "its commits have waited for too few semi-sync replicas";
     }
-    return has_run_on && !r->facts->source_on ? "its commits have stopped waiting for an acker" : NULL;
+    return has_run_on && !r->facts->source_on ? "its commits have stopped waiting for a semi-sync replica" : NULL;
 }
 
 const struct fsm_plan *returning_find_lossless_end(const struct work *w, uint8_t server)
@@ -195,7 +195,8 @@ static void judge_channel(const struct work *w, struct returning *r)
     /* MySQL's executed set has a server's own transactions, too. */
     const char *foreign = traits_of(w->cluster)->has_gtid_domains ? f->executed : r->end->target;
     if (!is_tried || f->outside_n > 0 || f->channels_n > 1) {
-        hinder(r, RETURNING_REBUILD, "an operator has made it a replica already: regent server trust makes it a member",
+        hinder(r, RETURNING_REBUILD, "an operator has made it a replica already: regent server trust ends its "
+                                     "quarantine",
                "");
     } else if (position_has_own(w->cluster->flavour, f->binlog, foreign, f)) {
         MARK(rejoin_written_to);
@@ -259,7 +260,7 @@ void returning_judge(const struct work *w, uint8_t server, struct returning *r)
     judge_doubt(w, r);
     if (filter != NULL) hinder(r, RETURNING_REBUILD, filter, "");
     if (fsm_rejoin_is_listed(w->cluster, server, true)) {
-        hinder(r, RETURNING_COMMAND, "it belongs to a reign that was not fenced", "");
+        hinder(r, RETURNING_COMMAND, "it belongs to an epoch whose master was not fenced", "");
     }
     if (r->failed_n >= RETURNING_ATTEMPTS_MAX) hinder(r, RETURNING_COMMAND, "all attempts failed: ", r->failed->reason);
 }
@@ -285,7 +286,7 @@ void returning_fill(const struct work *w, const struct returning *r, struct fsm_
     b->to = w->cluster->master;
     b->acker = FSM_SERVER_NONE;
     (void)TEXT_COPY(b->verdict, r->is_replica ? "replica-ahead" : "master-returns");
-    text_addf(&evidence, "%s: closed, its binary log ends at %s\n", work_name(w, r->server),
+    text_addf(&evidence, "%s: read-only, its binary log ends at %s\n", work_name(w, r->server),
               gtid_brief(r->facts->binlog, r->end != NULL ? r->end->target : "").text);
 }
 
@@ -325,12 +326,12 @@ void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const
 static const char *find_need(const struct work *w, uint8_t server)
 {
     const struct fsm_cluster *c = w->cluster;
-    if (c->epoch == 0) return "its cluster is not enrolled yet";
+    if (c->epoch == 0) return "its cluster is not registered yet";
     if (server == c->master) return "it is the master: regent switchover first";
     if (c->servers[server].maintenance) return "it is in maintenance: end that first";
     const struct view_facts *f = facts_of(w, c->master);
     if (work_reads(w, c->master) && !f->read_only) return NULL;
-    return "the leader reads no open master, so a failover may need its data: bring the master back, or fail over";
+    return "the leader reaches no writable master, so a failover may need its data: try again when there is one";
 }
 
 static const char *find_refusal(const struct work *w, uint8_t server, bool rebuilds)
@@ -345,7 +346,7 @@ static const char *find_unready(const struct work *w, uint8_t server)
     if (!fsm_server_is_replaced(&w->cluster->servers[server])) {
         return "it is not quarantined as a former master: use --rebuild, or regent server trust";
     }
-    return returning_is_back(w, server) ? NULL : "it must run, be read-only, and be the server that was enrolled";
+    return returning_is_back(w, server) ? NULL : "it must run, be read-only, and be the server that was registered";
 }
 
 bool plan_operator_rejoin(const struct plan_input *input, uint8_t server, bool discards, struct fsm_command *command,
@@ -425,7 +426,7 @@ bool returning_admit_rebuilt(struct work *w)
         read_again_if_ahead(w, i);
         if (!is_rebuilt(w, i)) continue;
         doubt_fill_release(w->in, i, DOUBT_ACT_REBUILT, work_propose(w, CMD_DOUBT));
-        WORK_WHY(w, "%s was rebuilt and replicates from the master: it is a member again", work_name(w, i));
+        WORK_WHY(w, "%s was rebuilt and replicates from the master: it is back in service", work_name(w, i));
         return true;
     }
     return false;

@@ -25,7 +25,7 @@ static void describe(const struct work *w, uint8_t named, struct preview_candida
     const struct view_facts *f = facts_of(w, c->server);
     struct text t = TEXT_ON(c->reason);
     if (c->server == named) text_add(&t, "named by --to; ");
-    text_add(&t, c->server == w->cluster->backup ? "the backup" : "a replica");
+    text_add(&t, c->server == w->cluster->backup ? "the backup master" : "a replica");
     if (fsm_set_has(choose_ackers(w->cluster), c->server)) text_add(&t, ", acknowledges the commits");
     if (f->channels_n > 0 && f->channels[0].lag_ms > 0) {
         text_addf(&t, ", lags by %lld s", (long long)f->channels[0].lag_ms / 1000);
@@ -48,7 +48,8 @@ unsigned preview_candidates(const struct plan_input *input, enum fsm_plan_kind k
         if (!fsm_set_has(left, i)) continue;
         const char *problem = find_problem(&w, kind, i, named);
         out[n] = (struct preview_candidate){.server = i};
-        (void)TEXT_COPY(out[n].reason, problem != NULL ? problem : "an earlier failover may have opened another one");
+        (void)TEXT_COPY(out[n].reason, problem != NULL ? problem : "an earlier failover may have made another one "
+                        "writable");
         n++;
     }
     return n;

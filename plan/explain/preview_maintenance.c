@@ -25,14 +25,14 @@ void preview_add_successor(const struct work *w, uint8_t server, struct text *t)
     uint8_t next = attach_find_successor(w, server);
     if (next != FSM_SERVER_NONE) {
         text_addf(t, "%s replaces %s as the %s\n", work_name(w, next), work_name(w, server),
-                  is_acker ? "acker" : "backup");
+                  is_acker ? "semi-sync replica" : "backup master");
     } else if (is_acker && (awaited & ~FSM_BIT(server)) != 0) {
-        text_addf(t, "%s leaves the ackers, and these stay: ", work_name(w, server));
+        text_addf(t, "%s stops acknowledging commits, and these continue: ", work_name(w, server));
         work_names(t, w->cluster, awaited & ~FSM_BIT(server));
         text_add(t, "\n");
     } else {
         text_addf(t, "%s is no longer the %s, and no replica is ready to replace it\n", work_name(w, server),
-                  is_acker ? "acker" : "backup");
+                  is_acker ? "semi-sync replica" : "backup master");
     }
 }
 

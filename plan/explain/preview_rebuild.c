@@ -101,7 +101,7 @@ void preview_rebuild(const struct plan_input *input, const struct fsm_cmd_job *j
               has_old ? "; its old data is moved aside" : "");
     text_addf(t, "%s replicates from %s", job->server, work_name(&w, w.cluster->master));
     if (job->delay_s > 0) text_addf(t, ", delayed by %u s", job->delay_s);
-    text_add(t, ", and becomes a member\n");
+    text_add(t, ", and goes into service\n");
     if (!has_old) return;
     text_addf(t, "the old data (%llu MB) %s\n", megabytes(c.to->gauges.data_bytes),
               (job->flags & JOB_KEEPS_OLD) != 0 ? "is kept until you delete it: it may have transactions of its own"

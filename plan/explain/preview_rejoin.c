@@ -33,5 +33,5 @@ void preview_rejoin(const struct plan_input *input, const struct fsm_cmd_plan_be
         text_addf(t, DRY_WARNING "the rejoin ends there, because %s%s\n", r.obstacle, PHRASE_SHOWN(r.detail));
         return;
     }
-    text_addf(t, "%s replicates from %s, and is a member again\n", name, work_name(&w, begin->to));
+    text_addf(t, "%s replicates from %s, and is back in service\n", name, work_name(&w, begin->to));
 }

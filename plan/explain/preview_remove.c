@@ -11,7 +11,8 @@ void preview_server_remove(const struct fsm_cluster *cluster, const struct fsm_c
         left_n += i != server && i != cluster->master && cluster->servers[i].leaving == 0;
     }
     if (reign != NULL && fsm_set_has(reign->ackers, server)) {
-        text_addf(t, "%s stops being an acker; another replica that is ready takes its place first\n", c->server);
+        text_addf(t, "%s stops being a semi-sync replica; another replica that is ready takes its place first\n",
+                  c->server);
     }
     text_addf(t, "%s is deleted from %s: it is no longer watched, restarted, repointed or promoted\n", c->server,
               cluster->name);
@@ -23,8 +24,8 @@ void preview_server_remove(const struct fsm_cluster *cluster, const struct fsm_c
     if (left_n == 0) {
         text_add(t, DRY_WARNING "no replica is left, so no failover is possible\n");
     } else if (left_n == 1 && cluster->durability == DURABILITY_LOSSLESS) {
-        text_add(t, DRY_WARNING "one replica is left, so no failover is possible: the new master would "
-                                "have no acker\n");
+        text_add(t, DRY_WARNING "one replica is left, so no failover is possible: the new master would have no "
+                                "semi-sync replica\n");
     }
 }
 

@@ -28,8 +28,8 @@ const char *adopt_problem(const struct work *w, uint8_t to)
 {
     const struct view_facts *f = facts_of(w, to);
     if (to == w->cluster->master) return "it is the master already";
-    if (!work_may_touch(w, to)) return "it is quarantined, in maintenance or not enrolled";
-    if (!work_reads(w, to)) return "the leader cannot read it: bring it back";
+    if (!work_may_touch(w, to)) return "it is quarantined, in maintenance or not registered";
+    if (!work_reads(w, to)) return "the leader cannot reach it: bring it back";
     if (f->read_only) return "it is read-only, so it was not promoted: regent switchover or regent failover does that";
     for (uint8_t c = 0; c < f->channels_n && c < VIEW_CHANNELS_MAX; c++) {
         const struct view_channel *ch = &f->channels[c];
@@ -101,7 +101,7 @@ static void judge_reign(const struct work *w, const struct adoption *a, const st
     text_addf(t, "%s may lack writes that %s acknowledged: ", to, master);
     const char *all = facts_of(w, reign->master)->binlog;
     if (is_closed) text_addf(t, "it has replicated %s, of %s", POSITION_PAIR(a->target, all));
-    else text_addf(t, "no acker shows that it has them all; bring %s back, read-only, to compare", master);
+    else text_addf(t, "no semi-sync replica shows that it has them all; bring %s back, read-only, to compare", master);
 }
 
 void adopt_judge(const struct work *w, struct adoption *a)
@@ -151,7 +151,7 @@ static bool find_server(const struct work *w, uint8_t *to, struct text *dry)
     }
     const char *problem = *to != FSM_SERVER_NONE ? adopt_problem(w, *to) : NULL;
     if (problem != NULL) {
-        text_addf(dry, "%s cannot be adopted: %s", work_name(w, *to), problem);
+        text_addf(dry, "the promotion of %s cannot be accepted: %s", work_name(w, *to), problem);
     } else if (*to == FSM_SERVER_NONE && promoted != 0) {
         text_add(dry, "several servers were promoted by hand; name one of ");
         work_names(dry, w->cluster, promoted);
@@ -171,8 +171,8 @@ static void describe(const struct work *w, const struct adoption *a, struct text
     if (adopt_is_demoted(w, a->to)) text_addf(dry, DRY_STEP(close) "%s is a replica of %s already\n", from, to);
     else if (a->is_closed)
         text_addf(dry, DRY_STEP(close) "end all sessions of clients on %s, make it read-only\n", from);
-    else text_addf(dry, DRY_STEP(close) "%s cannot be reached, so it is not closed\n", from);
-    text_addf(dry, DRY_STEP(revoke) "stop the ackers that still follow %s\n", from);
+    else text_addf(dry, DRY_STEP(close) "%s cannot be reached, so it is not made read-only\n", from);
+    text_addf(dry, DRY_STEP(revoke) "stop the IO threads of the semi-sync replicas that still follow %s\n", from);
     if (a->doubt[0] != '\0') text_addf(dry, DRY_LOSS_ACCEPTED "%s\n", a->doubt);
     else text_addf(dry, DRY_STEP(proof) "%s has all that %s acknowledged\n", to, from);
     for (uint8_t i = 0; i < c->servers_n; i++) {
@@ -213,7 +213,7 @@ enum fsm_code plan_operator_adopt(const struct plan_input *input, uint8_t to, bo
         .to = to, .stopped = reached & choose_ackers(w.cluster), .is_closed = fsm_set_has(reached, w.cluster->master)};
     adopt_judge(&w, &a);
     if (a.doubt[0] != '\0' && !accept_loss) {
-        text_addf(dry, "%s. To continue all the same: regent adopt %s %s --accept-loss", a.doubt, w.cluster->name,
+        text_addf(dry, "%s. To accept that: regent accept-promotion %s %s --accept-loss", a.doubt, w.cluster->name,
                   work_name(&w, to));
         return FSM_UNSAFE;
     }

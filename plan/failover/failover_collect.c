@@ -126,7 +126,7 @@ bool collect_step(struct work *w)
     if (work_is_done(w, to, VERB_UNLINK) && finish(w)) return true;
     const char *name = w->in->state->clusters[r.cluster].name;
     const char *why = r.is_cut ? fetch(w, &r) : "it is not cut yet";
-    WORK_WHY(w, "promote: %s needs the transactions that only %s may have (channel %s): %s", work_name(w, to), name,
+    WORK_WHY(w, "%s needs the transactions that only %s may have (channel %s): %s", work_name(w, to), name,
              r.channel->spec.name, why);
     if (work_step_ms(w) < WORK_GIVE_UP_MS || (r.is_cut && failover_is_moving(w))) return true;
     WORK_FAIL(w, not_collected, work_name(w, to), name, work_name(w, w->plan->from), w->cluster->name, why);

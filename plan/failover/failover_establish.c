@@ -328,12 +328,12 @@ static void wait_for_acker(struct work *w, enum verb_kind kind)
     if (o == NULL) return;
     if (o->error[0] == '\0') {
         if (work_step_ms(w) >= FAILOVER_ACKER_MS && failover_is_busy(w, acker)) {
-            WORK_WHY(w, "%s: %s acknowledges for %s when it has executed its relay log", fsm_step_name(w->plan->step),
+            WORK_WHY(w, "%s: %s acknowledges for %s when it has executed its relay log", work_doing(w),
                      work_name(w, acker), work_name(w, to));
         }
         return;
     }
-    WORK_WHY(w, "%s: %s does not acknowledge for %s yet: %s", fsm_step_name(w->plan->step), work_name(w, acker),
+    WORK_WHY(w, "%s: %s does not acknowledge for %s yet: %s", work_doing(w), work_name(w, acker),
              work_name(w, to), o->error);
 }
 

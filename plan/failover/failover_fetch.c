@@ -55,11 +55,11 @@ static void describe_applying(struct work *w)
     uint8_t to = w->plan->to;
     const struct view_facts *f = facts_of(w, to);
     if (failover_is_moving(w)) {
-        WORK_WHY(w, "apply: %s executes what it received: %s of %s", work_name(w, to),
+        WORK_WHY(w, "%s executes what it received: %s of %s", work_name(w, to),
                  POSITION_PAIR(f->executed, w->plan->found[to].received));
         return;
     }
-    WORK_WHY(w, "apply: %s executes nothing at the moment: %s; executed %s of %s", work_name(w, to),
+    WORK_WHY(w, "%s executes nothing at the moment: %s; executed %s of %s", work_name(w, to),
              work_error(w, to, VERB_APPLY), POSITION_PAIR(f->executed, w->plan->found[to].received));
 }
 
@@ -174,5 +174,5 @@ void failover_catch_up(struct work *w)
     work_target(v, w->plan->target);
     if (work_is_lost(w, to, FAILOVER_LOST_MS)) (void)failover_fail_if_stuck(w, VERB_CATCH_UP);
     else if (failover_is_moving(w) || !awaits_holder(w)) work_wait_for(w, to, VERB_CATCH_UP);
-    else WORK_WHY(w, "catch up: %s still executes what %s needs", work_name(w, w->plan->holder), work_name(w, to));
+    else WORK_WHY(w, "%s still executes what %s needs", work_name(w, w->plan->holder), work_name(w, to));
 }

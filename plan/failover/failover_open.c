@@ -59,7 +59,7 @@ static bool is_closing_again(struct work *w)
     if (!work_reads(w, from)) return false;
     MARK(open_closes_again);
     (void)work_ask(w, from, VERB_CLOSE);
-    WORK_WHY(w, "open: %s must be closed before %s opens (%s)", work_name(w, from), work_name(w, w->plan->to),
+    WORK_WHY(w, "%s must be read-only before %s becomes writable (%s)", work_name(w, from), work_name(w, w->plan->to),
              work_error(w, from, VERB_CLOSE));
     return true;
 }

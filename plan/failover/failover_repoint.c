@@ -68,6 +68,13 @@ static void add_later(const struct work *w, fsm_set later, struct text *t)
                       work_name(w, w->plan->to));
             continue;
         }
+        const struct view_facts *f = facts_of(w, i);
+        if (f->channels_n > 0 && !f->channels[0].applier && f->channels[0].sql_errno != 0) {
+            /* The verb's advice is for a relay log that may be the last copy. Only status knows whether it is. */
+            text_addf(t, "%s does not follow %s yet: its SQL thread has stopped with error %u; see regent status\n",
+                      work_name(w, i), work_name(w, w->plan->to), f->channels[0].sql_errno);
+            continue;
+        }
         text_addf(t, "%s does not follow %s yet, and is repointed as soon as it can: %s\n", work_name(w, i),
                   work_name(w, w->plan->to),
                   failover_is_applying(w, i) ? "it still applies what it received" : work_error(w, i, VERB_FOLLOW));
@@ -144,7 +151,7 @@ bool failover_repoint_others(struct work *w)
         if (fsm_set_has(awaited, i) && may_follow(w, i)) (void)work_ask_follow(w, i, w->plan->to, false);
     }
     if (work_step_ms(w) >= APPLYING_MS) awaited &= ~work_select(w, awaited, failover_is_applying);
-    WORK_WHY(w, "%s is open; the other replicas are repointed to it", work_name(w, w->plan->to));
+    WORK_WHY(w, "%s is writable; the other replicas are repointed to it", work_name(w, w->plan->to));
     bool is_clear = work_is_done(w, w->plan->to, VERB_CLEAR) && !events_are_unread(w);
     return !is_shrinking(w, confirmed_off(w)) && awaited == 0 && is_clear;
 }

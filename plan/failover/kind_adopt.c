@@ -103,7 +103,7 @@ static void revoke(struct work *w)
     const char *problem = adopt_problem(w, a.to);
     bool is_late = work_step_ms(w) >= WORK_GIVE_UP_MS;
     bool is_seen = evidence_is_after(evidence_self(w->in->view, a.to), work_step_ms(w));
-    WORK_WHY(w, "ending the reign of %s", work_name(w, w->plan->from));
+    WORK_WHY(w, "fencing %s", work_name(w, w->plan->from));
     if (!is_late && (!is_seen || !evidence_reached(w->cluster, w->in->view, a.to))) return;
     if (problem != NULL) {
         give_up(w, problem);

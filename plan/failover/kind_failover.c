@@ -41,7 +41,7 @@ void failover_propose(struct work *w, uint8_t to, uint8_t acker)
     } else if (d->acts) {
         WORK_WHY(w, "%s: %s replaces %s", diagnosis_text(d->row), work_name(w, to), work_name(w, b->from));
     } else {
-        WORK_WHY(w, "an earlier failover opened %s and did not finish: it is continued", work_name(w, to));
+        WORK_WHY(w, "an earlier failover made %s writable and did not finish: it is continued", work_name(w, to));
     }
 }
 
@@ -64,8 +64,9 @@ static bool replace_master(struct work *w)
     if (to == FSM_SERVER_NONE && open != FSM_SERVER_NONE) {
         MARK(failover_open_unreached);
         const char *problem = choose_problem(w, open);
-        WORK_WHY(w, "%s may have been opened by an earlier failover and is not known to be gone, so no other server is "
-                    "promoted%s%s", work_name(w, open), problem != NULL ? ": " : "", problem != NULL ? problem : "");
+        WORK_WHY(w, "%s may have been made writable by an earlier failover and is not known to be gone, so no other "
+                    "server is promoted%s%s",
+                 work_name(w, open), problem != NULL ? ": " : "", problem != NULL ? problem : "");
         return false;
     }
     if (to == FSM_SERVER_NONE) {
@@ -80,7 +81,7 @@ static bool replace_master(struct work *w)
     if (!choose_is_provable(w, to, may_close_master(w), &t)) {
         MARK(failover_no_proof);
         struct text why = say_premise(w);
-        text_addf(&why, "a proof is missing: %s", missing);
+        text_addf(&why, "a failover could lose writes: %s", missing);
         return false;
     }
     uint8_t acker = choose_acker(w, to, 0);

@@ -24,7 +24,7 @@ static void wait_for(struct work *w, uint8_t server, const char *what)
 {
     enum diagnosis_row row = w->update->diagnosis.row;
     bool is_lost = row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT;
-    WORK_WHY(w, "%s: waiting for %s (%s)", fsm_step_name(w->plan->step), work_name(w, server), what);
+    WORK_WHY(w, "%s: waiting for %s (%s)", work_doing(w), work_name(w, server), what);
     if (!is_lost && work_step_ms(w) < STEP_MS + evidence_fresh_ms(w->cluster)) return;
     if (is_lost) WORK_FAIL(w, lost_again, work_name(w, w->plan->to));
     else WORK_FAIL(w, not_reopened, work_name(w, w->plan->to), work_name(w, server), what);
@@ -105,7 +105,7 @@ static void compare(struct work *w)
     }
     struct fsm_cmd_plan_step *next = work_advance(w, STEP_PROMOTE);
     struct text evidence = TEXT_ON(next->evidence);
-    text_addf(&evidence, "%s: closed, at %s\n", work_name(w, master), facts_of(w, master)->binlog);
+    text_addf(&evidence, "%s: read-only, at %s\n", work_name(w, master), facts_of(w, master)->binlog);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(fsm_plan_ackers(w->plan), i)) continue;
         if (stopped[i] == NULL) {

@@ -38,13 +38,13 @@ enum fsm_code operator_check_cluster(const struct work *w, struct text *dry)
         return refuse(dry, FSM_NOT_FOUND);
     }
     if (c->epoch == 0 || c->master >= c->servers_n) {
-        text_addf(dry, "%s is not enrolled yet: see regent explain %s", c->name, c->name);
+        text_addf(dry, "%s is not registered yet: see regent explain %s", c->name, c->name);
         return refuse(dry, FSM_INVALID);
     }
     if (c->plan != 0) {
         MARK(operator_busy);
-        text_addf(dry, "plan %llu runs on %s: wait, or regent plan abort %llu", (unsigned long long)c->plan, c->name,
-                  (unsigned long long)c->plan);
+        text_addf(dry, "plan %llu runs on %s: wait until it ends (regent plan show %llu)",
+                  (unsigned long long)c->plan, c->name, (unsigned long long)c->plan);
         return refuse(dry, FSM_BUSY);
     }
     return FSM_OK;
@@ -127,14 +127,15 @@ static void describe(const struct work *w, const struct failover_request *reques
     if (is_reached)
         text_addf(dry, DRY_STEP(close) "end all sessions of clients on %s, make it read-only; uncommitted work is "
                        "rolled back, an ALTER TABLE that runs there, too\n", from);
-    else text_addf(dry, DRY_STEP(close) "%s cannot be reached, so it is not closed\n", from);
-    text_add(dry, DRY_STEP(revoke) "stop the receivers of ");
+    else text_addf(dry, DRY_STEP(close) "%s cannot be reached, so it is not made read-only\n", from);
+    text_add(dry, DRY_STEP(revoke) "stop the IO threads of ");
     work_names(dry, w->cluster, choose_ackers(w->cluster));
-    text_add(dry, " and of all other followers, read what they received\n");
+    text_add(dry, " and of all other replicas, read what they received\n");
     describe_restarted(w, dry);
     if (!is_reached && fsm_lease_phase(w->cluster) == LEASE_HELD) {
-        text_addf(dry, DRY_STEP(lease) "that of %s is not renewed, so its agent ends mysqld; where stopped ackers "
-                       "are not enough, the failover waits for its %u ms\n", from, w->cluster->lease.length_ms);
+        text_addf(dry, DRY_STEP(lease) "the lease of %s is not renewed, so its agent ends mysqld; where stopped "
+                                       "semi-sync replicas are not enough, the failover waits for its %u ms\n",
+                  from, w->cluster->lease.length_ms);
     }
     if (device_is_needed(w->cluster)) {
         text_addf(dry, DRY_STEP(device) "%s POWERS OFF the host of %s, unless that server answers or its process "
@@ -147,12 +148,12 @@ static void describe(const struct work *w, const struct failover_request *reques
     if (request->partners != 0) {
         text_add(dry, DRY_STEP(establish));
         work_names(dry, w->cluster, fsm_set_one(request->acker) | request->partners);
-        text_addf(dry, " follow %s and acknowledge; the reign row is written\n", to);
+        text_addf(dry, " follow %s and acknowledge; a test write is committed\n", to);
     } else if (request->acker != FSM_SERVER_NONE) {
-        text_addf(dry, DRY_STEP(establish) "%s follows %s and acknowledges; the reign row is written\n",
+        text_addf(dry, DRY_STEP(establish) "%s follows %s and acknowledges; a test write is committed\n",
                   work_name(w, request->acker), to);
     } else {
-        text_addf(dry, DRY_STEP(establish) "no replica can acknowledge for %s: the reign begins degraded\n", to);
+        text_addf(dry, DRY_STEP(establish) "no replica can acknowledge for %s: its writes are not protected\n", to);
     }
     text_addf(dry, DRY_STEP(open) "%s accepts writes\n", to);
     text_addf(dry, DRY_STEP(repoint) "the other replicas follow %s, and so does %s if it has nothing that %s lacks\n",

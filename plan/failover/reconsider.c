@@ -176,7 +176,7 @@ static void end_unneeded(struct work *w)
     struct text reason = work_fail(w);
     WORK_SAY(w, &reason, works_again, PHRASE_NUMBER(readers(w)), PHRASE_NUMBER(w->in->view->managers_n), master);
     if (ackers_needed(w) > 0) {
-        text_add(&reason, ", and it is followed by its acker ");
+        text_add(&reason, ", and it is followed by its semi-sync replica ");
         work_names(&reason, w->cluster, receiving_ackers(w));
     }
     text_add(&reason, "; nothing was changed");
@@ -198,13 +198,14 @@ bool failover_reconsider(struct work *w)
         MARK(reconsider_master_works);
         end_unneeded(w);
     } else if (work_step_ms(w) < WAIT_MS) {
-        WORK_WHY(w, "%s may work again (%s): probing it before anything is revoked",
+        WORK_WHY(w, "%s may work again (%s): probing it before anything is changed",
                  work_name(w, w->cluster->master), diagnosis_name(verdict(w)));
     } else if (fsm_set_count(untouched_ackers(w)) >= k || is_serving(w)) {
         end_undecided(w);
     } else if (!is_provable(w) && work_step_ms(w) < WORK_GIVE_UP_MS) {
         MARK(reconsider_sees_nobody);
-        WORK_WHY(w, "%s may work, and neither it nor its ackers are seen: probing before anything is revoked",
+        WORK_WHY(w, "%s may work, and neither it nor its semi-sync replicas are seen: probing before anything is "
+                    "changed",
                  work_name(w, w->cluster->master));
     } else {
         return false; /* An acker that may have been revoked is not seen: only continuing is safe. */

@@ -154,7 +154,7 @@ static bool is_closing_first(struct work *w)
     }
     MARK(revoke_drains);
     const char *last = work_reading(w, from, VERB_CLOSE)->executed;
-    WORK_WHY(w, "%s is closed; %s receives the rest", work_name(w, from), work_name(w, w->plan->to));
+    WORK_WHY(w, "%s is read-only; %s receives the rest", work_name(w, from), work_name(w, w->plan->to));
     return work_outcome(w, from, VERB_CLOSE)->age_ms < DRAIN_MS &&
            !position_contains(w->cluster->flavour, choose_received(w, w->plan->to), last);
 }
@@ -531,7 +531,7 @@ static bool is_restarting_applier(struct work *w, const struct revoke *r)
         if (!fsm_set_has(r->stuck & r->ackers, i) || !has_target(w, r, i) || has_written(w, i)) continue;
         MARK(revoke_restarts_applier);
         (void)work_ask(w, i, VERB_SALVAGE);
-        WORK_WHY(w, "only %s has all that was acknowledged: its stopped applier is restarted",
+        WORK_WHY(w, "only %s has all that was acknowledged: its stopped SQL thread is restarted",
                  work_name(w, i));
         return true;
     }
@@ -562,7 +562,7 @@ static void fail_diverged(struct work *w, const struct revoke *r)
 static void wait_for_target(struct work *w, const struct revoke *r)
 {
     bool may_be_closed = !r->is_closed && can_be_closed(w) && work_step_ms(w) < WORK_GIVE_UP_MS;
-    if (may_be_closed) WORK_WHY(w, "waiting for the position of %s, which is read after it is closed",
+    if (may_be_closed) WORK_WHY(w, "waiting for the position of %s, which is read once it is read-only",
                                 work_name(w, old_master(w)));
     else if (!is_restarting_applier(w, r)) fail_diverged(w, r);
 }
@@ -738,7 +738,7 @@ void revoke_step(struct work *w)
     find_all(w, &r);
     uint8_t to = candidate(w, &r);
     if (is_stopping(w, &r, to)) {
-        const char *doing = r.stop.said[0] != '\0' ? r.stop.said : "it is being closed";
+        const char *doing = r.stop.said[0] != '\0' ? r.stop.said : "it is being made read-only";
         WORK_WHY(w, "stopping %s: %s", work_name(w, old_master(w)), doing);
     } else if (r.is_spared) {
         wait_for_target(w, &r);
@@ -750,7 +750,7 @@ void revoke_step(struct work *w)
         say_salvaging(w, &r);
     } else {
         struct text why = work_why(w);
-        text_add(&why, "ending the reign of ");
+        text_add(&why, "fencing ");
         text_addf(&why, "%s; missing: ", work_name(w, old_master(w)));
         add_missing(w, &r, &why);
     }

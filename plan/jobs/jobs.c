@@ -43,8 +43,8 @@ const char *jobs_agent_problem(const struct work *w, uint8_t server)
     const struct host_report *r = &w->in->hosts[server]->report;
     uint64_t newest = fsm_token_at(w->in->state, w->in->state->index);
     if (r->token > newest || r->lease_ended > newest) {
-        return "its agent holds a token of another group of managers: stop that group and the agent, delete the files "
-               "job and lease-ended in the agent's state_dir, and start it again";
+        return "its agent has taken orders from another group of managers: stop that group and the agent, delete the "
+               "files job and lease-ended in the agent's state_dir, and start it again";
     }
     if (s->server_id != 0 && r->gauges.server_id != 0 && r->gauges.server_id != s->server_id) {
         return "the option files that its agent reads have another server_id: correct them, or mysqld.defaults_file";

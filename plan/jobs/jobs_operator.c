@@ -72,7 +72,8 @@ enum fsm_code jobs_judge(const struct plan_input *input, bool anyway, struct fsm
     struct work w = jobs_work(input, update);
     uint8_t server = job->server[0] != '\0' ? fsm_server_find(w.cluster, job->server) : choose_for_backup(&w);
     if (server == FSM_SERVER_NONE) {
-        WORK_WHY(&w, "%s has no replica for a backup: it needs an agent, must follow the master, and be no acker",
+        WORK_WHY(&w, "%s has no replica for a backup: it needs an agent, must follow the master, and not be a "
+                     "semi-sync replica",
                  w.cluster->name);
         return FSM_UNSAFE;
     }
@@ -122,8 +123,8 @@ static bool report_rebuild(const struct work *w, uint8_t server, struct text *t)
     }
     if (cause == NULL || fsm_job_runs(&s->job) || s->maintenance) return false;
     if (rebuild_find_memory_table(w, server) != NULL) {
-        text_addf(t, "its applier stopped at the MEMORY table %s, which each restart and rebuild empties, so it is not "
-                     "rebuilt by itself: " ADVICE_CONVERT_MEMORY
+        text_addf(t, "its SQL thread stopped at the MEMORY table %s, which each restart and rebuild empties, so it is "
+                     "not rebuilt by itself: " ADVICE_CONVERT_MEMORY
                      "; then regent server rebuild %s %s",
                   rebuild_find_memory_table(w, server), w->cluster->name, s->name);
         return false;

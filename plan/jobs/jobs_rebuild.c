@@ -323,7 +323,7 @@ static uint32_t choose_server_id(const struct work *w, uint8_t server)
     return id;
 }
 
-const char rebuild_lacks_master[] = "the leader reads no open master, so a failover may need its data";
+const char rebuild_lacks_master[] = "the leader reaches no writable master, so a failover may need its data";
 
 const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd_job *job)
 {
@@ -342,13 +342,14 @@ const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd
     bool may_dump = (job->flags & JOB_BY_OPERATOR) != 0;
     uint8_t donor = job->peer[0] != '\0' ? fsm_server_find(w->cluster, job->peer) : choose_donor(w, server, may_dump);
     if (job->peer[0] != '\0' && (donor == FSM_SERVER_NONE || donor == server || rank_donor(w, donor) == 0)) {
-        return "that donor must be another member with an agent, which follows the master, is not its last acker, and "
-               "neither needs a rebuild nor has failed one";
+        return "that donor must be another managed server with an agent, which follows the master, is not its last "
+               "semi-sync replica, and neither needs a rebuild nor has failed one";
     }
     if (donor == FSM_SERVER_NONE && choose_donor(w, server, true) != FSM_SERVER_NONE) {
         return "no donor has its version, and Regent makes a dump only on command: regent server rebuild";
     }
-    if (donor == FSM_SERVER_NONE) return "there is no donor: the master, or a replica beside the acker, needs an agent";
+    if (donor == FSM_SERVER_NONE)
+        return "there is no donor: the master, or a replica beside the semi-sync replica, needs an agent";
     if (fsm_job_runs(&w->cluster->servers[donor].job)) return "its donor has another job: see regent agent list";
     (void)TEXT_COPY(job->peer, work_name(w, donor));
     if (needs_dump(w, donor, server)) job->flags |= JOB_BY_DUMP; /* Its doubt depends on the method. */

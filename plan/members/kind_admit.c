@@ -53,7 +53,7 @@ static const char *find_problem(const struct work *w, uint8_t server)
                "has the statements, for a delayed replica)";
     }
     if (problem == NULL && proof_may_acknowledge(w, f, w->cluster->master)) {
-        return ADVICE_END_ACKS(f, "it would acknowledge beside the acker: ", "");
+        return ADVICE_END_ACKS(f, "it would acknowledge beside the semi-sync replica: ", "");
     }
     return problem;
 }
@@ -92,7 +92,7 @@ static bool begin(struct work *w)
         if (find_problem(w, i) != NULL || is_pausing(w, i)) continue;
         MARK(admit_begins);
         (void)work_begin(w, PLAN_ADMIT, i, w->cluster->master, "new-server");
-        WORK_WHY(w, "%s replicates from %s and is configured as required: it becomes a member", work_name(w, i),
+        WORK_WHY(w, "%s replicates from %s and is configured as required: it goes into service", work_name(w, i),
                  work_name(w, w->cluster->master));
         return true;
     }

@@ -58,9 +58,10 @@ static fsm_set find_partners(const struct work *w, uint8_t master, uint8_t backu
 static const char *lossless_problem(const struct work *w, uint8_t master, uint8_t backup)
 {
     const struct view_observation *m = evidence_self(w->in->view, master);
-    if (backup == FSM_SERVER_NONE) return "there is no backup";
+    if (backup == FSM_SERVER_NONE) return "there is no backup master";
     const struct view_observation *b = evidence_self(w->in->view, backup);
-    if (!evidence_ok(w->cluster, m) || !evidence_ok(w->cluster, b)) return "master or backup cannot be read";
+    if (!evidence_ok(w->cluster, m) || !evidence_ok(w->cluster, b))
+        return "the master or the backup master cannot be read";
     const char *problem = admit_first(w, ADMIT_OF_SOURCE, master, master);
     if (problem == NULL) problem = admit_first(w, ADMIT_OF_ACKER, backup, master);
     return problem != NULL ? problem : proof_stranger(w, master, FSM_BIT(backup) | find_partners(w, master, backup));
@@ -87,7 +88,7 @@ static uint8_t choose_first_acker(const struct work *w, uint8_t backup, uint8_t 
  * backup is attached by VERIFY. */
 static const char *first_acker_problem(const struct work *w, uint8_t master, uint8_t backup, uint8_t acker)
 {
-    if (backup == FSM_SERVER_NONE) return "no backup is declared";
+    if (backup == FSM_SERVER_NONE) return "no backup master is declared";
     if (acker == FSM_SERVER_NONE) return filter_problem(w, backup);
     if (acker != backup) return proof_source_problem(facts_of(w, master));
     const char *problem = enrolled_problem(w, backup, master);
@@ -118,17 +119,17 @@ void enrol_begin(struct work *w)
     char wrong[FSM_TEXT_SIZE];
     struct text t = TEXT_ON(wrong);
     if (master == FSM_SERVER_NONE) {
-        WORK_WHY(w, "not enrolled: no server is declared as master");
+        WORK_WHY(w, "not registered: no server is declared as master");
         return;
     }
     if (add_master_problem(w, master, &t)) {
         MARK(enrol_master_wrong);
-        WORK_WHY(w, "not enrolled: %s", wrong);
+        WORK_WHY(w, "not registered: %s", wrong);
         return;
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (evidence_self(w->in->view, i)->outcome != VIEW_NONE) continue;
-        WORK_WHY(w, "not enrolled: waiting for the first probe of %s", work_name(w, i));
+        WORK_WHY(w, "not registered: waiting for the first probe of %s", work_name(w, i));
         return;
     }
     bool is_lossless = w->cluster->durability == DURABILITY_LOSSLESS;
@@ -136,7 +137,7 @@ void enrol_begin(struct work *w)
     const char *problem = first_acker_problem(w, master, backup, acker);
     if (is_lossless && problem != NULL) {
         MARK(enrol_no_acker);
-        WORK_WHY(w, "not enrolled: a lossless cluster needs a backup that acknowledges. %s: %s",
+        WORK_WHY(w, "not registered: a lossless cluster needs a backup master that acknowledges. %s: %s",
                  work_name(w, backup), problem);
         return;
     }
@@ -173,7 +174,7 @@ static void end_prepare(struct work *w, fsm_set missing, const char *reason)
 {
     if (w->cluster->durability == DURABILITY_LOSSLESS && fsm_set_has(missing, w->plan->acker)) {
         MARK(enrol_backup_missing);
-        WORK_FAIL(w, failed_on, "a lossless cluster needs its backup", reason);
+        WORK_FAIL(w, failed_on, "a lossless cluster needs its backup master", reason);
         return;
     }
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_VERIFY);
@@ -252,7 +253,7 @@ static void verify_step(struct work *w)
     const char *problem = lossless_problem(w, w->plan->to, w->plan->acker);
     struct proof proof;
     bool is_proven = problem == NULL && proof_find(w, w->plan->to, fsm_plan_ackers(w->plan), &proof);
-    const char *missing = problem != NULL ? problem : "the backup was not seen to have received all";
+    const char *missing = problem != NULL ? problem : "the backup master was not seen to have received all";
     move_acks(w);
     if (is_proven || w->cluster->durability == DURABILITY_ASYNC) {
         end_verify(w, is_proven ? &proof : NULL);
@@ -264,7 +265,7 @@ static void verify_step(struct work *w)
         struct fsm_cmd_plan_step *step = end_verify(w, NULL);
         TEXT_FORMAT(step->evidence, "not lossless: %s\n", missing);
         (void)TEXT_COPY(step->reason, missing);
-        WORK_WHY(w, "enrolled, but not lossless: %s", missing);
+        WORK_WHY(w, "registered, but not lossless: %s", missing);
     } else {
         WORK_WHY(w, "not known yet whether every commit is acknowledged: %s", missing);
     }
@@ -274,7 +275,7 @@ static void step(struct work *w)
 {
     if (w->plan->step == STEP_PREPARE) prepare_step(w);
     else if (w->plan->step == STEP_VERIFY) verify_step(w);
-    else WORK_WHY(w, "an enrolment has no step %s", fsm_step_name(w->plan->step));
+    else WORK_WHY(w, "a registration has no step %s", fsm_step_name(w->plan->step));
 }
 
 const struct plan_kind plan_kind_enrol = {.step = step, .servers = plan_kind_servers};

@@ -87,8 +87,7 @@ static const char *find_problem(const struct work *w, uint8_t server)
     }
     if (w->cluster->durability != DURABILITY_LOSSLESS) return NULL;
     if (ackers_are_several(w)) return ACKERS_TOO_FEW_LEFT;
-    return "no replica could acknowledge without it, so all commits would wait: enrol or repair one, or declare "
-           "durability: prefer-lossless";
+    return "no replica could acknowledge without it, so all commits would wait: add or repair a replica first";
 }
 
 bool maintenance_can_judge(const struct plan_input *input)
@@ -112,7 +111,7 @@ const char *maintenance_judge(const struct plan_input *input, struct fsm_cmd_mai
     bool is_master = server == w.cluster->master;
     if (is_master && (command->is_in_place || fsm_is_in_place(w.cluster))) return NULL;
     if (!is_master && !w.cluster->replicas_from_backup && has_followers(&w, server)) {
-        return "a member replicates from it: let that one follow the master, or put it into maintenance first";
+        return "another server replicates from it: let that one follow the master, or put it into maintenance first";
     }
     command->may_degrade = leaves_no_acker(&w, server);
     return find_problem(&w, server);
@@ -124,21 +123,23 @@ static const char *find_duty(const struct work *w, uint8_t server)
     const struct view_observation *o = evidence_best(w->cluster, w->in->view, server);
     if (server == w->cluster->master) return "it is the master: regent switchover replaces it";
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (evidence_self(w->in->view, i)->age_ms < 0) return "the servers are read first";
+        if (evidence_self(w->in->view, i)->age_ms < 0) return "waiting for the next probe of the servers";
     }
     const char *problem = find_problem(w, server);
     if (problem != NULL || MUTANT(maintenance_at_once)) return problem;
     if (leaves_no_acker(w, server) && !s->window.may_degrade) {
-        return "no other replica can acknowledge now: repair one, or repeat the command to do without an acker";
+        return "no other replica can acknowledge now: repair one, or repeat the command to do without a semi-sync "
+               "replica";
     }
-    if (is_acker(w, server)) return "it leaves the ackers first";
+    if (is_acker(w, server)) return "it stops acknowledging commits first";
     if (may_acknowledge_as_stray(w, server)) {
         MARK(maintenance_waits_for_stray);
         return "it may still acknowledge for a former master: bring it back, and Regent ends that; or stop its mysqld";
     }
-    if (has_followers(w, server)) return "a member still replicates from it, and must follow another server first";
+    if (has_followers(w, server))
+        return "another server still replicates from it, and is repointed first";
     if (o == NULL || s->identity[0] == '\0' || !text_equal(o->facts.identity, s->identity)) return NULL;
-    return o->facts.read_only ? NULL : "it is writable, and is closed first";
+    return o->facts.read_only ? NULL : "it is writable, and is made read-only first";
 }
 
 /* --- after the window --- */
@@ -148,10 +149,11 @@ static const char *find_lack(const struct work *w, uint8_t server)
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_facts *f = facts_of(w, server);
     if (s->state != SERVER_MEMBER) return s->state == SERVER_NEW ? NULL : "it is quarantined";
-    if (!evidence_reached(w->cluster, w->in->view, server)) return "the leader cannot read it: start it";
-    if (!text_equal(f->identity, s->identity)) return "it is not the server that was enrolled: regent server enrol";
-    if (server == w->cluster->master) return f->read_only ? "it is not open yet" : NULL;
-    if (!f->read_only) return "it is writable, and is closed first";
+    if (!evidence_reached(w->cluster, w->in->view, server)) return "the leader cannot reach it: start it";
+    if (!text_equal(f->identity, s->identity))
+        return "it is not the server that was registered: regent server register";
+    if (server == w->cluster->master) return f->read_only ? "it is not writable yet" : NULL;
+    if (!f->read_only) return "it is writable, and is made read-only first";
     if (filter_problem(w, server) != NULL) return filter_problem(w, server);
     if (f->channels_n == 0) return ADVICE(f, "its channel was removed: ", ADVICE_MAKE_CHANNEL, " there");
     if (choose_is_errant(w, f->binlog)) {
@@ -188,7 +190,7 @@ bool maintenance_withdraws_proof(struct work *w)
     struct fsm_cmd_reign_proof *c = &work_propose(w, CMD_REIGN_PROOF)->u.reign_proof;
     (void)TEXT_COPY(c->cluster, w->cluster->name);
     c->epoch = w->cluster->epoch;
-    TEXT_FORMAT(c->reason, "%s: the acker was stopped in maintenance, and fetches its relay log again",
+    TEXT_FORMAT(c->reason, "%s: the semi-sync replica was stopped in maintenance, and fetches its relay log again",
                 work_name(w, w->plan->from));
     return true;
 }

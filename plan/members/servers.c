@@ -77,16 +77,15 @@ static const char *absence_problem(const struct work *w, uint8_t server, uint32_
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     if ((leaving & FSM_LEAVE_GONE) != 0) {
-        return answers(w, server) ? "it answers, so it is not gone: stop it, or remove it without --gone" : NULL;
+        return answers(w, server) ? "it answers, so it is not gone: remove it without --gone" : NULL;
     }
     if (is_acker(w, server) && !work_reads(w, server)) {
-        return "it cannot be reached, and may still acknowledge: bring it back, or, if it will never run again, remove "
-               "it with --gone";
+        return "it cannot be reached, and may still acknowledge: bring it back (if it will never run again: --gone)";
     }
     if (s->state == SERVER_QUARANTINED && s->identity[0] != '\0' &&
         !evidence_reached(w->cluster, w->in->view, server)) {
-        return "it cannot be reached, and Regent could not close it if it came back open: bring it back, or, if it "
-               "will never run again, remove it with --gone";
+        return "it cannot be reached, and Regent could not fence it if it came back writable: bring it back (if it "
+               "will never run again: --gone)";
     }
     return NULL;
 }
@@ -102,12 +101,11 @@ static const char *removal_problem(const struct work *w, uint8_t server, uint32_
     bool may_lower = w->cluster->durability != DURABILITY_LOSSLESS && (leaving & FSM_LEAVE_ANYWAY) != 0;
     if (work_reign(w)->k > 1 && !may_lower) return ACKERS_TOO_FEW_LEFT;
     if (w->cluster->durability == DURABILITY_LOSSLESS) {
-        return "no other replica can acknowledge, so all commits would wait: enrol or repair one, or declare "
-               "durability: prefer-lossless";
+        return "no other replica can acknowledge, so all commits would wait: add or repair a replica first";
     }
     if ((leaving & FSM_LEAVE_ANYWAY) != 0) return NULL;
-    return "no other replica can acknowledge, so a failover could lose writes: enrol or repair one, or remove it with "
-           "--anyway";
+    return "no other replica can acknowledge, so a failover could lose writes: add or repair a replica first (last "
+           "resort: --anyway)";
 }
 
 /* A channel from a deleted server would count as one from outside of the cluster, which no plan changes. */
@@ -127,15 +125,15 @@ static const char *find_wait(const struct work *w, uint8_t server)
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_observation *o = evidence_best(w->cluster, w->in->view, server);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (evidence_self(w->in->view, i)->age_ms < 0) return "the servers are read first";
+        if (evidence_self(w->in->view, i)->age_ms < 0) return "waiting for the next probe of the servers";
     }
     const char *problem = removal_problem(w, server, s->leaving);
     if (problem != NULL) return problem;
     if (is_needed(w, server)) return "commits still wait for its acknowledgement";
     if (is_acker(w, server) && (s->leaving & FSM_LEAVE_GONE) == 0) return "it is made unable to acknowledge first";
-    if (has_followers(w, server)) return "a member still replicates from it, and must follow the master first";
+    if (has_followers(w, server)) return "another server still replicates from it, and must follow the master first";
     if (o == NULL || s->identity[0] == '\0' || !text_equal(o->facts.identity, s->identity)) return NULL;
-    if (!o->facts.read_only) return "it is writable, and is closed first";
+    if (!o->facts.read_only) return "it is writable, and is made read-only first";
     if (!proof_may_acknowledge(w, &o->facts, w->cluster->master)) return NULL;
     return ADVICE_END_ACKS(&o->facts, "its semi-sync flag is on; if that stays so: ", " IO_THREAD");
 }
@@ -166,8 +164,8 @@ void servers_report_leaving(const struct fsm_state *state, uint8_t cluster, cons
     const struct plan_input in = {.state = state, .cluster = cluster, .view = view};
     const struct work w = work_of(&in);
     const char *wait = view != NULL ? find_wait(&w, server) : NULL;
-    text_addf(t, "is being removed (regent server enrol cancels that); %s",
-              wait != NULL ? wait : "that ends when the master is open and no plan runs");
+    text_addf(t, "is being removed (regent server register cancels that); %s",
+              wait != NULL ? wait : "that ends when the master is writable and no plan runs");
 }
 
 /* --- enrolment --- */
@@ -181,7 +179,7 @@ bool servers_release(struct work *w)
         if (!follow_has_master(w) || filter_problem(w, i) != NULL) continue;
         if (phrase_has(s->reason, PHRASE_leaves_data_out)) continue;
         propose(w, i, SERVER_ACT_ENROL);
-        WORK_WHY(w, "%s was only not ready at the enrolment: its quarantine ends", s->name);
+        WORK_WHY(w, "%s was only not ready when the cluster was registered: its quarantine ends", s->name);
         return true;
     }
     return false;
@@ -192,7 +190,7 @@ static const char *enrolment_problem(const struct work *w, uint8_t server, uint3
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_facts *f = facts_of(w, server);
     if (s->leaving != 0 || s->identity[0] == '\0' || server == w->cluster->master) return NULL;
-    if (!evidence_reached(w->cluster, w->in->view, server)) return "the leader cannot read it: bring it back first";
+    if (!evidence_reached(w->cluster, w->in->view, server)) return "the leader cannot reach it: bring it back first";
     if (text_equal(f->identity, s->identity)) return NULL;
     *server_id = f->server_id;
     const char *problem = filter_distrust(w, server);

@@ -178,7 +178,7 @@ static void check_shape(struct checking *c)
     REPORT(c, RING_REFUSAL, "shape", "in its ring some updates pass through a third cluster, and %s. Declare one ring "
            "or a tree, both one-way; or a direct channel from each cluster to each that is to get its updates",
            c->shape.is_mesh ? "others have two routes: positions could not be trusted"
-                            : "a cluster with two readers gets its own epochs back: their appliers would stop");
+                            : "a cluster with two readers gets its own epochs back: their SQL threads would stop");
 }
 
 void ndb_check(const struct work *w, void (*each)(void *arg, const struct ring_finding *), void *arg)
@@ -188,7 +188,7 @@ void ndb_check(const struct work *w, void (*each)(void *arg, const struct ring_f
     for (; c.server < w->cluster->servers_n; c.server++) {
         c.facts = ndb_facts(w, w->in->cluster, c.server);
         if (c.facts != NULL) check_server(&c);
-        else REPORT(&c, RING_REFUSAL, "unread", "it is no member yet, or cannot be read: see regent status");
+        else REPORT(&c, RING_REFUSAL, "unread", "it is not in service yet, or cannot be read: see regent status");
     }
     check_sinks(&c);
     for (uint8_t i = 0; i < w->cluster->channels_n; i++) check_position(&c, &w->cluster->channels[i]);

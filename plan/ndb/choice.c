@@ -293,9 +293,9 @@ static bool settles(struct choosing *c)
     if (lost == NULL && (fsm_cluster_feeds(from) || c->channel->route.has_at != 0)) return false;
     bool is_stuck = c->link != NULL && c->link->sql_errno != 0 && c->link->sql_errno != VIEW_LOST_EVENTS;
     if (lost != NULL && is_stuck && !lost->ring.may_drop) {
-        text_addf(&c->problem, "its applier has stopped with error %u (%s), and its relay log may have the last copy "
-                               "of updates of %s: remove the cause and START REPLICA SQL_THREAD on %s, or give them up "
-                               "with regent channel heal %s --accept-loss", c->link->sql_errno, c->link->error,
+        text_addf(&c->problem, "its SQL thread has stopped with error %u (%s), and its relay log may have the last "
+                               "copy of updates of %s: remove the cause and START REPLICA SQL_THREAD on %s, or give "
+                               "them up with regent channel heal %s --accept-loss", c->link->sql_errno, c->link->error,
                   lost->name, work_name(c->w, c->sink), lost->name);
     } else if (ndb_newest(c->w, c->w->in->cluster, 0) != NULL && !is_misled(c)) {
         c->choice->verdict = NDB_SOURCE_LOST;

@@ -3,6 +3,7 @@
  * A pulse is one row in an NDB table, and so an epoch in the log of every SQL node. A link can only begin behind an
  * epoch, and an idle cluster logs none: without a pulse no reader would ever get past the restart of an SQL node,
  * and a channel that moves would repeat the statements since the last epoch, however long ago they ran. */
+#include "fsm/words.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
 #include "plan/ndb/ndb.h"
@@ -23,7 +24,7 @@ const char *enlist_obstacle(const struct fsm_cluster *cluster, uint8_t server, c
 static void propose(struct work *w, uint8_t server, const char *verdict)
 {
     (void)work_begin(w, PLAN_ENLIST, server, FSM_SERVER_NONE, verdict);
-    WORK_WHY(w, "%s: %s", work_name(w, server), verdict);
+    WORK_WHY(w, "%s: %s", work_name(w, server), words_cause(verdict));
 }
 
 /* The servers take turns, so that one that fails keeps no other out. */

@@ -4,6 +4,7 @@
  * the new sink find its position and receive. Failure modes: a server does not answer, or the source's log does not
  * reach back: the plan fails, and the next one takes other ends, after a pause that doubles. */
 #include "fsm/kind.h"
+#include "fsm/words.h"
 #include "plan/broken.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
@@ -58,7 +59,7 @@ static bool propose(struct work *w, const struct ndb_choice *choice)
     if (!is_read || pauses(w, choice)) return false;
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ROUTE, choice->from, choice->to, choice->verdict);
     b->link = choice->link;
-    WORK_WHY(w, "a link of %s is changed (%s)", w->cluster->name, choice->verdict);
+    WORK_WHY(w, "a link of %s is changed (%s)", w->cluster->name, words_cause(choice->verdict));
     return true;
 }
 

@@ -1,4 +1,5 @@
 /* The state of a channel between NDB clusters in one word, with what to do; and its dry run: ndb.h. PURE. */
+#include "fsm/words.h"
 #include "plan/ndb/ndb.h"
 
 /* NULL: it runs. */
@@ -7,14 +8,14 @@ static const char *judge_link(const struct work *w, const struct fsm_channel *ch
 {
     const char *sink = work_name(w, ndb_sink(w->cluster, channel));
     if (link->sql_errno != 0) {
-        text_addf(t, "its applier has stopped with error %u (%s); Regent skips nothing: remove the cause "
+        text_addf(t, "its SQL thread has stopped with error %u (%s); Regent skips nothing: remove the cause "
                      "(docs/operate/ndb.md), then START REPLICA on %s", link->sql_errno, link->error, sink);
         return "broken";
     }
-    if (link->io == VIEW_IO_CONNECTING) text_add(t, "its receiver is not connected yet");
+    if (link->io == VIEW_IO_CONNECTING) text_add(t, "its IO thread is not connected yet");
     if (link->io == VIEW_IO_CONNECTING) return "waiting";
     if (link->io == VIEW_IO_YES && link->applier) return NULL;
-    text_addf(t, "its %s was stopped by hand: START REPLICA on %s", link->applier ? "receiver" : "applier", sink);
+    text_addf(t, "its %s was stopped by hand: START REPLICA on %s", link->applier ? "IO thread" : "SQL thread", sink);
     return "stopped";
 }
 
@@ -32,7 +33,7 @@ static const char *judge_change(const struct work *w, const struct fsm_channel *
     const struct fsm_plan *last = ndb_plan_before(w, channel->spec.name, UINT64_MAX);
     if (last != NULL && last->state == PLAN_STATE_RUNNING) last = ndb_plan_before(w, channel->spec.name, last->token);
     if (last == NULL || last->state != PLAN_STATE_FAILED || last->link.route.carries != choice->link.route.carries) {
-        text_addf(t, "it is about to be changed (%s)%s", choice->verdict,
+        text_addf(t, "it is about to be changed (%s)%s", words_cause(choice->verdict),
                   w->cluster->paused ? " once its cluster is resumed" : "");
         return "waiting";
     }

@@ -49,7 +49,7 @@ bool close_begin(struct work *w)
         TEXT_FORMAT(b->evidence, "%s: %s, but %s is the master of epoch %llu\n", work_name(w, i),
                     is_open ? "answers and is writable" : "runs scheduled events", work_name(w, w->cluster->master),
                     (unsigned long long)w->cluster->epoch);
-        WORK_WHY(w, "%s %s, but is not the master: closing it", work_name(w, i),
+        WORK_WHY(w, "%s %s, but is not the master: making it read-only", work_name(w, i),
                  is_open ? "is writable" : "runs scheduled events");
         return true;
     }

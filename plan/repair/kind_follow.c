@@ -56,7 +56,7 @@ static bool end_step(struct work *w)
     int64_t since_ms = work_outcome(w, server, VERB_FOLLOW)->age_ms;
     bool has_left = is_to_leave && proof_has_caught_up(w, w->plan->to, others, since_ms);
     if (is_to_leave && !has_left && !w->update->diagnosis.acts && work_step_ms(w) < FOLLOW_MS) {
-        WORK_WHY(w, "%s follows; it leaves the ackers when the others have caught up", work_name(w, server));
+        WORK_WHY(w, "%s follows; it stops acknowledging commits when the others have caught up", work_name(w, server));
         return true;
     }
     if (has_left && proof_withdraw_before_leaving(w, server)) return true;
@@ -75,7 +75,7 @@ static void follow(struct work *w)
     if (follow_is_master_open(w) && proof_withdraw(w)) return;
     if (!follow_is_master_open(w)) {
         MARK(follow_waits_for_master);
-        WORK_WHY(w, "%s must be readable and open before %s follows it", work_name(w, w->cluster->master),
+        WORK_WHY(w, "%s must be reachable and writable before %s follows it", work_name(w, w->cluster->master),
                  work_name(w, server));
         return;
     }

@@ -33,7 +33,7 @@ static bool begin(struct work *w)
 static void step(struct work *w)
 {
     uint8_t server = w->plan->from;
-    WORK_WHY(w, "stopping the receiver of %s", work_name(w, server));
+    WORK_WHY(w, "stopping the IO thread of %s", work_name(w, server));
     if (repair_yields(w)) return;
     if (work_is_done(w, server, VERB_REVOKE)) {
         (void)work_advance(w, STEP_DONE);

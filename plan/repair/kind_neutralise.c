@@ -114,7 +114,8 @@ static void choose_cure_of_mysql(struct work *w, const struct verb_own *own)
     } else if (can_commit(w) && !neutralise_has_left(w, w->plan->from)) {
         end_prepare(w, STEP_CATCH_UP, own, "");
     } else if (f->outside_n > 0 || have_spread(w, own->gtids)) {
-        give_up(w, w->plan->to, "it needs an acker to commit empty transactions: start the replication of its backup");
+        give_up(w, w->plan->to, "it needs a semi-sync replica to commit empty transactions: start the replication of "
+                                "its backup master");
     } else {
         end_prepare(w, STEP_APPLY, own, "");
     }

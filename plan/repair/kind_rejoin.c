@@ -97,8 +97,8 @@ static void prepare(struct work *w, const struct returning *r)
     enum returning_needs allowed = RETURNING_NOTHING;
     if (w->plan->by_operator) allowed = w->plan->accept_loss ? RETURNING_DISCARD : RETURNING_COMMAND;
     if (!returning_is_back(w, r->server)) {
-        WORK_WHY(w, "%s must be readable and closed", work_name(w, r->server));
-        if (work_step_ms(w) >= GIVE_UP_MS) give_up(w, "it is not readable and closed");
+        WORK_WHY(w, "%s must be reachable and read-only", work_name(w, r->server));
+        if (work_step_ms(w) >= GIVE_UP_MS) give_up(w, "it is not reachable and read-only");
     } else if (r->has_old_channel) {
         bool is_dropped = perform(w, r, VERB_CLEAR, "dropping its old channel");
         if (is_dropped && work_step_ms(w) >= GIVE_UP_MS) give_up(w, "its channel was set up again");

@@ -2,6 +2,7 @@
  *
  * Happy path: PREPARE corrects one setting; DONE. Failure modes: the server refuses, or the master needs attention: the
  * plan ends at once, because every other plan is more urgent. It is repeated after a pause that doubles. */
+#include "fsm/words.h"
 #include "model/words.h"
 #include "plan/due/admit.h"
 #include "plan/due/repair.h"
@@ -93,7 +94,7 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
         return;
     }
     if (cause == net_timeout) {
-        text_addf(t, "%s: %s is %u and is set to %d, so that a receiver leaves a silent master soon\n",
+        text_addf(t, "%s: %s is %u and is set to %d, so that an IO thread leaves a silent master soon\n",
                   work_name(w, server), words_for(f, WORD_NET_TIMEOUT), f->net_timeout_s, VIEW_NET_TIMEOUT_S);
         return;
     }
@@ -111,7 +112,7 @@ static bool begin(struct work *w)
         struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_TUNE, i, FSM_SERVER_NONE, cause);
         struct text evidence = TEXT_ON(b->evidence);
         add_evidence(w, i, cause, &evidence);
-        WORK_WHY(w, "a setting of %s is corrected (%s)", work_name(w, i), cause);
+        WORK_WHY(w, "a setting of %s is corrected (%s)", work_name(w, i), words_cause(cause));
         return true;
     }
     return false;
@@ -130,7 +131,8 @@ static void step(struct work *w)
     bool is_awaited = is_channel && (from == w->cluster->backup || is_acker); /* Commits wait for this very change. */
     bool is_urgent = w->update->diagnosis.acts || (w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !is_awaited);
     if (is_urgent || work_step_ms(w) >= GIVE_UP_MS) {
-        WORK_FAIL(w, not_tuned, work_name(w, from), is_urgent ? "the master comes first" : repair_error(w, from, kind));
+        WORK_FAIL(w, not_tuned, work_name(w, from), is_urgent ? "a problem of the master is handled first"
+                                                              : repair_error(w, from, kind));
         return;
     }
     WORK_WHY(w, "correcting a setting of %s", work_name(w, from));

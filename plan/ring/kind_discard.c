@@ -52,7 +52,7 @@ static void await_master(struct work *w)
     const struct verb_outcome *o = &w->in->outcomes[w->plan->from];
     const char *error = repair_error(w, w->plan->from, o->kind);
     bool is_refused = work_outcome(w, w->plan->from, o->kind) != NULL && o->state == VERB_STATE_FAILED && o->diverged;
-    WORK_WHY(w, "%s: waiting for %s (%s)", fsm_step_name(w->plan->step), work_name(w, w->plan->from), error);
+    WORK_WHY(w, "%s: waiting for %s (%s)", work_doing(w), work_name(w, w->plan->from), error);
     if (is_refused || work_step_ms(w) >= GIVE_UP_MS) give_up(w, error);
 }
 
@@ -120,7 +120,7 @@ static void walk(struct work *w, enum fsm_step next)
         else if (!is_through(w, i)) late |= FSM_BIT(i);
     }
     struct text why = work_why(w);
-    text_addf(&why, "%s: waiting for ", fsm_step_name(w->plan->step));
+    text_addf(&why, "%s: waiting for ", work_doing(w));
     work_names(&why, w->cluster, late);
     if (late != 0 && work_step_ms(w) < GIVE_UP_MS) return;
     struct fsm_cmd_plan_step *step = work_advance(w, next);

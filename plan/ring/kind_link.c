@@ -7,6 +7,7 @@
  * plan: this one ends at once. */
 #include "fsm/invariant.h"
 #include "fsm/kind.h"
+#include "fsm/words.h"
 #include "model/position.h"
 #include "plan/broken.h"
 #include "plan/due/repair.h"
@@ -53,7 +54,7 @@ static bool propose(struct work *w, uint8_t server, const struct fsm_link *aim, 
     if (!work_is_read_since(w, server) || pauses(w, server, aim)) return false;
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_LINK, server, FSM_SERVER_NONE, verdict);
     b->link = *aim;
-    WORK_WHY(w, "a link of %s is changed (%s)", work_name(w, server), verdict);
+    WORK_WHY(w, "a link of %s is changed (%s)", work_name(w, server), words_cause(verdict));
     return true;
 }
 
@@ -135,7 +136,7 @@ static bool may_yield(const struct work *w)
 static struct verb *ask(struct work *w, enum verb_kind kind)
 {
     uint8_t server = w->plan->from;
-    WORK_WHY(w, "%s on %s (%s)", verb_name(kind), work_name(w, server), repair_error(w, server, kind));
+    WORK_WHY(w, "%s on %s (%s)", words_verb(verb_name(kind)), work_name(w, server), repair_error(w, server, kind));
     if (work_step_ms(w) >= GIVE_UP_MS || (kind == VERB_LINK && work_has_failed(w, server, kind))) {
         give_up(w, repair_error(w, server, kind));
         return NULL;

@@ -209,14 +209,13 @@ static bool keeps_last_copy(struct choosing *c)
     bool start_discards = traits_of(c->w->cluster)->start_discards_relay_log;
     if (c->choice->may_refetch || is_drained(c)) return false;
     if (link->applier || (!start_discards && link->sql_errno == 0)) return start_discards && link->io != VIEW_IO_NO;
-    text_addf(&c->problem, "its relay log on %s has the last copy of updates of %s, and its applier is stopped (error "
-                           "%u): ", work_name(c->w, c->w->cluster->master), find_lost(c), link->sql_errno);
+    text_addf(&c->problem, "its relay log on %s has the last copy of updates of %s, and its SQL thread is stopped "
+                           "(error %u): ", work_name(c->w, c->w->cluster->master), find_lost(c), link->sql_errno);
     if (start_discards && link->io == VIEW_IO_NO) {
         text_add(&c->problem, "do not start it, which would discard that log; save the log with mariadb-binlog, then");
     } else {
-        text_addf(&c->problem, "remove the cause (docs/operate/channels.md, \"Conflicts\") and start the applier of "
-                               "'%s'; do "
-                               "not stop its receiver. To give those updates up:", link->name);
+        text_addf(&c->problem, "remove the cause (docs/operate/channels.md, \"Conflicts\") and start the SQL thread of "
+                               "'%s'; do not stop its IO thread. To give those updates up:", link->name);
     }
     text_addf(&c->problem, " regent channel heal %s --accept-loss", find_lost(c));
     return start_discards && link->io != VIEW_IO_NO;

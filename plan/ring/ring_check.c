@@ -248,9 +248,9 @@ static void check_channel(struct checking *c, const struct fsm_channel *channel)
     const struct view_facts *source = ring_master(c->w, place);
     if (source != NULL && channel->epoch == 0) check_history(c, from, source);
     if (from->durability == DURABILITY_ASYNC || text_equal(channel->spec.source, FSM_SOURCE_ACKER)) return;
-    REPORT(c, RING_ADVICE, "source", "channel %s reads %s of %s, and may get what no acker has: a failover of %s then "
-           "waits for %s. With source: acker it does not", channel->spec.name, channel->spec.source, from->name,
-           from->name, c->w->cluster->name);
+    REPORT(c, RING_ADVICE, "source", "channel %s reads %s of %s, and may get what no semi-sync replica has: a "
+                                     "failover of %s then waits for %s. With source: acker it does not",
+           channel->spec.name, channel->spec.source, from->name, from->name, c->w->cluster->name);
 }
 
 static void check_server(struct checking *c)

@@ -57,8 +57,9 @@ static void add_steps(const struct work *w, uint64_t unsent_n, bool discards, st
     if (unsent_n == 0) text_addf(t, "%s has no transaction that it had not sent\n", name);
     else text_addf(t, "%s has %" PRIu64 " transactions that it had not sent: they are %s\n", name, unsent_n,
                    discards ? "saved, and undone on its servers" : "merged");
-    if (discards) text_addf(t, "%s is closed first; if they cannot be undone, it stays closed and out\n", name);
-    text_addf(t, "%s fetches what it has missed\nits readers return to it\nit opens for writes\n", name);
+    if (discards)
+        text_addf(t, "%s is made read-only first; if they cannot be undone, it stays read-only and out\n", name);
+    text_addf(t, "%s fetches what it has missed\nits readers return to it\nit becomes writable\n", name);
 }
 
 static enum fsm_code judge_master(const struct work *w, const struct view_facts *master, const char *kept,
@@ -73,7 +74,8 @@ static enum fsm_code judge_master(const struct work *w, const struct view_facts 
                       name, server, POSITION_PAIR(kept, master->binlog), name, name);
     }
     if (obstacle == NULL) return FSM_OK;
-    return REFUSE(t, FSM_UNSAFE, "its master %s cannot be opened: %s; regent failover %s", server, obstacle, name);
+    return REFUSE(t, FSM_UNSAFE, "its master %s cannot be made writable: %s; regent failover %s",
+                  server, obstacle, name);
 }
 
 static void find_due(const struct work *w, char due[FSM_GTID_SIZE])
@@ -103,7 +105,8 @@ enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy 
     if (traits_of(w.cluster)->has_sql_nodes) return ndb_operator_return(&w, policy, command, t);
     if (master == NULL) {
         return REFUSE(t, FSM_UNSAFE, "its master %s cannot be read: start it; if it is gone for good, regent failover "
-                                     "%s first, which opens the new master", work_name(&w, w.cluster->master), name);
+                                     "%s first, which makes the new master writable",
+                      work_name(&w, w.cluster->master), name);
     }
     const char *problem = ring_sent(&w, master->binlog, kept);
     if (problem != NULL) return REFUSE(t, FSM_UNSAFE, "what %s had sent is not known: %s", name, problem);

@@ -1,4 +1,5 @@
 /* The state of a channel in one word, with what to do: channels.h. PURE. */
+#include "fsm/words.h"
 #include "model/advice.h"
 #include "model/position.h"
 #include "plan/ndb/ndb.h"
@@ -31,19 +32,19 @@ static void add_start(const struct work *w, const struct view_channel *link, str
 static const char *judge_link(const struct work *w, const struct view_channel *link, struct text *t)
 {
     if (link->sql_errno != 0) {
-        text_addf(t, "its applier has stopped with error %u (%s); Regent skips no transaction: remove the cause "
+        text_addf(t, "its SQL thread has stopped with error %u (%s); Regent skips no transaction: remove the cause "
                      "(docs/operate/channels.md, \"Conflicts\"), then ", link->sql_errno, link->error);
         add_start(w, link, t);
         return "broken";
     }
     if (link->io != VIEW_IO_YES && link->io_errno != 0) {
-        text_addf(t, "its receiver has error %u (%s); Regent retries", link->io_errno, link->error);
+        text_addf(t, "its IO thread has error %u (%s); Regent retries", link->io_errno, link->error);
         return "broken";
     }
-    if (link->io == VIEW_IO_CONNECTING) text_add(t, "its receiver is not connected yet");
+    if (link->io == VIEW_IO_CONNECTING) text_add(t, "its IO thread is not connected yet");
     if (link->io == VIEW_IO_CONNECTING) return "waiting";
     if (link->io == VIEW_IO_YES && link->applier) return NULL;
-    text_addf(t, "its %s was stopped by hand: ", link->applier ? "receiver" : "applier");
+    text_addf(t, "its %s was stopped by hand: ", link->applier ? "IO thread" : "SQL thread");
     add_start(w, link, t);
     return "stopped";
 }
@@ -78,7 +79,7 @@ static const char *judge(const struct work *w, const struct fsm_channel *channel
     bool has_error = link != NULL && (link->sql_errno != 0 || (link->io != VIEW_IO_YES && link->io_errno != 0));
     if (has_error && (link->sql_errno != 0 || channel->source.server_id != 0)) return judge_link(w, link, t);
     if (choice.verdict != NULL) {
-        text_addf(t, "it is about to be changed (%s)%s", choice.verdict,
+        text_addf(t, "it is about to be changed (%s)%s", words_cause(choice.verdict),
                   w->cluster->paused ? " once its cluster is resumed" : "");
         return "waiting";
     }
@@ -121,7 +122,8 @@ bool ring_report(const struct plan_input *in, struct text *t)
         return true;
     }
     if (in->view == NULL || !ring_has_timed_out(&w, &asks, &unused) || !asks) return false;
-    text_addf(t, "no server answers, and its ring is open: bring it back, or regent channel heal %s", w.cluster->name);
+    text_addf(t, "no server answers, and its ring is interrupted: bring it back, or regent channel heal %s",
+              w.cluster->name);
     return true;
 }
 

@@ -82,7 +82,7 @@ static void add_lost(const struct work *w, struct text *t)
     const struct fsm_plan *discard = work_newest_ended(w, PLAN_DISCARD);
     const struct view_facts *master = ring_master(w, w->in->cluster);
     if (master == NULL) text_add(t, "when its servers run again: ");
-    else if (master->read_only) text_add(t, "its master answers again, and stays closed until: ");
+    else if (master->read_only) text_add(t, "its master answers again, and stays read-only until: ");
     else text_add(t, "its master answers again and takes writes, which no other cluster gets, until: ");
     text_addf(t, "regent channel return %s", w->cluster->name);
     if (discard != NULL && discard->token > w->cluster->ring.since) {
@@ -100,10 +100,10 @@ void ring_add_return(const struct work *w, struct text *t)
     else if (master == NULL)
         text_addf(t, "its master %s cannot be read: bring it back", work_name(w, w->cluster->master));
     else if (absence == ABSENCE_DISCARDING) text_add(t, "the transactions that it had not sent are saved and undone");
-    else if (obstacle != NULL) text_addf(t, "its master cannot be opened: %s", obstacle);
-    else if (awaited == NULL) text_add(t, "it is about to open");
+    else if (obstacle != NULL) text_addf(t, "its master cannot be made writable: %s", obstacle);
+    else if (awaited == NULL) text_add(t, "it is about to become writable");
     else if (absence == ABSENCE_CATCHING_UP) text_addf(t, "channel %s fetches what it has missed", awaited->spec.name);
-    else text_addf(t, "it opens when channel %s reads it again", awaited->spec.name);
+    else text_addf(t, "it becomes writable when channel %s reads it again", awaited->spec.name);
 }
 
 /* --- its stages --- */

@@ -8,7 +8,7 @@
 #include "plan/rules/work.h"
 
 #define ACKERS_TOO_FEW_LEFT                                                                                           \
-    "fewer replicas could acknowledge without it than commits wait for: enrol or repair one, or lower `ackers` in "   \
+    "fewer replicas could acknowledge without it than commits wait for: add or repair one, or lower `ackers` in "   \
     "the cluster file"
 
 /* True when the settings of its relay log let a server with these facts become an acker. */

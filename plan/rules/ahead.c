@@ -49,7 +49,8 @@ bool ahead_set_aside(struct work *w)
         const char *reset = words_for(words_speaker(w->cluster, w->in->view, w->cluster->master), WORD_RESET_BINLOGS);
         struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
         WORK_SAY(w, &reason, ahead_of_log, master, reset, w->cluster->name, s->name);
-        WORK_WHY(w, "%s is ahead of %s, whose binary log was reset: no longer an acker or a candidate", s->name,
+        WORK_WHY(w, "%s is ahead of %s, whose binary log was reset: it no longer acknowledges commits, and is not "
+                    "promoted", s->name,
                  master);
         return true;
     }

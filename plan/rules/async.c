@@ -39,8 +39,8 @@ enum fsm_fence async_fence(const struct work *w)
 void plan_report_silent(const struct fsm_cluster *cluster, struct text *t)
 {
     if (!async_is_unprotected(cluster) || cluster->allow_unfenced) return;
-    text_addf(t, "%s may still answer its clients: nothing proves that it stopped: stop its host, then regent "
-                 "failover %s --accept-loss (with allow_unfenced: true in the cluster file neither is needed)",
+    text_addf(t, "%s may still answer its clients, and cannot be fenced: stop its host, then regent failover %s "
+                 "--accept-loss (with allow_unfenced: true in the cluster file neither is needed)",
               cluster->servers[cluster->master].name, cluster->name);
 }
 

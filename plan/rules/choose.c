@@ -73,11 +73,11 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
     if (server >= w->cluster->servers_n) return "there is no such server";
     const struct fsm_server *s = &w->cluster->servers[server];
     if (server == w->cluster->master) return "it is the master";
-    if (s->state != SERVER_MEMBER) return "it is quarantined or not enrolled";
+    if (s->state != SERVER_MEMBER) return "it is quarantined or not registered";
     if (s->maintenance) return "it is in maintenance";
     if (!evidence_reached(w->cluster, w->in->view, server)) return "the leader cannot reach it";
     const struct view_facts *f = facts_of(w, server);
-    if (!text_equal(f->identity, s->identity)) return "it is not the server that was enrolled (identity differs)";
+    if (!text_equal(f->identity, s->identity)) return "it is not the server that was registered (identity differs)";
     if (!f->read_only && !choose_was_promoted(w, server)) {
         MARK(choose_writable);
         return "it is writable";
@@ -373,20 +373,21 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
         unit_add_unfenced(w->cluster, r->master, t);
     } else if (!fsm_reign_is_revoked(w->cluster, r, r->ackers, r->started_s)) {
         MARK(unprovable_not_lossless);
-        text_addf(t, "epoch %llu of %s was not lossless, so nothing proves that it stopped: bring back %s, or "
-                     "regent failover %s --accept-loss",
+        text_addf(t, "epoch %llu of %s was not lossless, so its replicas may lack writes: bring back %s (last resort: "
+                     "regent failover %s --accept-loss)",
                   (unsigned long long)r->epoch, master, master, w->cluster->name);
     } else if (missing != 0) {
         MARK(unprovable_acker_away);
         text_add(t, "bring back ");
         work_names(t, w->cluster, missing);
-        text_addf(t, " (acker of epoch %llu: it proves what was acknowledged) or %s", (unsigned long long)r->epoch,
-                  master);
+        text_addf(t, " (semi-sync replica of epoch %llu: it has the acknowledged writes) or %s",
+                  (unsigned long long)r->epoch, master);
     } else {
         MARK(unprovable_acker_restarted);
         work_names(t, w->cluster, r->ackers);
-        text_addf(t, " was restarted since it acknowledged for epoch %llu, so it proves nothing: bring back %s, or "
-                     "regent failover %s --accept-loss", (unsigned long long)r->epoch, master, w->cluster->name);
+        text_addf(t, " was restarted since it acknowledged for epoch %llu, so it may have lost acknowledged writes: "
+                     "bring back %s (last resort: regent failover %s --accept-loss)",
+                  (unsigned long long)r->epoch, master, w->cluster->name);
     }
 }
 

@@ -111,7 +111,7 @@ static const char *find_comparison_problem(const struct work *w, uint8_t server,
     if (awaits_agent(w, server) || awaits_agent(w, master)) return "an agent is away";
     if (check == CHECK_ACCESS) return NULL;
     /* Until then its undo may be still to come. */
-    if (w->cluster->servers[server].state != SERVER_MEMBER) return "it is no member yet";
+    if (w->cluster->servers[server].state != SERVER_MEMBER) return "it is not in service yet";
     return verify_problem(w->in, server);
 }
 

@@ -351,7 +351,8 @@ bool errant_set_aside(struct work *w)
         text_add(&reason, " (");
         errant_add(w, facts_of(w, i)->executed, &reason);
         text_add(&reason, ")");
-        WORK_WHY(w, "%s has errant transactions: no longer an acker or a candidate", work_name(w, i));
+        WORK_WHY(w, "%s has errant transactions: it no longer acknowledges commits, and is not promoted",
+                 work_name(w, i));
         return true;
     }
     return false;
@@ -378,7 +379,7 @@ bool errant_release(struct work *w)
         if (has_unknown(w, choose_received(w, i)) || filter_problem(w, i) != NULL) continue;
         struct text reason = work_set_state(w, i, SERVER_MEMBER);
         text_add(&reason, "the master has all its transactions now");
-        WORK_WHY(w, "%s has no errant transaction any more: it is a member again", work_name(w, i));
+        WORK_WHY(w, "%s has no errant transaction any more: it is back in service", work_name(w, i));
         return true;
     }
     return false;
@@ -393,7 +394,7 @@ bool errant_release_harmless(struct work *w)
         if (!errant_is_in(w, choose_received(w, i)) || errant_hinders(w, choose_received(w, i))) continue;
         struct text reason = work_set_state(w, i, SERVER_MEMBER);
         text_add(&reason, "its errant transactions change no row");
-        WORK_WHY(w, "the errant transactions of %s change no row: it is a member again", s->name);
+        WORK_WHY(w, "the errant transactions of %s change no row: it is back in service", s->name);
         return true;
     }
     return false;
@@ -413,7 +414,7 @@ static void add_ways(const struct work *w, uint8_t server, struct text *t)
         if (w->cluster->servers[server].state != SERVER_MEMBER) {
             text_addf(t, "regent server trust %s %s, ", cluster, name);
         }
-        text_addf(t, "promote it by hand, then regent adopt %s", cluster);
+        text_addf(t, "promote it by hand, then regent accept-promotion %s", cluster);
         return;
     }
     if (neutralise_is_pending(w, server)) {
@@ -475,7 +476,7 @@ bool errant_report(const struct fsm_state *state, const struct fsm_cluster *clus
     const struct fsm_server *s = &cluster->servers[server];
     text_addf(t, "%s (", fsm_server_is_errant(s) && s->is_judged ? PHRASE_SHOWN(s->reason) : ERRANT_REASON);
     errant_add(&w, choose_received(&w, server), t);
-    text_add(t, "), so it is neither promoted nor made an acker: ");
+    text_add(t, "), so it is neither promoted nor made a semi-sync replica: ");
     add_ways(&w, server, t);
     return true;
 }

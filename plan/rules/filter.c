@@ -117,7 +117,7 @@ const char *filter_distrust(const struct work *w, uint8_t server)
 {
     const struct view_observation *o = evidence_best(w->cluster, w->in->view, server);
     if (w->cluster->servers[server].identity[0] == '\0') { /* It is new: plan/members/kind_admit.c judges it. */
-        return w->in->state->version >= 2 ? NULL : "it was never enrolled: upgrade all managers first";
+        return w->in->state->version >= 2 ? NULL : "it was never registered: upgrade all managers first";
     }
     if (o == NULL) return "no manager can read it: bring it back first";
     if (evidence_is_foreign(w->cluster, server, &o->facts)) {
@@ -146,7 +146,7 @@ const char *filter_distrust(const struct work *w, uint8_t server)
         return "it has a second channel from a server of this cluster, for which it may still acknowledge: remove that";
     }
     if (o->facts.channels[0].sql_errno != 0) {
-        return ADVICE(&o->facts, "its applier is stopped by an error: correct the cause, then ", ADVICE_START,
+        return ADVICE(&o->facts, "its SQL thread is stopped by an error: correct the cause, then ", ADVICE_START,
                       " SQL_THREAD there");
     }
     return filter_problem(w, server);
@@ -176,7 +176,8 @@ bool filter_set_aside(struct work *w)
         MARK(filter_sets_aside);
         struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
         WORK_SAY(w, &reason, leaves_data_out, w->cluster->name, s->name, filters); /* Those may be cut off. */
-        WORK_WHY(w, "%s leaves data out (%s): no longer an acker or a candidate", s->name, filters);
+        WORK_WHY(w, "%s leaves data out (%s): it no longer acknowledges commits, and is not promoted",
+                 s->name, filters);
         return true;
     }
     return false;

@@ -138,7 +138,7 @@ bool promoted_holds(struct work *w)
     if (promoted == 0) return false;
     struct text t = w->plan != NULL ? work_fail(w) : work_why(w);
     work_names(&t, w->cluster, promoted);
-    text_addf(&t, ": promoted by hand, so Regent changes nothing until regent adopt %s", w->cluster->name);
+    text_addf(&t, ": promoted by hand, so Regent changes nothing until regent accept-promotion %s", w->cluster->name);
     return true;
 }
 
@@ -177,7 +177,8 @@ void promoted_report(const struct fsm_cluster *cluster, const struct view *view,
         work_names(t, cluster, followers);
         text_add(t, "; ");
     }
-    text_addf(t, "the master %s %s. Regent changes nothing, and no failover begins, until: regent adopt %s%s",
+    text_addf(t, "the master %s %s. Regent changes nothing, and no failover begins, until: regent "
+                 "accept-promotion %s%s",
               cluster->servers[cluster->master].name,
               m == NULL ? "cannot be read" : m->facts.read_only ? "is read-only" : "is writable too", cluster->name,
               fsm_set_count(promoted) > 1 ? " SERVER" : "");
@@ -185,7 +186,8 @@ void promoted_report(const struct fsm_cluster *cluster, const struct view *view,
 
 void promoted_report_change(const struct fsm_cluster *cluster, const struct view *view, struct text *t)
 {
-    text_addf(t, "regent adopt %s; or, if that was a mistake and nothing was written there, SET GLOBAL %s = 1 on ",
+    text_addf(t, "regent accept-promotion %s; or, if that was a mistake and nothing was written there, SET GLOBAL %s = "
+                 "1 on ",
               cluster->name, words_for(words_speaker(cluster, view, cluster->master), WORD_READ_ONLY));
     work_names(t, cluster, promoted_find(cluster, view));
 }
@@ -194,7 +196,7 @@ const char *promoted_health(const struct fsm_cluster *cluster, const struct view
 {
     fsm_set promoted = promoted_find(cluster, view);
     if (fsm_set_has(promoted, server)) {
-        text_addf(t, "promoted by hand: regent adopt %s %s", cluster->name, cluster->servers[server].name);
+        text_addf(t, "promoted by hand: regent accept-promotion %s %s", cluster->name, cluster->servers[server].name);
         return "writable";
     }
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
@@ -202,6 +204,7 @@ const char *promoted_health(const struct fsm_cluster *cluster, const struct view
         text_addf(t, "follows %s, which was promoted by hand", cluster->servers[i].name);
         return "attention";
     }
-    text_addf(t, "does not follow the server that was promoted by hand: regent adopt %s repoints it", cluster->name);
+    text_addf(t, "does not follow the server that was promoted by hand: regent accept-promotion %s repoints it",
+              cluster->name);
     return "attention";
 }

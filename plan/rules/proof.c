@@ -34,7 +34,7 @@ const char *proof_setting_problem(const struct view_facts *m, enum proof_setting
         return ADVICE(m, "semi-sync is off on the master: SET GLOBAL ", ADVICE_SEMI_SYNC, "_enabled = 1");
     case PROOF_ON:
         if (m->source_on || !m->source_enabled) return NULL;
-        return "semi-sync has fallen back to asynchronous on the master: bring the acker back";
+        return "semi-sync has fallen back to asynchronous on the master: bring the semi-sync replica back";
     case PROOF_WAIT_POINT:
         if (m->after_sync) return NULL;
         return ADVICE(m, "the wait point is not AFTER_SYNC: SET GLOBAL ", ADVICE_SEMI_SYNC, "_wait_point = AFTER_SYNC");
@@ -134,7 +134,7 @@ const char *proof_stranger(const struct work *w, uint8_t master, fsm_set ackers)
         }
         /* An enrolled server acknowledges only when Regent makes it an acker. */
         if (best == NULL && w->cluster->servers[i].identity[0] == '\0') {
-            return "a server that is not enrolled cannot be read, and might acknowledge: bring it back, or remove it "
+            return "a server that is not registered cannot be read, and might acknowledge: bring it back, or remove it "
                    "from the declaration";
         }
     }
@@ -257,7 +257,7 @@ static const char *master_trouble(const struct work *w, const struct fsm_reign *
     uint64_t started_s = reign->started_s[reign->master];
     if (started_s != 0 && f->started_s != started_s) {
         MARK(proof_master_restarted);
-        return "it was restarted: no proof that its commits since then were acknowledged";
+        return "it was restarted: its commits since then may not have been acknowledged";
     }
     const char *problem = proof_master_problem(f, reign->k);
     if (problem != NULL) {
@@ -275,7 +275,7 @@ static const char *master_trouble(const struct work *w, const struct fsm_reign *
     if (f->source_clients > fsm_set_count(reign->ackers) && !may_count_twice(w, reign, f) &&
         !MUTANT(ignore_strangers)) {
         MARK(proof_too_many_clients);
-        return "more servers are attached for semi-sync than there are ackers: find the extra one in SHOW PROCESSLIST";
+        return "more semi-sync replicas are connected than Regent has set up: find the extra one in SHOW PROCESSLIST";
     }
     return NULL;
 }
@@ -285,12 +285,12 @@ static const char *acker_trouble(const struct work *w, const struct fsm_reign *r
 {
     if (w->cluster->servers[server].state != SERVER_MEMBER) {
         MARK(proof_acker_quarantined);
-        return "the acker is quarantined: its acknowledgements do not count";
+        return "the semi-sync replica is quarantined: its acknowledgements do not count";
     }
     if (reign->started_s[server] == FSM_ANY_INCARNATION) return NULL;
     if (!ackers_restart_ends_proof(w, server, f) || MUTANT(trust_restarted)) return NULL;
     MARK(proof_acker_restarted);
-    return "the acker was restarted: what it had acknowledged may be lost with its relay log";
+    return "the semi-sync replica was restarted: what it had acknowledged may be lost with its relay log";
 }
 
 /* True when its flag is on for the candidate of a switchover or of a failed failover, not for the master. */
@@ -311,7 +311,7 @@ static const char *trouble(const struct work *w, const struct fsm_reign *reign, 
     if (fsm_set_has(reign->ackers, server)) return acker_trouble(w, reign, server, f);
     if (!proof_may_acknowledge(w, f, reign->master) || is_next_acker(w, server, f)) return NULL;
     MARK(proof_stranger);
-    return ADVICE_END_ACKS(f, "it may acknowledge, but is no acker: ", " IO_THREAD");
+    return ADVICE_END_ACKS(f, "it may acknowledge, but is not a semi-sync replica: ", " IO_THREAD");
 }
 
 /* A problem of 'server' that enough managers see, the one with the newest reading among them; NULL: there is none. */
@@ -394,9 +394,9 @@ bool proof_withdraw_before_leaving(struct work *w, uint8_t leaving)
     if (fsm_set_count(known & ~FSM_BIT(leaving)) >= reign->k) return false;
     MARK(proof_acker_leaves);
     struct text reason = TEXT_ON(propose_proof(w, false)->reason);
-    text_addf(&reason, "%s leaves the ackers, and the proof rests on it; Regent proves the reign again with the others",
+    text_addf(&reason, "%s stops acknowledging commits; Regent checks that the others have all commits",
               work_name(w, leaving));
-    WORK_WHY(w, "%s leaves the ackers, and the proof rests on it", work_name(w, leaving));
+    WORK_WHY(w, "%s stops acknowledging commits, and protection depended on it", work_name(w, leaving));
     return true;
 }
 

@@ -95,7 +95,7 @@ static enum stop_state wait_for_close(const struct work *w, struct text *said)
 {
     const struct verb_outcome *o = work_outcome(w, w->plan->from, VERB_CLOSE);
     bool is_tried = o == NULL || (o->state == VERB_STATE_RUNNING && o->attempts <= TRIES_N);
-    text_add(said, "it answers, so it is to be closed, not powered off");
+    text_add(said, "it answers, so it is to be made read-only, not powered off");
     if (o != NULL && o->error[0] != '\0') text_addf(said, " (%s)", o->error);
     return is_tried && work_step_ms(w) < LAST_TRY_MS ? STOP_PENDING : STOP_FAILED;
 }

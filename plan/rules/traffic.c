@@ -95,7 +95,7 @@ static struct traffic_verdict judge_primary(const struct traffic_question *q)
     }
     if (is_offline(q)) return verdict(TRAFFIC_NO, VIEW_OFFLINE);
     if (f != NULL) return f->read_only ? verdict(TRAFFIC_NO, "master, but read-only") : verdict(TRAFFIC_YES, "master");
-    if (is_opening(q)) return verdict(TRAFFIC_NO, "not open yet");
+    if (is_opening(q)) return verdict(TRAFFIC_NO, "not writable yet");
     if (is_unreached(q, q->server)) return judge_unreached_master(q);
     /* It is not probed yet, or refuses only this manager, as with too many connections. */
     bool is_alive = q->view != NULL && view_outcome_is_alive(evidence_self(q->view, q->server)->outcome);
@@ -113,7 +113,7 @@ static struct traffic_verdict judge_replication(const struct traffic_question *q
 {
     const struct view_channel *channel = &f->channels[0];
     if (f->channels_n == 0) return verdict(TRAFFIC_NO, "it does not replicate");
-    if (channel->sql_errno != 0) return verdict(TRAFFIC_NO, "its applier has an error");
+    if (channel->sql_errno != 0) return verdict(TRAFFIC_NO, "its SQL thread has an error");
     if (channel->delay_s > 0 && q->lag_max_ms < (int64_t)channel->delay_s * 1000) {
         return verdict(TRAFFIC_NO, "a delayed replica");
     }
@@ -159,7 +159,7 @@ struct traffic_verdict traffic_judge(const struct traffic_question *q)
     MUST(q->server < q->cluster->servers_n);
     if (traits_of(q->cluster)->has_sql_nodes) return judge_health(q); /* Each SQL node takes reads and writes. */
     if (q->cluster->epoch == 0 && q->kind != TRAFFIC_HEALTH) {
-        return verdict(TRAFFIC_UNSURE, "its cluster is not enrolled yet");
+        return verdict(TRAFFIC_UNSURE, "its cluster is not registered yet");
     }
     fsm_set ackers = fsm_reign_awaited(q->cluster, fsm_reign_current(q->cluster));
     switch (q->kind) {
@@ -167,9 +167,9 @@ struct traffic_verdict traffic_judge(const struct traffic_question *q)
     case TRAFFIC_REPLICA: return judge_replica(q);
     case TRAFFIC_READ_ONLY: return q->server == find_master(q) ? judge_primary(q) : judge_replica(q);
     case TRAFFIC_SYNCHRONOUS:
-        return fsm_set_has(ackers, q->server) ? judge_replica(q) : verdict(TRAFFIC_NO, "no acker");
+        return fsm_set_has(ackers, q->server) ? judge_replica(q) : verdict(TRAFFIC_NO, "not a semi-sync replica");
     case TRAFFIC_ASYNCHRONOUS:
-        return fsm_set_has(ackers, q->server) ? verdict(TRAFFIC_NO, "an acker") : judge_replica(q);
+        return fsm_set_has(ackers, q->server) ? verdict(TRAFFIC_NO, "a semi-sync replica") : judge_replica(q);
     case TRAFFIC_HEALTH: return judge_health(q);
     }
     MUST_NOT_REACH();

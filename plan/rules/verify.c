@@ -35,12 +35,12 @@ const char *verify_problem(const struct plan_input *input, uint8_t server)
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
     const struct fsm_server *s = &w.cluster->servers[server];
     const struct view_facts *f = &evidence_self(input->view, server)->facts;
-    if (s->identity[0] == '\0') return "it is not enrolled";
+    if (s->identity[0] == '\0') return "it is not registered";
     if (s->maintenance) return "it is in maintenance";
     bool has_new_data = s->state == SERVER_MEMBER && s->job.step == JOB_STEP_FOLLOW;
     if (fsm_job_runs(&s->job) && s->job.kind == JOB_REBUILD && !has_new_data) return "it is being rebuilt";
     if (!evidence_reached(w.cluster, input->view, server)) return "the leader cannot reach it";
-    if (!text_equal(f->identity, s->identity)) return "it is not the server that was enrolled";
+    if (!text_equal(f->identity, s->identity)) return "it is not the server that was registered";
     const struct view_channel *feed = evidence_feed(w.cluster, f);
     if (feed == NULL || feed->io != VIEW_IO_YES || !feed->applier) return "it does not follow the master";
     return verify_lasting_problem(input, server);
@@ -65,7 +65,7 @@ const char *verify_repair_problem(const struct plan_input *input, uint8_t server
     if (verify_remedy(cluster) != REMEDY_REPAIR) return "the policy has changed, or the cluster was paused";
     if (s->state != SERVER_MEMBER) return "it is quarantined, and may have the only copy of a write";
     if (fsm_job_runs(&s->job)) return "its agent has a job";
-    return evidence_self(input->view, cluster->master)->facts.read_only ? "its master is not open" : NULL;
+    return evidence_self(input->view, cluster->master)->facts.read_only ? "its master is not writable" : NULL;
 }
 
 const char *verify_policy_hindrance(const struct fsm_cluster *cluster)

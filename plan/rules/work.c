@@ -5,6 +5,7 @@
 
 #include "fsm/filters.h"
 #include "fsm/kind.h"
+#include "fsm/words.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/evidence.h"
@@ -279,6 +280,11 @@ struct fsm_cmd_plan_begin *work_begin(struct work *w, enum fsm_plan_kind kind, u
     return b;
 }
 
+const char *work_doing(const struct work *w)
+{
+    return words_doing(fsm_plan_kind_name(w->plan->kind), fsm_step_name(w->plan->step));
+}
+
 struct fsm_cmd_plan_step *work_advance(struct work *w, enum fsm_step next)
 {
     MUST(w->plan != NULL);
@@ -291,7 +297,7 @@ struct fsm_cmd_plan_step *work_advance(struct work *w, enum fsm_step next)
     step->acker = w->plan->acker;
     step->partners = w->plan->partners;
     step->holder = w->plan->holder;
-    WORK_WHY(w, "%s is done", fsm_step_name(w->plan->step));
+    WORK_WHY(w, "%s is done", work_doing(w));
     return step;
 }
 
@@ -301,7 +307,7 @@ struct text work_fail(struct work *w)
     struct fsm_cmd_plan_end *end = &work_propose(w, CMD_PLAN_END)->u.plan_end;
     end->token = w->plan->token;
     end->state = PLAN_STATE_FAILED;
-    WORK_WHY(w, "%s cannot be done", fsm_step_name(w->plan->step));
+    WORK_WHY(w, "%s has failed", work_doing(w));
     return TEXT_ON(end->reason);
 }
 
@@ -446,6 +452,5 @@ const char *work_error(const struct work *w, uint8_t server, enum verb_kind kind
 
 void work_wait_for(struct work *w, uint8_t server, enum verb_kind kind)
 {
-    WORK_WHY(w, "%s: %s on %s (%s)", fsm_step_name(w->plan->step), verb_name(kind), work_name(w, server),
-             work_error(w, server, kind));
+    WORK_WHY(w, "%s on %s (%s)", words_verb(verb_name(kind)), work_name(w, server), work_error(w, server, kind));
 }

@@ -145,6 +145,8 @@ fsm_set plan_kind_from(const struct fsm_cluster *cluster, const struct fsm_plan 
 const char *work_error(const struct work *w, uint8_t server, enum verb_kind kind);
 /* Says what the step waits for. */
 void work_wait_for(struct work *w, uint8_t server, enum verb_kind kind);
+/* The step of the running plan, in an operator's words. */
+const char *work_doing(const struct work *w);
 
 /* FSM_OK, or why an operator can begin no plan at all; 'dry' gets the text. */
 enum fsm_code operator_check_cluster(const struct work *w, struct text *dry);

@@ -29,8 +29,9 @@ static const char *channel_problem(const struct work *w, uint8_t server)
     if (w->cluster->servers[server].leaving != 0) return "it is being removed";
     if (w->cluster->servers[server].window.phase == WINDOW_ASKED) return "it is prepared for maintenance";
     if (ch == NULL || f->channels_n != 1 || ch->io != VIEW_IO_YES) return "it does not receive from the master";
-    if (!ch->applier) return "its applier is stopped";
-    if (stopped_has_acker(w)) return "an acker was stopped by hand: start it, or wait until Regent has replaced it";
+    if (!ch->applier) return "its SQL thread is stopped";
+    if (stopped_has_acker(w))
+        return "a semi-sync replica was stopped by hand: start it, or wait until Regent has replaced it";
     if (!ch->gtid) return "it replicates without GTID";
     if (!position_has_own(w->cluster->flavour, f->binlog, f->executed, f)) return NULL;
     return "it has a transaction that was written there, and that the master lacks";
@@ -88,7 +89,7 @@ static const char *master_problem(const struct work *w)
     }
     if (f->read_only) return "is read-only; regent failover replaces a master that does not work";
     if (sick_cannot_close(w->cluster, w->in->view, w->cluster->master)) {
-        return "cannot be closed while commits hang on its disk; regent explain says what replaces it";
+        return "cannot be made read-only while commits hang on its disk; regent explain says what replaces it";
     }
     if (outside_is_unmanaged(f)) {
         return "replicates from outside of the cluster, and that channel does not move: remove it, switch over, and "
@@ -142,7 +143,7 @@ static bool choose_next_ackers(const struct work *w, struct fsm_cmd_plan_begin *
     b->acker = choose_next_acker(w, b->to);
     b->partners = ackers_choose_partners(w, b->to, b->acker, ~choose_ackers(w->cluster) | find_unready(w));
     if (w->cluster->durability == DURABILITY_LOSSLESS && fsm_set_count(b->partners) + 1 < w->cluster->acks_n) {
-        text_addf(t, "%s needs %u ackers, and too few are attached and up to date: see regent status",
+        text_addf(t, "%s needs %u semi-sync replicas, and too few are attached and up to date: see regent status",
                   work_name(w, b->to), w->cluster->acks_n);
         return false;
     }
@@ -206,7 +207,7 @@ bool switchover_begin_back(struct work *w)
     b->acker = last->to;
     b->partners = last->partners;
     b->by_operator = true; /* It ends what an operator began, so no brake holds it. */
-    WORK_WHY(w, "%s could not be opened: %s takes over again", work_name(w, b->from), work_name(w, b->to));
+    WORK_WHY(w, "%s could not be made writable: %s takes over again", work_name(w, b->from), work_name(w, b->to));
     return true;
 }
 

@@ -15,7 +15,7 @@
 struct text switchover_give_up(struct work *w)
 {
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_UNDO);
-    WORK_WHY(w, "%s cannot be done: the switchover is undone", fsm_step_name(w->plan->step));
+    WORK_WHY(w, "%s has failed: the switchover is undone", work_doing(w));
     return TEXT_ON(step->reason);
 }
 

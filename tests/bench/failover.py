@@ -21,7 +21,6 @@ What goes on is said on stderr. Exit codes: verdict.py.
 import json
 import os
 import random
-import re
 import sys
 import time
 
@@ -66,9 +65,9 @@ def phases(stage, first_write_ms):
     """Where the time went, in ms: until the failover began, each of its steps up to `open`, until the first write."""
     ends = {}
     for event in map(json.loads, stage.group.regent("--json", "events")[1].splitlines()):
-        found = re.match(r"failover \d+(?: begins: |: (\w+) is done)", event["text"])
+        found = event["fields"].get("plan") == "failover" and {"plan_begins", "step_done"} & set(event["codes"])
         if found and "open" not in ends:
-            ends.setdefault(found[1] or "detect", stage.since_fault_ms(event["time"]))
+            ends.setdefault(event["fields"].get("step", "detect"), stage.since_fault_ms(event["time"]))
     ends["first_write"] = first_write_ms
     return {name: end - begin for (name, end), begin in zip(ends.items(), [0, *ends.values()])}
 

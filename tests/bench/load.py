@@ -19,7 +19,6 @@ the same for the seconds of load before. 'lost' counts that client's rows; sysbe
 servers. Exit codes: verdict.py.
 """
 import os
-import re
 import shutil
 import sys
 import time
@@ -148,9 +147,10 @@ def phases_ms(stage):
     """Where the time since the fault went: until the plan began, and each of its steps up to `open`."""
     ends = {}
     for event in stage.group.events():
-        found = re.match(r"(?:failover|switchover) \d+(?: begins|: (\w+) is done)", event["text"])
+        moves = event["fields"].get("plan") in ("failover", "switchover")
+        found = moves and {"plan_begins", "step_done"} & set(event["codes"])
         if found and "open" not in ends and stage.since_fault_ms(event["time"]) >= 0:
-            ends[found[1] or "begin"] = stage.since_fault_ms(event["time"])
+            ends[event["fields"].get("step", "begin")] = stage.since_fault_ms(event["time"])
     return {name: end - begin for (name, end), begin in zip(ends.items(), [0, *ends.values()])}
 
 

@@ -46,7 +46,7 @@ def copy_by_agents(stage, donor, receiver):
     stage.group.regent("server", "rebuild", "shop", receiver.name, "--from", donor.name, seconds=900)
     events = stage.group.events()
     began, swapped = ([datetime.datetime.fromisoformat(event["time"]) for event in events if words in event["text"]][-1]
-                      for words in (f"rebuild of {receiver.name} begins", "at step swap"))
+                      for words in (f"rebuild of {receiver.name} begins", "starting on the copy"))
     stage.wait_whole(stage.cluster.master, stage.cluster.backup)
     ours, theirs = (server.sql("CHECKSUM TABLE shop.blobs") for server in (receiver, stage.cluster.master))
     expect(ours == theirs, f"the rows of the rebuilt {receiver.name} differ from the master's")

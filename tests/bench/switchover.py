@@ -70,7 +70,7 @@ def fail_to_switch(stage, writer, master, backup):
         locker.query(f"LOCK TABLES {TABLE} WRITE")
         began_us = time.monotonic_ns() // 1000
         said = stage.group.regent("switchover", "shop", "--yes", check=False)[1]
-        if "freeze" not in said or "undo" not in said:
+        if "stopping writes" not in said or "undoing" not in said:
             raise Failure(f"the switchover was not undone in its freeze: {said}")
         write(writer, 50)
     stage.wait_whole(master, backup)

@@ -175,7 +175,7 @@ def test_running_cluster_gets_own_accounts(scene):
 def fail_over_after_ack(stage, master):
     """The fourth master is replaced only when an operator has released the brake. Returns its successor."""
     def refusals():
-        return [e for e in stage.group.events() if e["kind"] == "brake.refused" and "too-many-failovers" in e["text"]]
+        return [e for e in stage.group.events() if e["kind"] == "brake.refused" and "three masters" in e["text"]]
 
     assert [brake["name"] for brake in stage.group.status_now()["brakes"]] == ["too-many-failovers"]
     master.kill()
@@ -212,7 +212,8 @@ def test_three_failovers_five_seconds_apart(scene):
     assert stage.finish_under(fail_over_after_ack(stage, master)) == []
 
 
-STEPS = [("attach", " begins:"), ("attach", "establish begins"), ("detach", " begins:"), ("detach", "catch_up begins")]
+STEPS = [("attach", " begins:"), ("attach", "the replica is ready"), ("detach", " begins:"),
+         ("detach", "no longer acknowledges")]
 
 
 @pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])

@@ -237,7 +237,9 @@ def test_bare_host_is_added(scene, way):
     stage.agents[new.name].start()
     stage.agents.wait_connected()
     assert "not declared" in regent(stage, "agent", "list")
-    assert "rebuild done" in regent(stage, *words)
+    said = regent(stage, *words)
+    assert "rebuild done" in said and "old data" not in said
+    assert "setup of db9 is done: it replicates" in events(stage, "job.finished")
     assert new.value("@@server_id") == 1001
     assert new.value("@@slave_parallel_workers") == 8
     assert not way or not os.path.exists(f"{new.data}/lost+found")
@@ -485,8 +487,8 @@ def test_agent_restarts_without_a_cost_and_keeps_its_token(scene):
     agent.stop()
     scene.write(f"{agent.dir}/state/job", f"{1 << 50} 0 0\n")
     agent.start()
-    wait_for("status says so", 20, lambda: "a token of another group" in regent(stage, "status"))
-    assert "a token of another group" in regent(stage, "server", "rebuild", "shop", replica.name, code=5)
+    wait_for("status says so", 20, lambda: "orders from another group" in regent(stage, "status"))
+    assert "orders from another group" in regent(stage, "server", "rebuild", "shop", replica.name, code=5)
 
     # The certificate names the server.
     agent.stop()

@@ -34,7 +34,7 @@ def test_stop_and_remove(scene):
     stage.add_agents()
     assert_step("stop", "db1", "it is switched over first")
     assert_step("stop", "db3", "shuts mysqld down")
-    assert_step("remove", "db2", "db2 stops being an acker")
+    assert_step("remove", "db2", "db2 stops being a semi-sync replica")
     assert [dry(*words)[0] for words in (("remove", "db1"), ("remove", "db9"), ("stop", "db9"))] == [409, 404, 404]
     regent(stage, "maintenance", "on", "shop", "--reason", "update")
     assert_step("stop", "db1", "no server takes writes")

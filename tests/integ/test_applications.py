@@ -237,4 +237,4 @@ def test_released_files_hold_nothing_and_a_running_transaction_ends(scene, monke
         proxy.wait_up("writes", "db2")
     site.request("single")
     site.assert_no_doubt(db2)
-    assert not any("hold begins" in event["text"] for event in site.group.events())
+    assert not any(event["fields"].get("next") == "hold" for event in site.group.events())

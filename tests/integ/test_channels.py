@@ -85,7 +85,7 @@ def test_a_ring_loses_a_cluster_heals_and_takes_it_back(scene):
     assert re.search(r"\[north\]\n  \|  east-west: detour, north2 -> west1, lag", ring.regent("ring", "status")[1])
 
     ring.restart("east")
-    ring.group.wait_cluster(lambda c: "regent channel return east" in c["text"] and "stays closed" in c["text"],
+    ring.group.wait_cluster(lambda c: "regent channel return east" in c["text"] and "stays read-only" in c["text"],
                             "east waits for its return", name="east")
     assert not ring["east"].writable()
     dry = ring.regent("channel", "return", "east", "--policy", "merge", "--dry-run")[1]
@@ -299,7 +299,7 @@ def test_a_ring_is_run_by_the_api(scene):
 
 
 @pytest.mark.only_in_full
-@pytest.mark.parametrize("kind, words", [("ring.lost", ""), ("plan.begin", "link"), ("plan.step", "repoint")])
+@pytest.mark.parametrize("kind, words", [("ring.lost", ""), ("plan.begin", "link"), ("plan.step", "new source")])
 def test_the_next_leader_continues_a_heal_and_a_return(scene, kind, words):
     ring = running(scene)
 

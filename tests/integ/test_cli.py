@@ -554,7 +554,7 @@ class Failover:
         steps = [{"step": s, "at": "2026-11-21T02:08:03.1Z"} for s in ("revoke", "promote", "done")[:self.looks]]
         return answer(OK, body={"token": 7, "cluster": "shop", "to": "db2", "epoch": 2, "step": "promote",
                                 "state": self.end if self.looks >= 3 else "running", "steps": steps,
-                                "took_ms": 412, "reason": "db2 died"})
+                                "kind": "failover", "took_ms": 412, "reason": "db2 died"})
 
 
 def test_failover_is_followed_to_its_end(manager):
@@ -563,14 +563,16 @@ def test_failover_is_followed_to_its_end(manager):
     assert done.returncode == OK
     lines = done.stdout.splitlines()
     assert lines[0] == "failover of shop began: plan 7"
-    assert [line.split()[-1] for line in lines[1:4]] == ["revoke", "promote", "done"]
+    steps = [line.split("  ")[1] for line in lines[1:4]]
+    assert steps == ["fencing the old master", "promoting the new master", "done"]
     assert lines[4] == "db2 is master of shop, epoch 2, after 412 ms"
 
 
 def test_failover_that_fails(manager):
     m = manager(Failover("failed"))
     done = regent("--connect", m.address, "failover", "shop", "--yes")
-    assert done.returncode == FAILED and "plan 7 failed at step promote: db2 died" in done.stderr
+    assert done.returncode == FAILED
+    assert "plan 7 failed (last step: promoting the new master): db2 died" in done.stderr
 
 
 def test_failover_options_reach_the_manager(manager):

@@ -91,8 +91,8 @@ class Lab:
     def wait_replaced(self, fence="device"):
         self.group.wait_cluster(lambda c: c["master"] != "db1" and not c["plan"], "db1 is replaced", 60)
         plan = self.failovers()[-1]
-        shown = self.group.regent("plan", "show", str(plan["token"]))[1]
-        assert plan["state"] == "finished" and re.search(f"fence: +{fence}\n", shown), shown
+        shown = json.loads(self.group.regent("--json", "plan", "show", str(plan["token"]))[1])
+        assert plan["state"] == "finished" and re.fullmatch(fence, shown["fence"]), shown
 
     def wait_failed(self):
         """The reason."""

@@ -1,6 +1,5 @@
 """The main job: the master fails, the backup takes over, every acknowledged row is there, one server is open."""
 import os
-import re
 import signal
 import threading
 import time
@@ -85,7 +84,7 @@ def test_fault_evidence_is_in_the_events(stage, steps):
             stage.cluster.master.sql("CREATE DATABASE acknowledged")
             stage.fault("kill")
             os.kill(stage.writer.process.pid, signal.SIGCONT)
-            wait_for("step apply", 20, lambda: any("apply begins" in e["text"] for e in stage.group.events()))
+            wait_for("step apply", 20, lambda: any(e["fields"].get("next") == "apply" for e in stage.group.events()))
     else:
         os.kill(stage.writer.process.pid, signal.SIGSTOP)
         wait_for("all servers have the last row", 10,
@@ -100,7 +99,10 @@ def test_fault_evidence_is_in_the_events(stage, steps):
     begins = [e for e in events if e["kind"] == "plan.begin" and e["evidence"]]
     assert begins, texts
     assert "refused" in begins[-1]["evidence"]
-    assert re.findall(r"failover \d+: \w+ is done, (\w+) begins", " ".join(texts)) == steps, texts
+    fields = [e["fields"] for e in events if "step_done" in e["codes"]]
+    assert [f["next"] for f in fields if f["plan"] == "failover"] == steps, texts
+    shown = stage.group.regent("plan", "show", next(f["token"] for f in fields if f["plan"] == "failover"))[1]
+    assert "begun by:  Regent\ndata loss: none\n" in shown
 
 
 def test_candidate_catches_up(stage):

@@ -74,7 +74,7 @@ def test_acker_restarted_under_load(lossless):
     said = [f"{e['kind']} {e['text']}" for e in stage.group.events()]
     kinds = [text.split(" ")[0] for text in said]
     assert kinds.index("reign.unproven") < max(i for i, k in enumerate(kinds) if k == "reign.proven"), said
-    assert any(f"{acker.name} is to receive from {stage.cluster.master.name} again, as its acker" in t for t in said)
+    assert any(f"reconnecting {acker.name} to {stage.cluster.master.name}, as a semi-sync replica" in t for t in said)
     check_undisturbed(stage, epoch)
 
 
@@ -117,7 +117,7 @@ def test_receiver_stopped_by_hand_is_left_alone(stage):
         lambda c: server_of(c, stopped)["health"] == server_of(c, restarted)["health"] == "stopped",
         "both are shown as stopped")
     assert "by hand" in server_of(status, stopped)["reason"]
-    assert not any("is to receive" in e["text"] for e in stage.group.events())
+    assert not any("aim_follow" in e["codes"] for e in stage.group.events())
     stage.group.regent("cluster", "resume", "shop")
     wait_following(stage, restarted)
     assert stopped.slave()["Slave_IO_Running"] == "No"

@@ -75,7 +75,7 @@ def test_long_history_through_failover_rejoin_and_switchover(old_stage, masters_
     stage.wait_whole(db2, db1, 90)
     part = db2.value("@@server_uuid") + ":1-"
     wait_for("status shows the master's part of each set", 20, lambda: stage.group.regent("status")[1].count(part) == 3)
-    assert "errant" not in stage.group.regent("events")[1]
+    assert "errant" not in stage.group.regent("events", "--verbose")[1]
 
     gtid = write_errant(db1)
     wait_server(stage, db1, "quarantined", f"({gtid})", "SET gtid_next", "--rebuild")
@@ -124,7 +124,7 @@ def test_commits_that_replicas_have_before_their_master_are_not_errant(stage):
     with ThreadPoolExecutor(len(gtids)) as clients:
         list(clients.map(write, range(len(gtids))))
     assert "blocked" in stage.group.regent("events")[1]
-    assert "quarantined" not in stage.group.regent("events")[1]
+    assert "quarantined" not in stage.group.regent("events", "--verbose")[1]
 
 
 def test_restart_limit_and_reset(stage):

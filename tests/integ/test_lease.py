@@ -214,7 +214,7 @@ def test_host_that_is_cut_off_closes_before_the_promotion(scene, durability, mor
         closed_s, opened_s = site.witnesses["db1"].last_s - cut_s, site.witnesses[plan["to"]].first_s - cut_s
         print(f"lease={LEASE_S} s closed={closed_s:.2f} s promoted={opened_s:.2f} s")
         assert plan["fence"] == "lease" and closed_s <= LEASE_S + 0.5
-        assert "assumed: its host was not paused" in site.regent("events")
+        assert "assumed: its host was not paused" in site.regent("events", "--verbose")
         wait_for("its agent has ended mysqld", 30, lambda: not site.mysqld("db1"))
     set_clocks(site, db1="+0")  # Yesterday its certificate was not valid.
     wait_for("db1 starts again", 60, lambda: site.mysqld("db1"))
@@ -316,7 +316,7 @@ def test_silent_host_that_may_be_paused_is_not_replaced(scene):
     site.wait_held()
     with site.dropping("db1", site.hosts):
         wait_for("its agent ends mysqld", 30, lambda: not site.mysqld("db1"))
-        status = site.wait("status says why", lambda c: "nothing proves that it stopped" in c["text"])
+        status = site.wait("status says why", lambda c: "cannot be fenced" in c["text"])
         assert status["master"] == "db1" and not status["failover"]["possible"]
 
 

@@ -127,4 +127,4 @@ def test_servers_come_back_however_they_were_left(stage):
             ("db2", f"127.0.0.1:{stage.scene.ports.take()}", "backup")]
     stage.group.add_cluster(stage.cluster.file(name="twin", servers=twin), "--anyway")
     assert "name the cluster" in maintenance(stage, "on", "db1", code=1)
-    assert "not enrolled" in maintenance(stage, "on", "twin", code=1)
+    assert "not registered" in maintenance(stage, "on", "twin", code=1)

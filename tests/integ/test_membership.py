@@ -112,9 +112,9 @@ def test_who_does_not_get_in(group3, scene):
     code, output = membership.join_fails(m4, path)
     assert code == 1 and "is not valid: it was replaced or revoked" in output, output
     code, _, said = group.regent("token", "revoke", "m4", check=False)
-    assert code != 0 and "there is no token of m4" in said
+    assert code != 0 and "there is no join token of m4" in said
     code, _, said = group.regent("token", "revoke", "m1", check=False)
-    assert code != 0 and "m1 is a member" in said
+    assert code != 0 and "m1 is in the group" in said
     # Another group, and its token here.
     path, answer = membership.create_token(group, "m4")
     assert answer["id"] == 6

@@ -476,7 +476,7 @@ def test_other_programs_see_the_clusters_and_a_stale_leader_changes_nothing(scen
     sink.sql("UPDATE regent.fence SET token = 1 << 60", logged=False)
     ring["east"].kill_node("management")
     source.kill()
-    wait_for("the plan fails", 60, lambda: any("holds a greater token" in e["text"] for e in ring.group.events()), 0.1)
+    wait_for("the plan fails", 60, lambda: any("greater_token" in e["codes"] for e in ring.group.events()), 0.1)
     assert sink.slave()["Master_Port"] == source.port
     wait_for("the alarms", 30, lambda: {"east-mgm", source.name} <= {
         alarm["server"] for alarm in api.ask(leader, "/v1/alarm/list")[1]["alarms"]}, 0.1)

@@ -149,7 +149,7 @@ def test_a_write_is_shown_and_the_way_out_works(scene):
     with paused(stage):
         db3.force("FLUSH PRIVILEGES", "INSERT INTO shop.writes VALUES (999999, 0, 'secret')", "FLUSH STATUS")
     wait_server(stage, db3, "quarantined", "shop.writes")
-    assert "secret" not in regent(stage, "events")
+    assert "secret" not in regent(stage, "events", "--verbose")
     db3.force("DELETE FROM shop.writes WHERE seq = 999999", logged=False)
     take_way_out()
 

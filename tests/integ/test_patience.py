@@ -148,7 +148,7 @@ def test_refusals_are_awaited_as_declared(scene):
     stage.fault("kill")
     wait_master(stage, ["db2"])
     begin, = (e for e in stage.group.events() if e["kind"] == "plan.begin" and e["text"].startswith("failover"))
-    assert "verdict gone" in begin["text"] and stage.since_fault_ms(begin["time"]) >= 700
+    assert begin["fields"]["verdict"] == "gone" and stage.since_fault_ms(begin["time"]) >= 700
 
 
 @pytest.mark.only_in_full

@@ -27,9 +27,9 @@ def kill_leader_at(stage, step):
     while time.monotonic() < deadline:
         # The failover begins with its first step; later ones have an event of their own.
         for event in follow.take():
-            if lock and lock.open and "apply begins" in event["text"]:
+            if lock and lock.open and event["fields"].get("next") == "apply":
                 lock.close()
-            if event["kind"] == "plan.begin" if step == "revoke" else f"{step} begins" in event["text"]:
+            if event["kind"] == "plan.begin" if step == "revoke" else event["fields"].get("next") == step:
                 leader.kill()
                 leader.process.wait()
                 follow.stop()

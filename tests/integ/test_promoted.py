@@ -46,10 +46,10 @@ def test_promoted_while_the_managers_were_down(scene):
         manager.start()
     wait_seen(stage, "is the source of db2; the master db1 is read-only")
     explained = json.loads(stage.group.regent("--json", "explain", "shop")[1])
-    assert explained["verdict"] == "promoted-by-hand" and "regent adopt shop" in explained["change"]
+    assert explained["verdict"] == "promoted-by-hand" and "regent accept-promotion shop" in explained["change"]
     for command in ("failover", "switchover"):
         code, _, err = stage.group.regent(command, "shop", "--yes", check=False)
-        assert code == 5 and "regent adopt shop" in err
+        assert code == 5 and "regent accept-promotion shop" in err
     assert stage.group.regent("adopt", "shop", check=False)[0] == 2
     assert 'no server "db9"' in stage.group.regent("adopt", "shop", "db9", "--yes", check=False)[2]
     assert "db3 has all that db1 acknowledged" in stage.group.regent("adopt", "shop", "--dry-run")[1]
@@ -80,7 +80,7 @@ def test_promoted_in_a_pause_beside_a_dead_master(scene):
     old.start()
     wait_seen(stage, "db1 is read-only")
     code, _, err = stage.group.regent("adopt", "shop", "--yes", check=False)
-    assert code == 5 and "regent adopt shop db2 --accept-loss" in err
+    assert code == 5 and "regent accept-promotion shop db2 --accept-loss" in err
     assert not old.is_writable()
     adopt(stage, new, "db2", "--accept-loss")
     stage.group.wait_cluster(lambda c: "regent salvage show" in c["servers"][0]["reason"], "its last write is saved")

@@ -82,7 +82,7 @@ def test_survivor_makes_a_new_group(stage):
     # It takes the new master for a stranger that is open, and begins to close it. Its tokens are older all the same,
     # though its log is longer: the servers that the new group has taken refuse it.
     assert index_of(group, dead[0]) > index_of(group, survivor)
-    wait_for("the old group finds out", 30, lambda: "holds a greater token" in
+    wait_for("the old group finds out", 30, lambda: "has taken orders from another group" in
              group.regent("status", "shop", manager=dead[0], check=False)[1]
              + group.regent("plan", "list", manager=dead[0], check=False)[1], 0.2)
     stage.write(100)

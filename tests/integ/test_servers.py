@@ -77,7 +77,7 @@ def test_failovers_after_the_places_have_changed(stage):
     db1, db2, db3 = stage.cluster.servers
     stage.fault("kill")
     stage.wait_replaced()
-    assert "came back open" in refusal(stage, "remove", "db1")
+    assert "came back writable" in refusal(stage, "remove", "db1")
     server(stage, "remove", "db1", "--gone")
     assert "[regent-replication-last]" in server(stage, "rename", "db3", "last")
     for plan in json.loads(stage.group.regent("plan", "list", "--json")[1])["plans"]:

@@ -48,7 +48,7 @@ def terminated(scene):
 def is_refused(group, *command):
     code, out, err = group.regent(*command, check=False)
     assert code != 0
-    return "bring back db1, or regent failover shop --accept-loss" in out + err
+    return "bring back db1 (last resort: regent failover shop --accept-loss)" in out + err
 
 
 def wait_refusal(group):

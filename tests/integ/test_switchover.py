@@ -110,6 +110,9 @@ def test_there_and_back(stage):
     assert statuses(db1)["od`d"][0] == "ENABLED"
     kinds = {event["kind"] for event in stage.group.events()}
     assert not kinds & {"server.quarantined", "reign.degraded", "reign.unproven"}
+    told = [event for event in stage.group.events() if event["fields"].get("plan") == "switchover"]
+    assert told and all("login:" in event["by"] for event in told)
+    assert told[0]["by"] in stage.group.regent("plan", "list")[1]
     assert_as_announced(stage, "failover")
     stage.wait_whole(db2, db1)
     stage.write(10)
@@ -192,7 +195,8 @@ def test_candidate_dies_during_the_freeze(stage, background, freezes):
     assert stage.finish_undisturbed() == []
 
 
-STEPS = [" begins,", "prepare begins", "freeze begins", "promote begins", "open begins", "repoint begins"]
+STEPS = [" begins,", "no lag or lock is in the way", "both servers are prepared", "writes are stopped",
+         "is promoted", "writes are accepted again"]
 
 
 @pytest.mark.parametrize("fault", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
@@ -254,7 +258,7 @@ def test_old_master_cannot_attach(scene):
     wait_for("the leader sees the event off", 20,
              lambda: stage.group.regent("switchover", "shop", "--dry-run", check=False)[0] == 0)
     code, _, err = switch(stage, check=False)
-    assert code == 1 and "has not opened" in err, err
+    assert code == 1 and "is not writable yet" in err, err
     stage.group.wait_cluster(lambda c: c["epoch"] > 2 and c["master"] == "db1" and not c["plan"], "db1 is master again")
     stage.write(10)
     assert statuses(old)["e"][0] == "DISABLED"
@@ -309,3 +313,14 @@ def test_delayed_replica_below_the_backup_follows_again(stage):
     status = stage.group.wait_cluster(lambda c: c["state"] == "ok" and not c["plan"], "db3 follows again", 60)
     assert (status["servers"][2]["receiver"], status["servers"][2]["delay_s"]) == ("running", 6)
     assert stage.finish_under(db2) == []
+
+
+@pytest.mark.only_in_full
+def test_a_broken_replica_gets_its_advice_from_status(stage):
+    db1, _, db3 = set_up(stage)
+    db3.sql("SET sql_log_bin = 0", "CREATE TABLE shop.twice (id INT PRIMARY KEY)")
+    db1.sql("CREATE TABLE shop.twice (id INT PRIMARY KEY)")
+    stage.group.wait_cluster(lambda c: "1050" in str(c["servers"][2]["reason"]), "status shows the error")
+    said = "".join(switch(stage)[1:])
+    assert "db3 does not follow db2 yet: its SQL thread has stopped with error 1050; see regent status" in said
+    assert "relay log" not in said

@@ -14,6 +14,7 @@
 #include "plan/errant.h"
 #include "tests/sim/check_private.h"
 #include "tests/sim/client.h"
+#include "tests/sim/next_step.h"
 
 enum {
     MASTER_US = 45 * SIM_S, /* L1: one plan that gives up (30 s at OPEN), the back-off (5 s), one that succeeds. */
@@ -565,11 +566,22 @@ static const char *find_astray(const struct check_site *cs, const struct fsm_clu
     return is_set && is_receiving ? NULL : find_promise(cs, server);
 }
 
+/* The stored reason states only the fact. Status adds the step, unless Regent takes the server back by itself. */
+static void check_quarantine_told(struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    const struct fsm_server *s = &c->servers[server];
+    struct word word;
+    if (s->state != SERVER_QUARANTINED || fsm_server_is_errant(s) || s->job.kind == JOB_REBUILD) return;
+    if (!ask(cs, &word) || word.cluster->servers[server].state != SERVER_QUARANTINED) return;
+    if (next_step_is_told(&word.report, server)) return;
+    world_break(cs->site->world, WORLD_LIVENESS, "L2: %s is quarantined, and not told what to do: %s", s->name,
+                PHRASE_SHOWN(s->reason));
+}
+
 static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
 {
     const struct fsm_server *s = &c->servers[server];
     const char *how = has_open_master(cs, c) && c->plan == 0 && is_up(cs, server) ? find_astray(cs, c, server) : NULL;
-    bool is_told = fsm_server_is_errant(s) || says_what_to_do(PHRASE_SHOWN(s->reason)) || s->job.kind == JOB_REBUILD;
     /* The last acker waits for a successor, and a donor for its receiver. */
     bool is_due = fsm_job_runs(&s->job) && s->job.kind != JOB_DONATE && !fsm_is_last_acker(c, server) &&
                   has_open_master(cs, c) && cs->site->world->is_all_healed;
@@ -577,9 +589,7 @@ static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint
         world_break(cs->site->world, WORLD_LIVENESS, "L2: the %s of %s stays at step %s",
                     fsm_job_kind_name(s->job.kind), name_of(cs, server), fsm_job_step_name(s->job.step));
     cs->job_token[server] = s->job.token;
-    if (s->state == SERVER_QUARANTINED && !is_told)
-        world_break(cs->site->world, WORLD_LIVENESS, "L2: %s is quarantined, and not told what to do: %s",
-                    name_of(cs, server), PHRASE_SHOWN(s->reason));
+    check_quarantine_told(cs, c, server);
     if (lasts(cs, &cs->astray_since_us[server], how != NULL, PLACE_US))
         world_break(cs->site->world, WORLD_LIVENESS, "L2: %s %s", name_of(cs, server), how);
 }

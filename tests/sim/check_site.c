@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fsm/kind.h"
+#include "fsm/words.h"
 #include "lib/base/mark.h"
 #include "lib/base/text.h"
 #include "tests/sim/check_private.h"
@@ -242,6 +243,8 @@ static void follow_begin(struct check_site *cs, const struct fsm_plan *plan)
     if (has_epoch && plan->epoch <= cs->epoch_given)
         world_break(cs->site->world, WORLD_SAFETY, "S1: plan %llu is given the epoch %llu, which an earlier one had",
                     (unsigned long long)plan->token, (unsigned long long)plan->epoch);
+    if (plan->verdict[0] != '\0' && text_equal(words_cause(plan->verdict), plan->verdict))
+        world_break(cs->site->world, WORLD_LIVENESS, "L2: fsm/words.c does not explain the verdict %s", plan->verdict);
     if (has_epoch) cs->epoch_given = plan->epoch;
     cs->is_judged = plan->kind != PLAN_FAILOVER || plan->by_operator;
     if (plan->kind != PLAN_FAILOVER) return;

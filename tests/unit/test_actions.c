@@ -182,7 +182,7 @@ static void maintenance_names_its_steps(void **state)
 {
     (void)state;
     struct client_request master = request(CLIENT_MAINTENANCE_ON, "db1");
-    assert_step(request(CLIENT_MAINTENANCE_ON, "db2"), "db3 replaces db2 as the acker");
+    assert_step(request(CLIENT_MAINTENANCE_ON, "db2"), "db3 replaces db2 as the semi-sync replica");
     assert_has(answer.json, "db2 is in maintenance for 2 h");
     assert_step(request(CLIENT_MAINTENANCE_ON, ""), "shop is paused");
     assert_step(master, "switched over first: db2 takes over");
@@ -249,7 +249,7 @@ static void add_is_checked_before_it_declares(void **state)
     assert_both_refused(other, "is no address");
     other = r;
     (void)TEXT_COPY(other.job.peer, "db2");
-    assert_both_refused(other, "is not its last acker");
+    assert_both_refused(other, "is not its last semi-sync replica");
     hosts[STRAY].report.gauges.free_bytes = MB;
     assert_both_refused(r, "make room");
     assert_action("server add", "", "make room", "");
@@ -322,7 +322,7 @@ static void rebuild_waits_for_an_open_master(void **state)
     assert_int_not_equal(real(rebuild), CLIENT_OK);
     assert_has(answer.json, "\"result\":\"busy\"");
     rebuild.number = 4800;
-    assert_both_refused(rebuild, "the leader reads no open master");
+    assert_both_refused(rebuild, "the leader reaches no writable master");
 }
 
 static void actions_of_a_healthy_cluster(void **state)
@@ -431,7 +431,7 @@ static void removals_name_their_steps(void **state)
     struct client_request r = {.op = CLIENT_SERVER_CHANGE, .cluster = "shop", .server = "db2",
                                .act = SERVER_ACT_LEAVE, .leaving = FSM_LEAVE_ASKED};
     assert_int_equal(dry(r), CLIENT_OK);
-    assert_non_null(strstr(answer.json, "db2 stops being an acker"));
+    assert_non_null(strstr(answer.json, "db2 stops being a semi-sync replica"));
     assert_null(strstr(answer.json, "WARNING"));
     (void)TEXT_COPY(r.server, "db1");
     assert_int_equal(dry(r), CLIENT_REFUSED);

@@ -152,15 +152,18 @@ static void plans_and_events(void **unused)
     strcpy(h->diagnosis.change, "an answer of db1 to two managers");
     struct report_cluster c = handmade_report(h);
     json_t *all[] = {report_plans(&h->state, NULL), report_plan(&h->state, plan, true),
-                     report_event(&h->state.events[0]), report_event(&h->state.events[1]),
+                     report_event(&h->state, &h->state.events[0]), report_event(&h->state, &h->state.events[1]),
                      report_explain(&c, "plan 117 failed, waiting"), report_declaration(&h->state.clusters[0])};
     page_open(&p);
     render_plans(&p.style, all[0]);
     fputs("----\n", p.style.out);
     render_plan(&p.style, all[1]);
     fputs("----\n", p.style.out);
-    render_event(&p.style, all[2]);
-    render_event(&p.style, all[3]);
+    render_event(&p.style, all[2], true);
+    render_event(&p.style, all[3], true);
+    render_event(&p.style, all[3], false);
+    assert_int_equal(json_object_set_new(all[3], "severity", json_string("warning")), 0);
+    render_event(&p.style, all[3], false);
     fputs("----\n", p.style.out);
     render_explain(&p.style, all[4]);
     fputs("----\n", p.style.out);
@@ -248,12 +251,13 @@ static void no_escape_from_a_server(void **unused)
     handmade_event(h, 1, "shop", "\033[2J");
     strcpy(h->diagnosis.evidence, "m1: \033[2J\n");
     struct report_cluster c = handmade_report(h);
-    json_t *status = status_of(h), *event = report_event(&h->state.events[0]), *explain = report_explain(&c, "\033[2J");
+    json_t *status = status_of(h), *event = report_event(&h->state, &h->state.events[0]);
+    json_t *explain = report_explain(&c, "\033[2J");
     struct page p = page_new(false);
     page_open(&p);
     render_status(&p.style, status);
     render_topology(&p.style, status);
-    render_event(&p.style, event);
+    render_event(&p.style, event, true);
     render_explain(&p.style, explain);
     assert_null(strchr(page_text(&p), '\033'));
     assert_non_null(strstr(p.text, "owned"));
@@ -296,7 +300,7 @@ static void any_json_is_survived(void **unused)
         page_open(&p);
         render_status(&p.style, json);
         render_topology(&p.style, json);
-        render_event(&p.style, json);
+        render_event(&p.style, json, true);
         render_explain(&p.style, json);
         render_plans(&p.style, json);
         render_plan(&p.style, json);

@@ -154,7 +154,7 @@ static void jobs_pause_without_a_master(void **state)
     (void)handmade_plan(h, PLAN_STATE_RUNNING, STEP_APPLY);
     assert_string_equal(throttle(), "the master is being replaced");
     shop->epoch = 0;
-    assert_string_equal(throttle(), "the cluster is not enrolled yet");
+    assert_string_equal(throttle(), "the cluster is not registered yet");
 }
 
 static int parse(const char *line, struct fsm_command *command)

@@ -86,7 +86,7 @@ static void create_checks_the_declaration(void **arg)
     REFUSED_SPEC(spec->servers[2].role = fsm_role_none, "role");
     REFUSED_SPEC(spec->servers[2].role = ROLE_MASTER, "one master, not 2");
     REFUSED_SPEC(spec->servers[0].role = ROLE_REPLICA, "one master, not 0");
-    REFUSED_SPEC(spec->servers[2].role = ROLE_BACKUP, "one backup, not 2");
+    REFUSED_SPEC(spec->servers[2].role = ROLE_BACKUP, "one backup master, not 2");
 }
 
 static void clusters_are_limited(void **arg)

@@ -46,9 +46,9 @@ static void a_reign_that_may_acknowledge_is_not_passed_over(void **arg)
     fixture_enrolled(x);
     fixture_failover(x, DB3, DB4);
     fixture_revoke(x, DB3, DB4)->revoked = 0;
-    fixture_refused(x, FSM_UNSAFE, "revoke db2");
+    fixture_refused(x, FSM_UNSAFE, "reach db2");
     fixture_revoke(x, DB3, DB4)->revoked = FSM_BIT(DB3); /* Not a member of A. */
-    fixture_refused(x, FSM_UNSAFE, "revoke db2");
+    fixture_refused(x, FSM_UNSAFE, "reach db2");
     fixture_revoke(x, DB3, DB4)->fence = fsm_fence_none;
     fixture_refused(x, FSM_UNSAFE, "no fence");
     fixture_revoke(x, DB3, DB4)->fence = (enum fsm_fence)7;
@@ -56,7 +56,7 @@ static void a_reign_that_may_acknowledge_is_not_passed_over(void **arg)
     fixture_revoke(x, DB3, DB4)->revoked |= FSM_BIT(9);
     fixture_refused(x, FSM_INVALID, "no such server");
     fixture_revoke(x, DB3, DB4)->found[DB2].set = false; /* Stopped, but what it received is not known (A4). */
-    fixture_refused(x, FSM_UNSAFE, "revoke db2");
+    fixture_refused(x, FSM_UNSAFE, "reach db2");
 }
 
 static void f1_proves_nothing_while_not_lossless(void **arg)
@@ -293,11 +293,11 @@ static void lossless_clusters_need_an_acker(void **arg)
     fixture_enrolled_as(x, DURABILITY_LOSSLESS);
     fixture_failover_until(x, STEP_PROMOTE);
     fixture_step(x, STEP_ESTABLISH);
-    fixture_refused(x, FSM_UNSAFE, "no acker");
+    fixture_refused(x, FSM_UNSAFE, "no semi-sync replica");
     fixture_step(x, STEP_ESTABLISH)->acker = DB3;
     fixture_ok(x);
     fixture_step(x, STEP_ESTABLISH);
-    fixture_refused(x, FSM_UNSAFE, "no acker");
+    fixture_refused(x, FSM_UNSAFE, "no semi-sync replica");
 }
 
 static void others_may_begin_degraded_and_say_so(void **arg)
@@ -708,7 +708,7 @@ static void it_goes_on_only_closed_and_complete(void **arg)
     fixture_refused(x, FSM_INVALID, "db1 cannot be promoted");
     fixture_failover(x, DB1, DB2);
     fixture_revoke(x, DB1, DB2);
-    fixture_refused(x, FSM_UNSAFE, "only after it was closed");
+    fixture_refused(x, FSM_UNSAFE, "only after it was made read-only");
     revoke_closed(x)->found[DB1].set = false;
     fixture_refused(x, FSM_INVALID, "its position was not read");
     revoke_closed(x)->holder = DB2;
@@ -798,7 +798,7 @@ static void the_short_cut_needs_a_fence_and_a_candidate_that_has_all(void **arg)
     raise_version(x);
     fixture_failover(x, DB2, DB3);
     short_cut(x)->revoked = 0;
-    fixture_refused(x, FSM_UNSAFE, "revoke db2");
+    fixture_refused(x, FSM_UNSAFE, "reach db2");
     (void)TEXT_COPY(short_cut(x)->found[DB2].executed, "0-1-99");
     fixture_refused(x, FSM_UNSAFE, "needs the steps apply and promote");
     c = short_cut(x);

@@ -46,7 +46,7 @@ static void only_members_follow_the_master(void **arg)
     begin(x, FSM_SERVER_NONE, false);
     fixture_refused(x, FSM_INVALID, "not a replica");
     begin(x, DB3, false)->epoch = 2;
-    fixture_refused(x, FSM_STALE, "look again");
+    fixture_refused(x, FSM_STALE, "try again");
     x->state->clusters[0].servers[DB3].maintenance = true;
     begin(x, DB3, false);
     fixture_refused(x, FSM_INVALID, "not a replica");
@@ -69,7 +69,7 @@ static void nobody_follows_before_the_enrolment(void **arg)
     fixture_spec(x, true);
     fixture_ok(x);
     begin(x, DB3, false);
-    fixture_refused(x, FSM_INVALID, "not enrolled");
+    fixture_refused(x, FSM_INVALID, "not registered");
 }
 
 static void only_members_of_a_acknowledge(void **arg)
@@ -78,12 +78,12 @@ static void only_members_of_a_acknowledge(void **arg)
 
     fixture_enrolled(x);
     begin(x, DB3, true);
-    fixture_refused(x, FSM_UNSAFE, "db3 is not an acker of epoch 1");
+    fixture_refused(x, FSM_UNSAFE, "db3 is not a semi-sync replica of epoch 1");
     begin(x, DB3, false)->acker = DB2;
-    fixture_refused(x, FSM_UNSAFE, "db2 is not an acker");
+    fixture_refused(x, FSM_UNSAFE, "db2 is not a semi-sync replica");
     x->state->clusters[0].reigns[0].ackers |= FSM_BIT(DB3); /* Who is in A acknowledges for nobody but itself. */
     begin(x, DB3, false)->acker = DB2;
-    fixture_refused(x, FSM_UNSAFE, "db2 is not an acker");
+    fixture_refused(x, FSM_UNSAFE, "db2 is not a semi-sync replica");
     x->state->clusters[0].reigns[0].ackers = FSM_BIT(DB2);
     begin(x, DB2, true);
     fixture_ok(x);
@@ -91,7 +91,7 @@ static void only_members_of_a_acknowledge(void **arg)
     fixture_server_state(x, "db2", SERVER_QUARANTINED, "rebuild it");
     fixture_refused(x, FSM_BUSY, "uses db2");
     fixture_step(x, STEP_DONE)->revoked = FSM_BIT(DB2);
-    fixture_refused(x, FSM_UNSAFE, "cannot leave");
+    fixture_refused(x, FSM_UNSAFE, "cannot stop acknowledging");
     fixture_step(x, STEP_DONE);
     fixture_ok(x);
     assert_int_equal(fixture_shop(x)->reigns[0].ackers, FSM_BIT(DB2));
@@ -124,7 +124,7 @@ static void an_acker_of_a_reign_given_up_stays_as_it_is(void **arg)
     c->reigns_n = 2;
     c->epoch = 2;
     begin(x, DB4, false);
-    fixture_refused(x, FSM_UNSAFE, "given up");
+    fixture_refused(x, FSM_UNSAFE, "was not fenced");
 }
 
 static void a_plain_replica_may_leave_a(void **arg)
@@ -137,10 +137,10 @@ static void a_plain_replica_may_leave_a(void **arg)
     begin(x, DB2, false);
     fixture_ok(x);
     fixture_step(x, STEP_DONE)->revoked = FSM_BIT(DB2); /* Nobody else is in A. */
-    fixture_refused(x, FSM_UNSAFE, "cannot leave");
+    fixture_refused(x, FSM_UNSAFE, "cannot stop acknowledging");
     reign->ackers |= FSM_BIT(DB3);
     fixture_step(x, STEP_DONE)->revoked = FSM_BIT(DB3);
-    fixture_refused(x, FSM_UNSAFE, "cannot leave");
+    fixture_refused(x, FSM_UNSAFE, "cannot stop acknowledging");
     fixture_step(x, STEP_DONE)->revoked = FSM_BIT(DB2);
     reign->started_s[DB3] = 1003;
     fixture_ok(x);
@@ -159,7 +159,7 @@ static void an_acker_of_the_plan_stays_in_a(void **arg)
     x->state->clusters[0].reigns[0].ackers |= FSM_BIT(DB3);
     x->state->clusters[0].reigns[0].started_s[DB3] = 1003;
     fixture_step(x, STEP_DONE)->revoked = FSM_BIT(DB2);
-    fixture_refused(x, FSM_UNSAFE, "cannot leave");
+    fixture_refused(x, FSM_UNSAFE, "cannot stop acknowledging");
     fixture_step(x, STEP_DONE);
     fixture_ok(x);
     assert_int_equal(fixture_shop(x)->reigns[0].ackers, FSM_BIT(DB2) | FSM_BIT(DB3));

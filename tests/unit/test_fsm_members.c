@@ -193,7 +193,7 @@ static void a_revoked_token_is_void_and_its_id_used_up(void **arg)
 
     first(x, 3);
     assert_int_equal(revoke(x, "m4"), FSM_NOT_FOUND);
-    assert_non_null(strstr(x->result.text, "no token of m4"));
+    assert_non_null(strstr(x->result.text, "no join token of m4"));
     token(x, "m4", 1, 9000000);
     token(x, "m5", 2, 9000000);
     assert_int_equal(revoke(x, "m4"), FSM_OK);

@@ -86,7 +86,7 @@ static void enrol_only_once(void **arg)
 
     fixture_enrolled(x);
     fixture_begin(x, PLAN_ENROL);
-    fixture_refused(x, FSM_INVALID, "enrolled already");
+    fixture_refused(x, FSM_INVALID, "registered already");
 }
 
 static void enrol_needs_a_master(void **arg)
@@ -100,7 +100,7 @@ static void enrol_needs_a_master(void **arg)
     fixture_begin(x, PLAN_ENROL)->to = 4;
     fixture_refused(x, FSM_INVALID, "(none)");
     fixture_begin(x, PLAN_ENROL)->acker = DB1;
-    fixture_refused(x, FSM_INVALID, "acker");
+    fixture_refused(x, FSM_INVALID, "semi-sync replica");
     fixture_server_state(x, "db1", SERVER_QUARANTINED, "x");
     fixture_ok(x);
     fixture_begin(x, PLAN_ENROL);
@@ -115,10 +115,10 @@ static void failover_and_close_need_enrolment(void **arg)
     fixture_spec(x, true);
     fixture_ok(x);
     fixture_begin(x, PLAN_FAILOVER)->to = DB2;
-    fixture_refused(x, FSM_INVALID, "not enrolled");
+    fixture_refused(x, FSM_INVALID, "not registered");
     c = fixture_begin(x, PLAN_CLOSE);
     c->from = DB2;
-    fixture_refused(x, FSM_INVALID, "not enrolled");
+    fixture_refused(x, FSM_INVALID, "not registered");
 }
 
 static void refused_failover(struct fixture *x, uint8_t from, uint8_t to, uint8_t acker)
@@ -480,7 +480,7 @@ static void reigns_of_failed_enrolments_are_limited(void **arg)
         fixture_end(x, PLAN_STATE_FAILED);
         fixture_ok(x);
     }
-    fixture_refused(x, FSM_FULL, "4 reigns");
+    fixture_refused(x, FSM_FULL, "4 old masters");
 }
 
 /* --- invariants: each broken by hand is named --- */

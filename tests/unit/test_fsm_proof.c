@@ -80,9 +80,9 @@ static void a_proof_needs_all_it_rests_on(void **arg)
     fixture_proof(x, true)->since[0] = '\0';
     fixture_refused(x, FSM_INVALID, "since");
     fixture_proof(x, true)->started_s[DB1] = 0;
-    fixture_refused(x, FSM_INVALID, "incarnation of db1");
+    fixture_refused(x, FSM_INVALID, "start time of db1");
     fixture_proof(x, true)->started_s[DB2] = 0;
-    fixture_refused(x, FSM_INVALID, "incarnation of db2");
+    fixture_refused(x, FSM_INVALID, "start time of db2");
     fixture_proof(x, false)->reason[0] = '\0';
     fixture_refused(x, FSM_INVALID, "reason");
     (void)TEXT_COPY(fixture_proof(x, true)->cluster, "nowhere");
@@ -235,7 +235,7 @@ static void unknown_on_both_sides_is_not_equal(void **arg)
     c->revoked = FSM_BIT(DB3) | FSM_BIT(DB4);
     fixture_found(c, DB3, "0-1-100");
     c->started_s[DB3] = 0;
-    fixture_refused(x, FSM_UNSAFE, "revoke db3");
+    fixture_refused(x, FSM_UNSAFE, "reach db3");
 }
 
 static void opened_but_unproven_reigns_need_more_than_f1(void **arg)
@@ -324,7 +324,7 @@ static void open_goes_back_for_another_acker(void **arg)
     fixture_step(x, STEP_ESTABLISH)->acker = DB3;
     fixture_refused(x, FSM_INVALID, "already");
     fixture_step(x, STEP_ESTABLISH);
-    fixture_refused(x, FSM_UNSAFE, "no acker");
+    fixture_refused(x, FSM_UNSAFE, "no semi-sync replica");
     fixture_step(x, STEP_ESTABLISH)->acker = DB1;
     fixture_refused(x, FSM_INVALID, "db1 cannot acknowledge");
     fixture_step(x, STEP_ESTABLISH)->acker = DB4;
@@ -382,9 +382,9 @@ static void repoint_shrinks_the_acker_set(void **arg)
 
     open_with_two(x);
     fixture_step(x, STEP_REPOINT)->revoked = FSM_BIT(DB4);
-    fixture_refused(x, FSM_INVALID, "the acker itself");
+    fixture_refused(x, FSM_INVALID, "the semi-sync replica itself");
     fixture_step(x, STEP_DONE)->revoked = FSM_BIT(DB2);
-    fixture_refused(x, FSM_INVALID, "the acker itself");
+    fixture_refused(x, FSM_INVALID, "the semi-sync replica itself");
     fixture_step(x, STEP_DONE)->revoked = FSM_BIT(9);
     fixture_refused(x, FSM_INVALID, "no such server");
     fixture_step(x, STEP_REPOINT)->revoked = FSM_BIT(DB3) | FSM_BIT(DB1);
@@ -511,7 +511,7 @@ static void ackers_of_what_was_given_up_are_not_used(void **arg)
 
     give_up_db1(x, STEP_ESTABLISH);
     fixture_step(x, STEP_ESTABLISH)->acker = DB2; /* It came back meanwhile, still following db1. */
-    fixture_refused(x, FSM_UNSAFE, "revoke it first: db2");
+    fixture_refused(x, FSM_UNSAFE, "stop its IO thread first: db2");
     fixture_establish(x);
     fixture_ok(x);
     fixture_step(x, STEP_REPOINT);
@@ -524,14 +524,14 @@ static void ackers_of_what_was_given_up_are_not_used(void **arg)
     c = fixture_revoke(x, DB2, DB4);
     c->revoked = FSM_BIT(DB4);
     fixture_found(c, DB4, "0-3-100");
-    fixture_refused(x, FSM_UNSAFE, "revoke it first: db2");
+    fixture_refused(x, FSM_UNSAFE, "stop its IO thread first: db2");
     c = fixture_revoke(x, DB4, DB2);
     c->revoked = FSM_BIT(DB4);
-    fixture_refused(x, FSM_UNSAFE, "revoke it first: db2");
+    fixture_refused(x, FSM_UNSAFE, "stop its IO thread first: db2");
     c = fixture_revoke(x, DB4, FSM_SERVER_NONE);
     c->revoked = FSM_BIT(DB4);
     c->holder = DB2;
-    fixture_refused(x, FSM_UNSAFE, "revoke it first: db2");
+    fixture_refused(x, FSM_UNSAFE, "stop its IO thread first: db2");
     c = fixture_revoke(x, DB4, DB2);
     c->revoked = FSM_BIT(DB4) | FSM_BIT(DB2);
     c->started_s[DB2] = 5; /* Restarted: what it acknowledged was given up, that it stopped is what counts. */

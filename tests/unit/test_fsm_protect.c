@@ -58,7 +58,7 @@ static void a_lossless_cluster_never_goes_on_without(void **arg)
 
     enrolled(x, DURABILITY_LOSSLESS);
     begin(x, PLAN_DEGRADE, FSM_SERVER_NONE);
-    fixture_refused(x, FSM_UNSAFE, "wait for an acker");
+    fixture_refused(x, FSM_UNSAFE, "wait for a semi-sync replica");
 }
 
 static void version_1_does_not_know_them(void **arg)
@@ -78,7 +78,7 @@ static void an_acker_is_listed_before_it_attaches_and_counts_after(void **arg)
 
     enrolled(x, DURABILITY_PREFER_LOSSLESS);
     begin(x, PLAN_PROTECT, DB3);
-    fixture_refused(x, FSM_INVALID, "wait for an acker already");
+    fixture_refused(x, FSM_INVALID, "wait for a semi-sync replica already");
     degrade(x);
     begin(x, PLAN_PROTECT, DB1);
     fixture_refused(x, FSM_INVALID, "is not a replica");

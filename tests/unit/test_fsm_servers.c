@@ -93,7 +93,7 @@ static void changes_need_an_enrolled_idle_cluster(void **arg)
     fixture_refused(leave(x, "db4", GONE), FSM_NOT_FOUND, "no cluster");
     fixture_spec(x, true);
     fixture_ok(x);
-    fixture_refused(leave(x, "db4", GONE), FSM_INVALID, "not enrolled yet");
+    fixture_refused(leave(x, "db4", GONE), FSM_INVALID, "not registered yet");
     fixture_begin(x, PLAN_ENROL);
     fixture_ok(x);
     fixture_refused(leave(x, "db4", GONE), FSM_BUSY, "wait until it ends");

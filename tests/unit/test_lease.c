@@ -631,7 +631,7 @@ static void a_dry_run_names_the_lease(void **state)
     world_look(w);
     input(&in);
     assert_int_equal(plan_operator_failover(&in, FSM_SERVER_NONE, false, &command, &dry), FSM_OK);
-    assert_non_null(strstr(buffer, "lease: that of db1 is not renewed"));
+    assert_non_null(strstr(buffer, "lease: the lease of db1 is not renewed"));
 }
 
 #define IN_WORLD(test) cmocka_unit_test_teardown(test, end)

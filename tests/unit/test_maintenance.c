@@ -131,7 +131,7 @@ static void acker_leaves_first_and_returns(void **state)
     begin(3, DURABILITY_LOSSLESS);
     assert_null(ask("db2", HOUR_S, true));
     make(MAINTENANCE_GRANT, "db2");
-    assert_refused(FSM_UNSAFE, "still the master or an acker");
+    assert_refused(FSM_UNSAFE, "still the master or a semi-sync replica");
     world_run(w, 2000);
     assert_true(shop->servers[DB2].maintenance && !w->servers[DB2].replica_flag && shop->backup == DB3);
     assert_has(ask("db3", HOUR_S, false), "all commits would wait");
@@ -349,10 +349,10 @@ static void fourth_master_waits_for_an_operator(void **state)
     uint8_t master = shop->master;
     w->wall_jump_ms = HOUR_S * 1000;
     kill_server(master);
-    assert_has(w->update->why, "brake too-many-failovers");
+    assert_has(w->update->why, "three masters were replaced");
     assert_true(events_n("brake.set") == 1 && events_n("brake.refused") == 1);
     make_failover(false);
-    assert_refused(FSM_UNSAFE, "regent ack shop");
+    assert_refused(FSM_UNSAFE, "regent brake release shop");
     command = (struct fsm_command){.kind = CMD_ACK, .u.ack = {"shop"}};
     assert_applied();
     world_run(w, 3000);

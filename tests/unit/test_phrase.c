@@ -141,6 +141,7 @@ static void codes_take_no_room_from_the_detail_of_an_event(void **arg)
 /* A group of version 2 has written these. The tests of the dashboard read their codes. */
 static void recorded_sentences_are_translated(void **arg)
 {
+    static struct fsm_state state;
     FILE *file = fopen(RECORDED, "r");
     unsigned n = 0;
     (void)arg;
@@ -151,7 +152,7 @@ static void recorded_sentences_are_translated(void **arg)
         (void)TEXT_COPY(event.kind, json_string_value(json_object_get(line, "kind")));
         (void)TEXT_COPY(event.text, json_string_value(json_object_get(line, "text")));
         (void)TEXT_COPY(event.evidence, json_string_value(json_object_get(line, "evidence")));
-        json_t *made = report_event(&event);
+        json_t *made = report_event(&state, &event);
         for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
             if (!json_equal(json_object_get(made, keys[i]), json_object_get(line, keys[i])))
                 fail_msg("%s of %s", keys[i], json_dumps(made, 0));

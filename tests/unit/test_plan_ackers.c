@@ -132,7 +132,7 @@ static void assert_proven_again(uint8_t acker)
     for (uint64_t i = 0; i < w->state->events_n; i++) {
         const struct fsm_event *e = fsm_event_at(w->state, i);
         withdrawn_n += text_equal(e->kind, "reign.unproven") && strstr(PHRASE_SHOWN(e->text),
-                                                                       "leaves the ackers") != NULL;
+                                                                       "stops acknowledging commits") != NULL;
     }
     assert_int_equal(withdrawn_n, 1);
     assert_int_equal(reign()->ackers, FSM_BIT(acker));

@@ -92,7 +92,7 @@ static void device_that_does_not_suffice_is_not_used(void **state)
     (void)state;
     begin(DURABILITY_ASYNC, FSM_LAYER_DEVICE);
     freeze(DB1);
-    assert_not_begun("nothing proves that it stopped");
+    assert_not_begun("cannot be fenced");
 }
 
 static void failure_is_tried_once_more(void **state)

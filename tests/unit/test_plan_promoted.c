@@ -241,7 +241,7 @@ static void test_not_forgotten_when_it_stops_answering(void **state)
     world_tick(w);
     lose(DB3);
     assert_left_alone();
-    assert_refused(ANY, "the leader cannot read it");
+    assert_refused(ANY, "the leader cannot reach it");
     assert_int_equal(request(plan_operator_failover, ANY, false), FSM_UNSAFE);
     assert_int_equal(request(plan_operator_failover, ANY, true), FSM_OK);
     world_run(w, 10000);
@@ -274,9 +274,9 @@ static void test_bad_requests(void **state)
     w->servers[DB3].read_only = false;
     assert_refused(DB3, "it still replicates");
     c->servers[DB3].state = SERVER_NEW;
-    assert_refused(DB3, "not enrolled");
+    assert_refused(DB3, "not registered");
     c->epoch = 0;
-    assert_refused(ANY, "shop is not enrolled yet");
+    assert_refused(ANY, "shop is not registered yet");
     w->state->version = 1;
     assert_refused(ANY, "upgrade all managers");
 }

@@ -314,14 +314,14 @@ static void a_member_is_rebuilt_only_beside_an_open_master(void **state)
     assert_not_rebuilt(DB2, "it is the master");
     w->servers[DB2].read_only = true;
     world_look(w);
-    assert_not_rebuilt(DB3, "no open master");
+    assert_not_rebuilt(DB3, "no writable master");
     w->servers[DB2].read_only = w->servers[DB2].alive = false;
     world_look(w);
-    assert_not_rebuilt(DB3, "no open master");
+    assert_not_rebuilt(DB3, "no writable master");
     world_cluster(w)->servers[DB3].maintenance = true;
     assert_not_rebuilt(DB3, "in maintenance");
     world_cluster(w)->epoch = 0;
-    assert_not_rebuilt(DB3, "not enrolled");
+    assert_not_rebuilt(DB3, "not registered");
 }
 
 int main(void)

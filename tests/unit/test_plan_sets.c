@@ -268,7 +268,7 @@ static void write_that_only_an_errant_acker_has_is_not_given_up(void **arg)
     assert_int_equal(c->master, 0);
     assert_has(PHRASE_SHOWN(first_plan(PLAN_FAILOVER)->reason),
                "cannot be fetched from db2: its errant ones would come too");
-    assert_has(report(1), "promote it by hand, then regent adopt shop");
+    assert_has(report(1), "promote it by hand, then regent accept-promotion shop");
 
     w->servers[1].read_only = w->servers[1].applier = false;
     run(100);
@@ -327,7 +327,7 @@ static void lost_master_without_a_confirmed_unit_needs_an_operator(void **arg)
     kill_master(false);
     run(600);
     assert_null(first_plan(PLAN_FAILOVER));
-    assert_has(w->update->why, "bring back db1, or regent failover shop --accept-loss");
+    assert_has(w->update->why, "bring back db1 (last resort: regent failover shop --accept-loss)");
     assert_true(unit_is_too_late(c, w->view));
     assert_int_equal(command(PLAN_FAILOVER, false), FSM_UNSAFE);
     assert_int_equal(command(PLAN_FAILOVER, true), FSM_OK);

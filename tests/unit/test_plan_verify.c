@@ -127,7 +127,7 @@ static void servers_that_are_left_out_or_not_repaired(void **state)
     shop->verify_spec.policy = REMEDY_REPAIR;
     assert_null(verify_repair_problem(&in, DB3));
     facts_at(DB1)->read_only = true;
-    assert_string_equal(verify_repair_problem(&in, DB3), "its master is not open");
+    assert_string_equal(verify_repair_problem(&in, DB3), "its master is not writable");
     shop->servers[DB3].state = SERVER_QUARANTINED;
     assert_non_null(strstr(verify_repair_problem(&in, DB3), "quarantined"));
     assert_null(verify_problem(&in, DB3));

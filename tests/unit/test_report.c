@@ -438,7 +438,7 @@ static void other_shapes(void **unused)
     (void)unused;
     struct handmade *h = handmade_new();
     handmade_event(h, 118, "shop", "step apply begins");
-    expect_json(report_event(&h->state.events[0]), "tests/golden/report_event.json");
+    expect_json(report_event(&h->state, &h->state.events[0]), "tests/golden/report_event.json");
     h->node.hellos_n = 1;
     h->node.hellos[0] = (struct hello){.manager_id = 2, .program = "0.1.9", .not_after_s = 1829000000};
     h->node.live_ms = 1000;
@@ -460,7 +460,8 @@ static void texts_of_any_bytes(void **unused)
     strcpy(e.kind, "x");
     strcpy(e.text, "caf\xe9 \x01");
     strcpy(e.evidence, "cut \xc3");
-    json_t *json = report_event(&e);
+    static struct fsm_state state;
+    json_t *json = report_event(&state, &e);
     assert_string_equal(json_string_value(json_object_get(json, "text")), "caf? \x01");
     assert_string_equal(json_string_value(json_object_get(json, "evidence")), "cut ?");
     json_decref(json);

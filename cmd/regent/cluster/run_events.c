@@ -21,7 +21,7 @@ static void show(const struct cli *cli, json_t *event)
 {
     struct style s = style_stdout();
     if (!cli->json) {
-        render_event(&s, event);
+        render_event(&s, event, cli->verbose);
         return;
     }
     json_dumpf(event, stdout, JSON_COMPACT);

@@ -23,7 +23,7 @@ struct style style_stdout(void);
 /* Every cluster with its servers as tables; the answer of `regent --json status`. */
 void render_status(const struct style *s, json_t *status);
 void render_topology(const struct style *s, json_t *status);
-void render_event(const struct style *s, json_t *event);
+void render_event(const struct style *s, json_t *event, bool is_verbose);
 void render_explain(const struct style *s, json_t *explain);
 void render_plans(const struct style *s, json_t *plans);
 void render_plan(const struct style *s, json_t *plan);

@@ -6,6 +6,7 @@
 #include "cmd/regent/cluster/declaration.h"
 #include "cmd/regent/render/render.h"
 #include "config/config.h"
+#include "fsm/words.h"
 
 static void put_line(FILE *out, const char *label, const char *text)
 {
@@ -25,11 +26,21 @@ static void put_indented(FILE *out, const char *text)
     }
 }
 
-void render_event(const struct style *s, json_t *event)
+/* Evidence helps where something went wrong, and where it is the only place that says what was left or changed. */
+static bool needs_evidence(json_t *event)
 {
-    const char *cluster = field(event, "cluster");
-    fprintf(s->out, "%s  #%s  %s%s%s  ", short_time(field(event, "time")), field(event, "index"), cluster,
-            cluster[0] != '\0' ? "  " : "", field(event, "kind"));
+    const char *kind = field(event, "kind");
+    if (strncmp(kind, "alarm.", strlen("alarm.")) == 0) return false; /* It repeats the text. */
+    if (!text_equal(field(event, "severity"), "info")) return true;
+    return text_equal(kind, "plan.done") || text_equal(field(json_object_get(event, "fields"), "plan"), "tune");
+}
+
+void render_event(const struct style *s, json_t *event, bool is_verbose)
+{
+    const char *cluster = field(event, "cluster"), *severity = field(event, "severity");
+    fprintf(s->out, "%s  #%s  ", short_time(field(event, "time")), field(event, "index"));
+    if (severity[0] != '\0') fprintf(s->out, "%s%-8s%s  ", colour_of(s, severity), severity, colour_end(s));
+    fprintf(s->out, "%s%s%s  ", cluster, cluster[0] != '\0' ? "  " : "", field(event, "kind"));
     put_safe(s->out, field(event, "text"));
     if (field(event, "by")[0] != '\0') {
         fputs("  (by ", s->out);
@@ -37,13 +48,45 @@ void render_event(const struct style *s, json_t *event)
         fputc(')', s->out);
     }
     fputc('\n', s->out);
-    put_indented(s->out, field(event, "evidence"));
+    if (is_verbose || needs_evidence(event)) put_indented(s->out, field(event, "evidence"));
+}
+
+static const char *actor_of(json_t *plan)
+{
+    if (json_object_get(plan, "by_operator") == NULL) return "-"; /* The list of an older manager. */
+    if (field(plan, "by")[0] != '\0') return field(plan, "by");
+    return flag_at(plan, "by_operator") ? "an operator" : "Regent";
+}
+
+static bool replaces_master(json_t *plan)
+{
+    const char *kind = field(plan, "kind");
+    return text_equal(kind, "failover") || text_equal(kind, "switchover") || text_equal(kind, "adopt");
+}
+
+enum { SERVERS_SIZE = 2 * FSM_NAME_SIZE + sizeof(" -> ") };
+
+/* An older manager does not name the server that a plan is about. */
+static const char *servers_of(json_t *plan, char buffer[SERVERS_SIZE])
+{
+    struct text t = text_on(buffer, SERVERS_SIZE);
+    if (!replaces_master(plan) && json_object_get(plan, "server") != NULL) return cell_of(plan, "server");
+    text_addf(&t, "%s -> %s", cell_of(plan, "from"), cell_of(plan, "to"));
+    return buffer;
+}
+
+/* What it does now, or why it has failed, or else why it began. */
+static const char *detail_of(json_t *plan)
+{
+    if (text_equal(field(plan, "state"), "running")) return words_doing(field(plan, "kind"), field(plan, "step"));
+    return field(plan, "reason")[0] != '\0' ? field(plan, "reason") : words_cause(field(plan, "verdict"));
 }
 
 void render_plans(const struct style *s, json_t *plans)
 {
-    static const char *const columns[] = {">PLAN", "CLUSTER", "KIND", "STATE",   "STEP",     "FROM",
-                                          "TO",    ">EPOCH",  "STARTED", ">TOOK ms", "REASON", NULL};
+    static const char *const columns[] = {">PLAN",   "CLUSTER",  "KIND", "STATE",  "SERVER",
+                                          "STARTED", ">TOOK ms", "BY",   "DETAIL", NULL};
+    char servers[SERVERS_SIZE];
     json_t *list = field_array(plans, "plans"), *p;
     size_t i;
     struct libscols_table *t = table_new(s, columns);
@@ -52,9 +95,9 @@ void render_plans(const struct style *s, json_t *plans)
         const char *state = field(p, "state");
         struct libscols_line *line = table_line(
             t, NULL,
-            (const char *const[]){field(p, "token"), field(p, "cluster"), field(p, "kind"), state, field(p, "step"),
-                                  field(p, "from"), field(p, "to"), field(p, "epoch"), short_time(field(p, "started")),
-                                  field(p, "took_ms"), field(p, "reason"), NULL});
+            (const char *const[]){field(p, "token"), field(p, "cluster"), field(p, "kind"), state,
+                                  servers_of(p, servers), short_time(field(p, "started")), field(p, "took_ms"),
+                                  actor_of(p), detail_of(p), NULL});
         colour_cell(s, line, 3, state);
     }
     table_print(s, t, 0);
@@ -70,7 +113,8 @@ static void render_steps(const struct style *s, json_t *plan)
     json_array_foreach(steps, i, step)
     {
         const char *at = short_time(field(step, "at"));
-        table_line(t, NULL, (const char *const[]){field(step, "step"), at, field(step, "took_ms"), NULL});
+        const char *doing = words_doing(field(plan, "kind"), field(step, "step"));
+        table_line(t, NULL, (const char *const[]){doing, at, field(step, "took_ms"), NULL});
     }
     table_print(s, t, 2);
 }
@@ -84,7 +128,7 @@ static void render_found(const struct style *s, json_t *plan)
     json_t *found = field_array(plan, "found"), *f;
     size_t i;
     if (json_array_size(found) == 0) return;
-    fputs("found after the receivers were stopped:\n", s->out);
+    fputs("positions after the IO threads were stopped:\n", s->out);
     struct libscols_table *t = table_new(s, columns);
     const char *target = field(plan, "target");
     json_array_foreach(found, i, f) table_line(
@@ -93,31 +137,47 @@ static void render_found(const struct style *s, json_t *plan)
     table_print(s, t, 2);
 }
 
+static void render_loss(const struct style *s, json_t *plan)
+{
+    const char *loss = field(plan, "data_loss"), *target = field(plan, "target"), *last_seen = field(plan, "last_seen");
+    if (text_equal(loss, "none")) {
+        put_line(s->out, "data loss:", "none");
+        return;
+    }
+    if (flag_at(plan, "accept_loss")) put_line(s->out, "data loss:", "possible, accepted by the operator");
+    else if (loss[0] != '\0') put_line(s->out, "data loss:", "possible, the old master's writes were not protected");
+    if (last_seen[0] == '\0') return;
+    fprintf(s->out, "%-10s %s was at %s, and %s took over at %s: transactions in between may be lost\n", "last seen:",
+            field(plan, "from"), SHOWN(last_seen, target), field(plan, "to"), SHOWN(target, last_seen));
+}
+
 void render_plan(const struct style *s, json_t *plan)
 {
-    const char *state = field(plan, "state"), *from = field(plan, "from"), *to = field(plan, "to");
-    fprintf(s->out, "plan %s: %s of cluster %s, %s%s%s", field(plan, "token"), field(plan, "kind"),
-            field(plan, "cluster"), colour_of(s, state), state, colour_end(s));
-    if (strcmp(state, "finished") != 0) fprintf(s->out, " at step %s", field(plan, "step"));
+    const char *state = field(plan, "state"), *kind = field(plan, "kind");
+    char servers[SERVERS_SIZE];
+    fprintf(s->out, "plan %s: %s of cluster %s, %s%s%s", field(plan, "token"), kind, field(plan, "cluster"),
+            colour_of(s, state), state, colour_end(s));
     if (field(plan, "took_ms")[0] != '\0') fprintf(s->out, " after %s ms", field(plan, "took_ms"));
+    if (!text_equal(field(plan, "step"), "done")) {
+        fprintf(s->out, " (%s: %s)", text_equal(state, "running") ? "now" : "last step",
+                words_doing(kind, field(plan, "step")));
+    }
     fputc('\n', s->out);
     put_line(s->out, "reason:", field(plan, "reason"));
-    if (from[0] != '\0' || to[0] != '\0')
-        fprintf(s->out, "%-10s %s -> %s, epoch %s\n", "master:", from[0] != '\0' ? from : "none",
-                to[0] != '\0' ? to : "none", field(plan, "epoch"));
-    put_line(s->out, "verdict:", field(plan, "verdict"));
-    put_line(s->out, "begun by:", flag_at(plan, "by_operator") ? "an operator" : "the managers");
-    put_line(s->out, "loss:", flag_at(plan, "accept_loss") ? "accepted by the operator" : "not accepted");
-    put_line(s->out, "fence:", field(plan, "fence"));
-    put_line(s->out, "revoked:", field_names(plan, "revoked"));
-    if (json_object_get(plan, "ackers") != NULL) put_line(s->out, "ackers:", field_names(plan, "ackers"));
-    else put_line(s->out, "acker:", field(plan, "acker"));
-    put_line(s->out, "holder:", field(plan, "holder"));
-    const char *target = field(plan, "target"), *last_seen = field(plan, "last_seen");
-    put_line(s->out, "target:", SHOWN(target, target));
-    if (last_seen[0] != '\0')
-        fprintf(s->out, "%-10s %s was at %s, and %s opened at %s: transactions in between may be lost\n", "last seen:",
-                from, SHOWN(last_seen, target), to, SHOWN(target, last_seen));
+    put_line(s->out, replaces_master(plan) ? "master:" : "server:", servers_of(plan, servers));
+    put_line(s->out, "epoch:", field(plan, "epoch"));
+    put_line(s->out, "cause:", words_cause(field(plan, "verdict")));
+    put_line(s->out, "begun by:", actor_of(plan));
+    render_loss(s, plan);
+    put_line(s->out, "fence:", words_fence(field(plan, "fence")));
+    if (json_array_size(field_array(plan, "revoked")) > 0) {
+        put_safe_line(s->out, "           semi-sync IO thread stopped on ", field_names(plan, "revoked"));
+    }
+    if (json_object_get(plan, "ackers") != NULL) put_line(s->out, "semi-sync:", field_names(plan, "ackers"));
+    else put_line(s->out, "semi-sync:", field(plan, "acker"));
+    if (field(plan, "holder")[0] != '\0') put_safe_line(s->out, "catch-up:  from ", field(plan, "holder"));
+    const char *target = field(plan, "target");
+    put_line(s->out, "position:", SHOWN(target, target));
     render_steps(s, plan);
     render_found(s, plan);
 }

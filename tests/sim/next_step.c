@@ -1,0 +1,16 @@
+/* The next step for a quarantined server: see the header. */
+#include "tests/sim/next_step.h"
+
+#include <string.h>
+
+#include "manager/ops/problems/private.h"
+
+bool next_step_is_told(const struct report_cluster *c, uint8_t server)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text detail = TEXT_ON(buffer);
+    struct problem p;
+    problem_clear(&p, c->cluster->servers[server].name);
+    (void)problem_of_quarantine(c, server, &p, &detail);
+    return p.next[0] != '\0' || strstr(p.doing, "makes it a replica") != NULL;
+}
