@@ -101,7 +101,7 @@ static const char *judge_unlogged(const struct judged *j)
 
 static const char *judge_open(const struct judged *j)
 {
-    return j->f->read_only ? "it is read-only: is it the master? Open it, or correct the declared roles" : NULL;
+    return j->f->read_only ? "it is read-only: is it the master? Make it writable, or correct the declared roles" : NULL;
 }
 
 static const char *judge_no_source(const struct judged *j)
