@@ -101,7 +101,8 @@ static const char *judge_unlogged(const struct judged *j)
 
 static const char *judge_open(const struct judged *j)
 {
-    return j->f->read_only ? "it is read-only: is it the master? Make it writable, or correct the declared roles" : NULL;
+    if (!j->f->read_only) return NULL;
+    return "it is read-only: is it the master? Make it writable, or correct the declared roles";
 }
 
 static const char *judge_no_source(const struct judged *j)
