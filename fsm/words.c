@@ -71,6 +71,7 @@ struct meaning {
 
 static const struct meaning causes[] = {
     {"operator", ""},
+    {"ok", ""},
     {"not-enrolled", ""},
     {"new-server", ""},
     {"policy-discard", ""},
@@ -95,7 +96,7 @@ static const struct meaning causes[] = {
     {"acker-lost", "it does not answer"},
     {"acker-ready", "the replica has caught up"},
     {"acker-stopped", "it was stopped by hand"},
-    {"acker-surplus", "another replica acknowledges commits now"},
+    {"acker-surplus", "it is no longer needed for semi-sync"},
     {"acker-unlisted", "it has semi-sync on, and should not"},
     {"ackers-lost", "too few semi-sync replicas are left"},
     {"ackers-ready", "more semi-sync replicas are ready"},

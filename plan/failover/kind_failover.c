@@ -81,7 +81,7 @@ static bool replace_master(struct work *w)
     if (!choose_is_provable(w, to, may_close_master(w), &t)) {
         MARK(failover_no_proof);
         struct text why = say_premise(w);
-        text_addf(&why, "a failover could lose writes: %s", missing);
+        text_addf(&why, "writes could be lost: %s", missing);
         return false;
     }
     uint8_t acker = choose_acker(w, to, 0);

@@ -385,7 +385,7 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
     } else {
         MARK(unprovable_acker_restarted);
         work_names(t, w->cluster, r->ackers);
-        text_addf(t, " was restarted since it acknowledged for epoch %llu, so it may have lost acknowledged writes: "
+        text_addf(t, " was restarted since it acknowledged for epoch %llu, so it may lack writes: "
                      "bring back %s (last resort: regent failover %s --accept-loss)",
                   (unsigned long long)r->epoch, master, w->cluster->name);
     }

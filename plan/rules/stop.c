@@ -86,7 +86,7 @@ bool stop_is_gone(const struct work *w)
 
 void stop_add_advice(const struct fsm_cluster *cluster, struct text *t)
 {
-    text_addf(t, "%s may still run, and by fence.suffice its stopped semi-sync replicas are not enough; neither a "
+    text_addf(t, "%s may still run, and by fence.suffice stopping semi-sync is not enough; neither a "
                  "lease nor a device can stop it: stop its host, then regent failover %s --accept-loss",
               cluster->servers[cluster->master].name, cluster->name);
 }

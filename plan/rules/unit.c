@@ -43,6 +43,6 @@ bool unit_is_too_late(const struct fsm_cluster *cluster, const struct view *view
 void unit_add_unfenced(const struct fsm_cluster *cluster, uint8_t master, struct text *t)
 {
     const char *name = cluster->servers[master].name;
-    text_addf(t, "the unit of %s is not confirmed, and SIGTERM makes MySQL answer OK without a semi-sync replica: "
+    text_addf(t, "the unit of %s is not confirmed, and SIGTERM makes MySQL answer OK unacknowledged: "
                  "bring back %s (last resort: regent failover %s --accept-loss)", name, name, cluster->name);
 }

@@ -160,7 +160,7 @@ def lose_both_with_rows_in_the_relay_log(stage, *options):
         new.start(*options)
         new.wait_ready()
         assert new.value("COUNT(*) FROM shop.writes") == 0
-    stage.group.wait_cluster(lambda c: "a failover could lose writes" in str(c["failover"]),
+    stage.group.wait_cluster(lambda c: "writes could be lost" in str(c["failover"]),
                              "status says why Regent waits")
     return old, new
 

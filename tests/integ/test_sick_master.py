@@ -91,7 +91,7 @@ def test_stalled_master_without_a_fence_waits_for_the_operator(three):
     three.group.wait_ok("db1")
     three.write(20)
     with stalled(old):
-        said = explained(three, "a failover could lose writes")
+        said = explained(three, "writes could be lost")
         assert "regent failover shop --accept-loss" in said["next"] and not said["plan"]
         assert three.group.regent("failover", "shop", "--yes", check=False)[0] != 0
         assert "cannot be made read-only" in "".join(three.group.regent("switchover", "shop", "--yes", check=False)[1:])

@@ -219,7 +219,7 @@ static const struct state_row state_rows[] = {
     ROW(only_this_manager_cut_off, OK, ""),
     ROW(no_reign_but_async, OK, ""),
     ROW(close_runs, OK, ""),
-    ROW(failover_runs, FAILING_OVER, "db2 is replacing db1 as master. Regent is at step promote (plan 117)"),
+    ROW(failover_runs, FAILING_OVER, "db2 is replacing db1 as master. Regent is promoting the new master (plan 117)"),
     ROW(not_enrolled, NO_MASTER, "not registered yet"),
     ROW(enrolment_failed, NO_MASTER, "(enrol 117) failed: db2 is not a replica of db1"),
     ROW(enrolment_failed_before_it_worked, NO_MASTER, "there is no failover"),

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "cmd/regent/render/render.h"
+#include "fsm/words.h"
 
 enum { TREE_MAX = 64 }; /* Servers of one tree; a cluster has at most FSM_SERVERS_MAX. */
 
@@ -270,7 +271,8 @@ static void render_cluster_head(const struct style *s, json_t *cluster)
     render_verification_line(s, json_object_get(cluster, "verification"));
     json_t *plan = json_object_get(cluster, "plan");
     if (json_is_object(plan))
-        fprintf(s->out, "  plan %s: %s, step %s\n", field(plan, "token"), field(plan, "kind"), field(plan, "step"));
+        fprintf(s->out, "  plan %s: %s, %s\n", field(plan, "token"), field(plan, "kind"),
+                words_doing(field(plan, "kind"), field(plan, "step")));
 }
 
 static void render_servers(const struct style *s, json_t *cluster)

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "fsm/kind.h"
+#include "fsm/words.h"
 #include "manager/ops/problems/private.h"
 #include "plan/broken.h"
 #include "plan/channels.h"
@@ -196,7 +197,8 @@ static void find_move(const struct report_cluster *c, const struct fsm_plan *pla
     enum problem_code code = plan->kind == PLAN_FAILOVER ? PROBLEM_FAILOVER : PROBLEM_SWITCHOVER;
     if (plan->from == plan->to) problem_is(p, code, "The master %s is being made writable again.", to);
     else problem_is(p, code, "%s is replacing %s as master.", to, from);
-    problem_doing(p, "Regent is at step %s (plan %" PRIu64 ").", fsm_step_name(plan->step), plan->token);
+    problem_doing(p, "Regent is %s (plan %" PRIu64 ").",
+                  words_doing(fsm_plan_kind_name(plan->kind), fsm_step_name(plan->step)), plan->token);
     if (c->input == NULL || (c->input->wall.us - plan->started.us) / 1000 < SLOW_MS) return;
     problem_refer(p, "It takes longer than usual. Change no server, and read what it waits for.", cluster);
 }
