@@ -317,14 +317,6 @@ enum answer_kind answer_account(const struct answer_world *w, const struct clien
 
 /* ---- changes ---- */
 
-static enum answer_kind answer_dry(struct client_answer *a, enum fsm_code code, const char *dry)
-{
-    json_t *json = json_pack("{s:b, s:s, s:o}", "dry_run", 1, "result", fsm_code_name(code), "steps",
-                             report_lines(dry));
-    attach(a, json);
-    return say(a, answer_code_of(code), "%s", code == FSM_OK ? "" : fsm_code_text(code));
-}
-
 static enum fsm_code judge_move(const struct plan_input *input, const struct client_request *r, uint8_t to,
                                 struct fsm_command *command, struct text *dry)
 {
@@ -353,12 +345,12 @@ enum answer_kind answer_failover(const struct answer_world *w, const struct clie
         return ANSWER_NOW;
     if (code == FSM_OK && !r->dry_run) return ANSWER_PROPOSE;
     if (r->dry_run) {
-        answer_dry(a, code, buffer);
-        if (r->op != CLIENT_ADOPT) answer_add_preview(&input, r, command, a);
-    } else {
-        buffer[strcspn(buffer, "\n")] = '\0';
-        answer_refuse(a, code, buffer);
+        json_t *steps = report_lines(buffer);
+        attach(a, json_pack("{s:b, s:s, s:o}", "dry_run", 1, "result", fsm_code_name(code), "steps", steps));
     }
+    buffer[strcspn(buffer, "\n")] = '\0'; /* The first line of a refusal has its cause. */
+    if (code != FSM_OK) answer_refuse(a, code, buffer);
+    if (r->dry_run && r->op != CLIENT_ADOPT) answer_add_preview(&input, r, command, a);
     /* A script adopts before the next probe has shown its promotion. */
     bool is_early = r->op == CLIENT_ADOPT && code == FSM_UNSAFE && !adopt_is_seen(cluster, input.view);
     if (code == FSM_BUSY || is_early) answer_offer_retry(w, r, a);

@@ -250,6 +250,7 @@ static void unsafe_failover_is_refused(void **state)
     ask(a, CLIENT_FAILOVER, "shop");
     assert_int_equal(a->answer.code, CLIENT_REFUSED);
     assert_string_equal(text_at(a->json, "result"), "unsafe");
+    assert_non_null(strstr(a->answer.text, "db2"));
 }
 
 static void busy_cluster_refuses_a_failover(void **state)
