@@ -31,7 +31,7 @@ struct agent {
     struct mono heard_at, down_at, ended_at, sampled_at, reject_at;
     int64_t sampled_lag_ms;
     struct host_question question;
-    struct mono asked_at, awaited_at;
+    struct mono asked_at, awaited_at, positions_until;
     struct host_view view;
     struct list *list; /* NULL: it has not reported yet. */
     struct agent *next;
@@ -125,10 +125,24 @@ const struct host_view *agents_at(struct agents *agents, unsigned i)
     return NULL;
 }
 
-void agents_want_positions(struct agents *agents)
+static struct agent *agent_with(struct agents *agents, const struct host_view *host)
 {
-    if (!mono_before(clock_mono(), agents->positions_until)) agents->has_news = true;
-    agents->positions_until = mono_add_ms(clock_mono(), POSITIONS_MS);
+    struct agent *agent = list_of(agents, host->report.cluster)->first;
+    while (agent != NULL && &agent->view != host) agent = agent->next;
+    return agent;
+}
+
+void agents_want_positions(struct agents *agents, const struct host_view *host)
+{
+    struct agent *one = host != NULL ? agent_with(agents, host) : NULL;
+    struct mono until = mono_add_ms(clock_mono(), POSITIONS_MS);
+    if (one != NULL) {
+        one->positions_until = until;
+        one->is_due = one->list->is_due = true;
+    } else {
+        if (!mono_before(clock_mono(), agents->positions_until)) agents->has_news = true;
+        agents->positions_until = until;
+    }
     agents->ports->clock.wake_at(agents->ports->ctx, clock_mono());
 }
 
@@ -141,8 +155,7 @@ static bool awaits_answer(const struct agent *agent)
 const struct host_answer *agents_ask(struct agents *agents, const struct host_view *host,
                                      const struct host_question *question, int64_t since_ms)
 {
-    struct agent *agent = list_of(agents, host->report.cluster)->first;
-    while (agent != NULL && &agent->view != host) agent = agent->next;
+    struct agent *agent = agent_with(agents, host);
     if (agent == NULL) return NULL;
     struct host_question *last = &agent->question;
     struct mono now = clock_mono();
@@ -328,7 +341,8 @@ static void make_order(struct agent *agent, struct host_order *order)
     if (agent->view.report.has_vip) order->writes = judge_writes(&input, server);
     const struct view_facts *facts = &evidence_self(input.view, server)->facts;
     bool has_failed = facts->channels_n > 0 && facts->channels[0].sql_errno != 0;
-    order->wants_positions = has_failed || mono_before(clock_mono(), a->positions_until);
+    bool is_asked = mono_before(clock_mono(), a->positions_until) || mono_before(clock_mono(), agent->positions_until);
+    order->wants_positions = has_failed || is_asked;
     if (!order->needs_account) return;
     /* Without it the job fails, and says why. */
     if (!a->ports->servers.replication_account(a->ports->ctx, input.cluster, &user, &password)) return;

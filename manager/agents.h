@@ -31,8 +31,8 @@ void agents_poke(struct agents *agents, uint8_t cluster);
 void agents_hosts(struct agents *agents, uint8_t cluster, const struct host_view **hosts);
 /* The agents one by one, also those of no declared server: NULL behind the last. Borrowed until the next round. */
 const struct host_view *agents_at(struct agents *agents, unsigned i);
-/* Lets all agents read their servers' positions for some seconds. */
-void agents_want_positions(struct agents *agents);
+/* Lets that agent, or with NULL each, read its server's positions for some seconds. */
+void agents_want_positions(struct agents *agents, const struct host_view *host);
 /* The answer of that agent to a question that was put in the last 'since_ms'; borrowed until the next round. NULL: it
  * is being asked, so call again. The question's id is not read. */
 const struct host_answer *agents_ask(struct agents *agents, const struct host_view *host,

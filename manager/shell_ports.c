@@ -162,10 +162,10 @@ static const struct host_answer *ask_agent(void *ctx, const struct host_view *ho
     return agents_ask(s->agents, host, question, since_ms);
 }
 
-static void want_positions(void *ctx)
+static void want_positions(void *ctx, const struct host_view *host)
 {
     struct shell *s = ctx;
-    agents_want_positions(s->agents);
+    agents_want_positions(s->agents, host);
 }
 
 static bool await_writers(void *ctx, uint8_t cluster, bool may_repeat)

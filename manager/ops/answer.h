@@ -36,7 +36,7 @@ struct answer_world {
     const struct host_view *(*agent_at)(void *ctx, unsigned i);
     const struct host_answer *(*ask_agent)(void *ctx, const struct host_view *host,
                                            const struct host_question *question, int64_t since_ms);
-    void (*want_positions)(void *ctx);
+    void (*want_positions)(void *ctx, const struct host_view *host);
     /* As writers_await() of manager/writers.h. May be NULL. */
     bool (*await_writers)(void *ctx, uint8_t cluster, bool may_repeat);
     gate_fn *gate; /* May be NULL. */

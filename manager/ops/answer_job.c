@@ -26,7 +26,7 @@ enum answer_kind answer_agent_list(const struct answer_world *w, const struct cl
 {
     json_t *list = json_array();
     const struct host_view *host;
-    if (r->follow) w->want_positions(w->ctx);
+    if (r->follow) w->want_positions(w->ctx, NULL);
     for (unsigned c = 0; c < FSM_CLUSTERS_MAX; c++) {
         const struct fsm_cluster *cluster = &w->state->clusters[c];
         if (!cluster->used || (r->cluster[0] != '\0' && !text_equal(r->cluster, cluster->name))) continue;

@@ -85,6 +85,9 @@ static void add_positions(struct sheet *s, const struct view_facts *f, const str
     if (host == NULL || !host->is_connected) return;
     const struct host_positions *p = &host->report.gauges.positions;
     add_log_position(s, "binlog", "Binary log", p->log, p->log_pos);
+    /* The agent reads it only while it is asked for. */
+    bool is_awaited = p->log[0] == '\0' && host->report.is_running && f->binlog_on;
+    if (is_awaited) add(s, "binlog", "Binary log", json_null(), "its agent is reading it: look again in a second");
 }
 
 static void add_replication(struct sheet *s, const struct view_channel *ch)
@@ -184,5 +187,8 @@ enum answer_kind answer_server_show(const struct answer_world *w, const struct c
     if (!w->plan_input(w->ctx, fsm_cluster_index(w->state, cluster), &input, &next) || input.view == NULL) {
         return say(a, CLIENT_FAILED, "%s has not probed %s yet; ask again in a second", w->node->name, r->server);
     }
-    return answer_give(w, a, report_server(cluster, fsm_server_find(cluster, r->server), &input));
+    uint8_t server = fsm_server_find(cluster, r->server);
+    const struct host_view *host = input.hosts[server];
+    if (host != NULL && host->is_connected) w->want_positions(w->ctx, host);
+    return answer_give(w, a, report_server(cluster, server, &input));
 }

@@ -2,6 +2,7 @@
 import glob
 import json
 import os
+import re
 import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor, wait
@@ -76,6 +77,8 @@ def test_killed_servers_come_back(scene):
         stage.wait_whole(master, backup, 60)
     assert (replica.value("@@max_connections"), replica.is_writable()) == (77, False)
     wait_role(stage, master, "master")
+    wait_for("the agent tells binary log and disk", 20, lambda: re.search(
+        r"Binary log +\S+\.\d{6}:\d+\n.*Free space +\d", regent(stage, "server", "show", "shop", "db1"), re.S))
 
     stage.agents[master.name].mysqld.kill()
     stage.wait_whole(backup, master, 90)
