@@ -128,7 +128,7 @@ $(B)/gen/version: $(if $(filter $(VERSION),$(file <$(B)/gen/version)),,new_versi
 $(patsubst %.c,$(B)/obj/%.o,$(shell grep -l REGENT_VERSION $(SRCS) $(call sources,agent cmd))): $(B)/gen/version
 
 # For the dashboard, which shows it: each page behind a form feed and its path.
-$(B)/gen/manual.txt: $(sort $(wildcard docs/*.md $(patsubst %,docs/%/*.md,start operate reference)))
+$(B)/gen/manual.txt: $(sort $(wildcard docs/*.md docs/*/*.md))
 	@mkdir -p $(@D)
 	$(call short,GEN)for page in $(^:docs/%=%); do printf '\f%s\n' $$page; cat docs/$$page; done >$@
 
