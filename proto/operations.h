@@ -232,17 +232,17 @@ COMMAND(PLAIN, "member transfer", "[NAME]", "hand the leadership over, to NAME o
 COMMAND(SHOW(render_cluster_list), "cluster list", "", "list the clusters, one a line", "With --json as status.",
         .op = CLIENT_STATUS)
 
-COMMAND(RUN(run_cluster_check), "cluster check", "FILE|ADDRESS", "list what hinders a failover, and what to do",
+COMMAND(RUN(run_cluster_check), "cluster check", "FILE|ADDRESS", "list what blocks a failover, and what to do",
         "Needs no manager and changes nothing. FILE is a cluster file. ADDRESS (HOST:PORT) is any server of a "
         "cluster: the others are found from it. A point that needs you comes with its statement, or the line for the "
-        "option file. Exit code 5 when a point hinders a failover. Where the credentials are not on this host, the "
+        "option file. Exit code 5 when a point blocks a failover. Where the credentials are not on this host, the "
         "file alone is checked.",
         .takes = {P_CREDENTIALS, P_UNTESTED, P_WRITE},
         .example = "10.0.0.11:3306 --credentials admin.cnf --write shop.yaml")
 
 CHANGE(CLUSTER_SET, 9, 0, answer_declare, say_declared)
 COMMAND(RUN(run_cluster_add), "cluster add", "FILE", "declare a new cluster by its cluster file",
-        "Does what `cluster check` does first, if this host can read the servers. While a point hinders a failover, "
+        "Does what `cluster check` does first, if this host can read the servers. While a point blocks a failover, "
         "nothing is declared (exit code 5). With --anyway, or without a terminal, it is, and a server that is not "
         "ready is managed once it is; nothing is written to it before.",
         .op = CLIENT_CLUSTER_SET, .role = USER_ADMIN, .needs = {P_CLUSTER_FILE}, .takes = {P_UNTESTED, P_UNCHECKED},

@@ -81,7 +81,7 @@ static void note_settings(struct job *job)
     for (unsigned i = 0; i < r->settings_n; i++) {
         const struct release_setting *s = &r->settings[i];
         if (s->kept == NULL) note(job, "done", json_sprintf("%s is %s again", s->name, s->was));
-        else note(job, "not_done", json_sprintf("%s is not set back to %s: %s", s->name, s->was, s->kept));
+        else note(job, "not_done", json_sprintf("%s is not set back to %s, on purpose: %s", s->name, s->was, s->kept));
     }
     if (r->endless == NULL) return;
     note(job, "not_done", json_string("its commits would wait for ever for a lost semi-sync replica"));
