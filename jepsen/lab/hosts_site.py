@@ -16,7 +16,7 @@ from jepsen.stage.scene import Failure, Scene, tail
 SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "host")
 SWITCHES = "/var/lib/switches"
 # Units of the base that no host needs. With mariadb.socket a killed server looks silent
-# (docs/internals/rare-failures.md).
+# (docs/operate/rare-failures.md).
 MASKED = ("mariadb.socket", "mariadb.service", "ssh.service", "e2scrub_reap.service", "timers.target", "getty.target")
 
 

@@ -335,7 +335,7 @@ static void describe_acknowledges(const struct subject *t, struct check_finding 
 {
     if (t->problem == NULL) return;
     /* Its start is enough. A second one right after that can deadlock MariaDB's master
-     * (docs/internals/rare-failures.md). */
+     * (docs/operate/rare-failures.md). */
     if (t->f->replica_enabled && t->ch != NULL && t->ch->io == VIEW_IO_NO) {
         put(f->is, "ON, but not in force until its IO thread is started");
         return;

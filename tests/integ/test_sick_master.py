@@ -37,7 +37,7 @@ def explained(stage, words):
 
 
 def is_replaced_while_stalled(stage):
-    """False when the stall has caught the probes too, which is another fault (docs/internals/rare-failures.md)."""
+    """False when the stall has caught the probes too, which is another fault (docs/operate/rare-failures.md)."""
     stage.write(20)
     stage.group.wait_cluster(lambda c: c["verdict"] == "ok", "the master is well")
     with stalled(stage.cluster.master):

@@ -249,7 +249,7 @@ bool check_is_cut_off(const struct world *world, sim_node node)
 
 /* A manager outside the core stays leader, and the managers of the core that it is cut off from cannot replace it:
  * managers that hear it vote for no other. It may commit nothing, when the managers that hear it cannot write
- * (docs/internals/rare-failures.md). */
+ * (docs/operate/rare-failures.md). */
 static bool is_held_outside(const struct world *w)
 {
     for (unsigned i = 0; i < w->managers_n; i++) {

@@ -4,7 +4,7 @@
  * docs/internals/design.md, not by the code of plan/; Regent's own reports come from the functions that answer
  * `regent status`.
  * Each expectation must be met when its condition has held for a while in the healed core. Problems that this version
- * leaves to an operator (docs/internals/rare-failures.md) are no violation as long as they are reported. */
+ * leaves to an operator (docs/operate/rare-failures.md) are no violation as long as they are reported. */
 #include <string.h>
 
 #include "fsm/fencing.h"
@@ -380,7 +380,7 @@ static bool is_sole_proof(const struct check_site *cs, const struct fsm_cluster 
 
 /* True when it has, or will have executed, everything that the running ackers hold: it can be promoted, or others can
  * fetch it there. Transactions in a relay log whose applier has stopped are not available: an operator has to repair it
- * (docs/internals/rare-failures.md). */
+ * (docs/operate/rare-failures.md). */
 static bool has_target(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
 {
     if (!is_up(cs, server) || c->servers[server].state != SERVER_MEMBER || is_errant(cs, c, server)) return false;
@@ -407,7 +407,7 @@ static bool could_go_on_from(const struct check_site *cs, const struct fsm_clust
 
 /* Read-only in the incarnation in which it was opened: an operator closed it, and will open it again ("closed"). An
  * incarnation is the second of the start: a server whose clock was set back by as long as it had run, and that was
- * restarted then, looks the same (docs/internals/rare-failures.md). Not after a plan that failed: that one may have
+ * restarted then, looks the same (docs/operate/rare-failures.md). Not after a plan that failed: that one may have
  * closed it. */
 static bool looks_closed_by_hand(const struct check_site *cs, const struct fsm_cluster *c)
 {
@@ -429,7 +429,7 @@ static bool may_be_open_outside(const struct check_site *cs, const struct fsm_cl
 
 /* The leader is outside, and a manager of the core cannot send it its observations, while a majority, others outside
  * among them, follows it: Raft keeps it, and it may lack the views that a verdict needs
- * (docs/internals/rare-failures.md). */
+ * (docs/operate/rare-failures.md). */
 static bool is_led_half_deaf(const struct check_site *cs)
 {
     const struct manager *leader = world_leader(cs->site->world);
@@ -558,7 +558,7 @@ static const char *find_astray(const struct check_site *cs, const struct fsm_clu
     const struct mysqld *m = cs->site->servers[server];
     bool is_receiving = false;
     if (server == c->master) return NULL; /* L1 */
-    /* A server whose waiting clients have taken all connections cannot be closed (docs/internals/rare-failures.md). */
+    /* A server whose waiting clients have taken all connections cannot be closed (docs/operate/rare-failures.md). */
     if (mysqld_is_open(m)) return mysqld_is_full(m) ? NULL : "is writable, and not the master";
     if (c->servers[server].state != SERVER_MEMBER) return NULL;
     bool is_set = mysqld_source(m, &is_receiving) == mysqld_node(cs->site->servers[c->master]);
