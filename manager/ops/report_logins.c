@@ -73,8 +73,8 @@ static void advise_passwords(const struct report_cluster *c, json_t *lines)
     struct text text = TEXT_ON(buffer);
     if (!name_by_password(c, (struct view_password){.is_native = true}, &text)) return;
     text_add(&text, ": accounts of Regent use mysql_native_password, which MySQL 8.4 locks out by default, and 9 "
-                    "always. Change them before an upgrade (docs/reference/accounts.md, \"Accounts that will not "
-                    "last\")");
+                    "always. Change them before an upgrade "
+                    "(docs/reference/accounts.md#accounts-that-will-not-last)");
     MUST(json_array_append_new(lines, report_string(buffer)) == 0);
 }
 

@@ -639,7 +639,7 @@ def test_cluster_files(manager, tmp_path):
         assert done.returncode == OK and done.stdout == "done as asked\n"
         request = m.requests[-1]
         assert request.get(10, 0) == create and fields(request[12])[1] == b"shop"
-    path.write_text(CLUSTER.replace("flavour", "flavor"))
+    path.write_text(CLUSTER.replace("flavour", "flavuor"))
     done = regent("--connect", m.address, "cluster", "add", str(path))
     assert done.returncode == FAILED and "shop.yaml:2" in done.stderr
     assert len(m.requests) == 2, "a bad file is not sent"

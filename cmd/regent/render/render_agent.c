@@ -1,5 +1,6 @@
 /* Agents, their jobs and their backups, for people: render.h. */
 #include "cmd/regent/render/render.h"
+#include "fsm/words.h"
 
 static long long number(json_t *object, const char *key)
 {
@@ -35,7 +36,7 @@ void describe_job(json_t *job, struct text *t)
         return;
     }
     if (text_equal(kind, "donate")) text_addf(t, " to %s", field(job, "peer"));
-    if (!text_equal(step, "run")) text_addf(t, ": %s", step);
+    if (!text_equal(step, "run")) text_addf(t, ": %s", words_job_step(step));
     if (text_equal(step, "copy")) text_addf(t, " from %s%s", field(job, "peer"), field(job, "backup"));
     add_progress(job, t);
 }

@@ -32,7 +32,7 @@ static void find_errant(const struct report_cluster *c, uint8_t server, struct p
 {
     const struct fsm_server *s = &c->cluster->servers[server];
     if (s->state == SERVER_QUARANTINED) {
-        problem_is(p, PROBLEM_QUARANTINED, "%s is quarantined: %s.", s->name, PHRASE_SHOWN(s->reason));
+        problem_is(p, PROBLEM_QUARANTINED, "%s is quarantined (%s).", s->name, PHRASE_SHOWN(s->reason));
     } else {
         problem_is(p, PROBLEM_QUARANTINED, "%s has errant transactions, which its master never had.", s->name);
     }
@@ -110,7 +110,7 @@ static void find_old_master(const struct report_cluster *c, uint8_t server, stru
 static void find_other(const struct report_cluster *c, uint8_t server, struct problem *p)
 {
     const struct fsm_server *s = &c->cluster->servers[server];
-    problem_is(p, PROBLEM_QUARANTINED, "%s is quarantined: %s.", s->name, PHRASE_SHOWN(s->reason));
+    problem_is(p, PROBLEM_QUARANTINED, "%s is quarantined (%s).", s->name, PHRASE_SHOWN(s->reason));
     problem_doing(p, KEPT_OUT);
     if (s->identity[0] == '\0') { /* It was refused, so nothing is known against its data. */
         problem_next(p, "Correct that, then register it again.");
