@@ -250,7 +250,7 @@ def test_incident_is_told_live_through_a_change_of_the_leader(scene):
     old.process.wait()
     old.start()
     stage.wait_whole(new, old, 60)
-    page.getByRole("link", name="Failover from db1 to db2").click()
+    page.getByRole("link", name="failover to db2").click()  # The mark of the charts.
     page.see("db1 is back in service", ".story")
     page.see(re.compile("Left to do.*Nothing"), ".story")
     look(page, "incident")
