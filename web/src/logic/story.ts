@@ -276,7 +276,7 @@ function briefCause(incident: Incident, move: Move | undefined): string {
     if (move !== undefined && FAULTS.has(move.verdict)) return `${move.from} ${FAULTS.get(move.verdict)}`;
     if (trouble !== undefined) return `${probed(trouble)} ${FAULTS.get(troubleOf(trouble)!)}`;
     if (move !== undefined && silenceMs(move.begin) > 0) return `${move.from} did not answer`;
-    return byOperator(first) || says(first, "job_ordered") ? "on request" : plainText(first);
+    return byOperator(first) || says(first, "job_ordered") ? "on request" : first.text;
 }
 
 /** For how long no master took writes. */

@@ -74,7 +74,8 @@ function Charts({ cluster, histories, minutes }: { cluster: Cluster; histories: 
             .map((h) => ({
                 name: shortName(h.server, cluster.servers),
                 colour: cluster.servers.findIndex((s) => s.name === h.server),
-                values: h[key].slice(skipped),
+                // The count of the current minute is not complete, and would look like a drop.
+                values: (key === "commits" ? h[key].with(-1, null) : h[key]).slice(skipped),
             }))
             .filter((s) => s.values.some((value) => value !== null));
         if (series.length > 0) return <Chart key={key} measure={measure} series={series} marks={marks} {...time} />;

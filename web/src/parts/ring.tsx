@@ -5,7 +5,7 @@ import type { Channel, Channels } from "../data/types";
 import { duration, linkTo } from "../logic/format";
 import { Circle, NODE_RADIUS, type Ring, ringsOf } from "../logic/rings";
 import { toneOf } from "../logic/words";
-import { Note, Panel, State, Table } from "./basics";
+import { Panel, State, Table } from "./basics";
 import { StepButton } from "./problems";
 
 const TONES = ["good", "warn", "bad", "busy", "plain"];
@@ -96,6 +96,30 @@ function ChannelTable({ channels }: { channels: Channel[] }) {
     return <Table columns={["Channel", "State", "Servers", "Lag"]} rows={rows} />;
 }
 
+/** By the state of a cluster that has a problem. One that is still in its ring has interrupted it. */
+const STEPS = new Map([
+    ["in", "channel heal"],
+    ["lost", "channel return"],
+]);
+
+function Trouble({ name, state, problem }: Channels["clusters"][number]) {
+    const command = STEPS.get(state);
+    return (
+        <div class={`note problem ${command ? "bad" : toneOf(state)}`}>
+            <div>
+                <p>
+                    <strong>{name}:</strong> {problem}
+                </p>
+            </div>
+            {command && (
+                <div class="buttons">
+                    <StepButton request={{ command, cluster: name, server: null }} />
+                </div>
+            )}
+        </div>
+    );
+}
+
 /** All rings, or that of one cluster. */
 export function Rings({ only }: { only?: string }) {
     const { data } = useQuery<Channels>(urlOf("channel list"), 2000);
@@ -108,16 +132,7 @@ export function Rings({ only }: { only?: string }) {
                         {data.clusters
                             .filter((c) => c.problem !== "" && ring.clusters.includes(c.name))
                             .map((c) => (
-                                <Note key={c.name} tone={toneOf(c.state)}>
-                                    <strong>{c.name}:</strong> {c.problem}
-                                    {c.state === "lost" && (
-                                        <div class="buttons">
-                                            <StepButton
-                                                request={{ command: "channel return", cluster: c.name, server: null }}
-                                            />
-                                        </div>
-                                    )}
-                                </Note>
+                                <Trouble key={c.name} {...c} />
                             ))}
                         <div class="beside">
                             <Drawing ring={ring} clusters={data.clusters} />

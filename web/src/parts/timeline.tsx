@@ -7,7 +7,7 @@ import { headlineOf, plainText } from "../logic/story";
 
 function Entry({ event, before, startMs }: { event: LogEvent; before?: LogEvent; startMs: number }) {
     const headline = headlineOf(event, before);
-    const text = plainText(event);
+    const text = headline === "" ? event.text : plainText(event);
     return (
         <li class={toneOfEvent(event)}>
             <time dateTime={event.time} title={event.time}>
