@@ -102,6 +102,7 @@ function Charts({ cluster, histories, minutes }: { cluster: Cluster; histories: 
 
 /** Of all servers, or of one. */
 export function HistoryPanel({ cluster, only }: { cluster: Cluster; only?: string }) {
+    const { outage } = useLive();
     const [chosen, choose] = useState<number>();
     const histories = useHistories(cluster.name, only === undefined ? cluster.servers.map((s) => s.name) : [only]);
     const minutes = chosen ?? minutesOf(histories);
@@ -117,7 +118,7 @@ export function HistoryPanel({ cluster, only }: { cluster: Cluster; only?: strin
     return (
         <Panel title="History" aside={choice}>
             {histories.length === 0 ? (
-                <p class="faint">Reading…</p>
+                <p class="faint">{outage || "Reading…"}</p>
             ) : (
                 <Charts cluster={cluster} histories={histories} minutes={minutes} />
             )}

@@ -35,7 +35,7 @@ function expectedOutage(forecast: Forecast): string {
 
 export function outlookOf(cluster: Cluster, outage: string): Outlook {
     const { failover, plan } = cluster;
-    if (outage !== "") return { tone: "plain", headline: "Not known whether a failover is possible", text: outage };
+    if (outage !== "") return { tone: "plain", headline: "This may be out of date", text: outage };
     if (cluster.flavour === "ndb") {
         return { tone: "plain", headline: "NDB has no master", text: "Regent moves its channels between SQL nodes." };
     }
