@@ -195,6 +195,7 @@ struct verb_outcome {
     bool busy;      /* APPLY, FAILED: not in time, but its applier runs, so it may still reach the target. */
     bool stuck;     /* REVOKE, DONE: its applier has stopped, so the rest of what it received stays in its relay log. */
     bool stale;     /* FAILED because the server holds a greater token: this leader is the stale one (S3). */
+    bool broken;    /* FOLLOW, APPLY, FAILED: an error has stopped its applier. Kept during the next attempt. */
     bool was_needed; /* ACKNOWLEDGE, DONE: the commits were not answered without it. */
     bool boots_open; /* ENROL, DONE: its option files lack read_only. */
     uint64_t until, incarnation; /* ROUTE, DONE: as in struct fsm_route and struct view_ndb. */

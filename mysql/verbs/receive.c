@@ -52,6 +52,7 @@ static enum verb_next fail_not_applied(struct script *s)
     for (unsigned c = 0; c < script_channels(s->facts); c++) {
         const struct view_channel *channel = &s->facts->channels[c];
         if (channel->applier || script_contains(s, s->facts->executed, channel->received)) continue;
+        s->run->outcome.broken = channel->sql_errno != 0;
         if (s->dialect->keeps_relay_log) {
             return script_fail(s, "its SQL thread has stopped before it executed all that was received: repair the "
                                   "cause (error %u: %s)", channel->sql_errno, channel->error);

@@ -58,6 +58,15 @@ static void add_hopeless(const struct work *w, fsm_set hopeless, struct text *t)
     }
 }
 
+/* On MySQL each attempt starts the applier again, so a probe may find a broken one running. */
+static bool is_broken(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct verb_outcome *o = work_outcome(w, server, VERB_FOLLOW);
+    if (o != NULL && o->broken) return true;
+    return f->channels_n > 0 && !f->channels[0].applier && f->channels[0].sql_errno != 0;
+}
+
 /* Replicas that stay members and follow later (plan/repair/kind_follow.c). */
 static void add_later(const struct work *w, fsm_set later, struct text *t)
 {
@@ -68,11 +77,10 @@ static void add_later(const struct work *w, fsm_set later, struct text *t)
                       work_name(w, w->plan->to));
             continue;
         }
-        const struct view_facts *f = facts_of(w, i);
-        if (f->channels_n > 0 && !f->channels[0].applier && f->channels[0].sql_errno != 0) {
+        if (is_broken(w, i)) {
             /* The verb's advice is for a relay log that may be the last copy. Only status knows whether it is. */
-            text_addf(t, "%s does not follow %s yet: its SQL thread has stopped with error %u; see regent status\n",
-                      work_name(w, i), work_name(w, w->plan->to), f->channels[0].sql_errno);
+            text_addf(t, "%s does not follow %s yet: its SQL thread has stopped with an error; see regent status\n",
+                      work_name(w, i), work_name(w, w->plan->to));
             continue;
         }
         text_addf(t, "%s does not follow %s yet, and is repointed as soon as it can: %s\n", work_name(w, i),

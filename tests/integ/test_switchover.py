@@ -315,15 +315,16 @@ def test_delayed_replica_below_the_backup_follows_again(stage):
     assert stage.finish_under(db2) == []
 
 
-@pytest.mark.mariadb_in_full
+@pytest.mark.only_in_full
 def test_a_broken_replica_gets_its_advice_from_status(stage):
-    """Only MariaDB discards a relay log at a start, so only its verb advises against one."""
     db1, _, db3 = set_up(stage)
     db1.sql("CREATE TABLE shop.rare (id INT PRIMARY KEY)")
     wait_for("db3 has the table", 20, lambda: db3.sql("SHOW TABLES FROM shop LIKE 'rare'"))
-    db3.sql("SET sql_log_bin = 0", "DROP TABLE shop.rare")
+    drop = ["SET sql_log_bin = 0", "DROP TABLE shop.rare"]
+    db3.sql(*(["SET GLOBAL super_read_only = 0"] if "MariaDB" not in db3.value("VERSION()") else []), *drop)
     db1.sql("INSERT INTO shop.rare VALUES (1)")
     stage.group.wait_cluster(lambda c: "1146" in str(c["servers"][2]["reason"]), "status shows the error")
     said = "".join(switch(stage)[1:])
-    assert "db3 does not follow db2 yet: its SQL thread has stopped with error 1146; see regent status" in said
+    assert "db3 does not follow db2 yet: its SQL thread has stopped with an error; see regent status" in said
     assert "relay log" not in said
+    stage.group.wait_cluster(lambda c: "1146" in c["servers"][2]["reason"], "status still shows the first error")
