@@ -32,7 +32,9 @@
     COMMAND(RUN(function), words, __VA_ARGS__) COMMAND(RUN(function), old, __VA_ARGS__, .new_words = words)
 
 /* Texts of options that mean the same to several commands. */
-#define CA_DIR_TEXT "the directory of the CA; by default /etc/regent/pki"
+#define CA_DIR_TEXT                                                                                                   \
+    "the directory of the CA; by default /etc/regent/pki, where deploy puts it on the first manager. "                \
+    "regent init puts it in regent-group/pki"
 #define WRITERS_TEXT "switch over although clients that read_only does not stop could write to the old master"
 #define HOLDS_TEXT "continue despite open temporary tables, or clients of a master that read_only does not stop"
 #define DATABASES_TEXT "continue although a new host has databases: they are moved aside, and kept"

@@ -109,8 +109,11 @@ static int open_all(struct pki *p, bool to_change, struct err *e)
     int rv;
 
     path_in(p->dir, "ca", ".crt", path);
-    if (!is_there(path))
-        return err_set(e, -ENOENT, "there is no CA in %s: `regent pki init --dir %s` makes one", p->dir, p->dir);
+    if (!is_there(path)) {
+        return err_set(e, -ENOENT, "there is no CA in %s: name its directory with --dir. `regent deploy` puts it in "
+                       "/etc/regent/pki on the first manager, `regent init` in regent-group/pki where it was run. "
+                       "Only a new group needs `regent pki init`", p->dir);
+    }
     p->ca = read_cert(path, e);
     if (p->ca == NULL) return -EINVAL;
     if (to_change) {
@@ -335,8 +338,8 @@ int pki_issue(struct pki *p, const struct pki_subject *s, struct pki_entry *issu
 
     if (old != NULL)
         return err_set(e, -EEXIST,
-                       "%s %s has a certificate (serial %s): `regent pki renew %s` replaces it, or revoke it first",
-                       tls_role_name(old->role), old->name, old->serial, old->name);
+                       "%s %s has a certificate (serial %s): `regent pki renew %s --dir %s` replaces it",
+                       tls_role_name(old->role), old->name, old->serial, old->name, p->dir);
     for (unsigned i = 0; s->id != 0 && i < p->list.n; i++) {
         old = &p->list.base[i];
         if (old->id == s->id && old->state == PKI_CURRENT)

@@ -33,7 +33,7 @@ def test_a_group_in_a_few_commands(ca):
     assert entries["db1"]["state"] == "ends soon"
     _, table = ca.regent("show")
     assert "Regent CA prod" in table and "NAME" in table and "SERIAL" in table
-    assert "db1 ends within 30 days: regent pki renew db1" in table
+    assert f"db1 ends within 30 days: regent pki renew db1 --dir {ca.dir}\n" in table
     assert "m1 ends" not in table
     for name in os.listdir(ca.dir):
         mode = stat.S_IMODE(os.stat(os.path.join(ca.dir, name)).st_mode)
@@ -45,7 +45,8 @@ def test_renew_and_revoke(ca):
     ca.issue("manager", "m1", "--host", "m1.example.org")
     first = shown(ca)["certificates"][0]["serial"]
     code, out = ca.regent("renew", "m1")
-    assert code == 0 and f"regent pki revoke {first}" in out
+    assert code == 0 and f"(serial {first})" in out and "revoke" not in out.replace(ca.dir, "")
+    assert "over the old ones on the host of m1" in out and "No restart is needed" in out
     old, new = shown(ca)["certificates"]
     assert (old["state"], new["state"], new["id"], new["hosts"]) == ("replaced", "current", 1, "m1.example.org")
     assert ca.regent("revoke", first)[0] == 0
@@ -61,7 +62,7 @@ def test_renew_and_revoke(ca):
 
 @pytest.mark.parametrize("arguments, code, text", [
     (["init"], 5, "never overwritten"),
-    (["issue", "manager", "m1"], 5, "regent pki renew m1"),
+    (["issue", "manager", "m1"], 5, "regent pki renew m1 --dir /"),
     (["issue", "manager", "m9", "--id", "1"], 5, "would vote twice"),
     (["issue", "king", "x"], 2, "manager, agent or operator"),
     (["issue", "agent", "no/name"], 2, "is no name"),
@@ -88,3 +89,4 @@ def test_a_directory_without_a_ca(scene, ca):
     for arguments in (["show"], ["issue", "agent", "x"], ["renew", "x"], ["revoke", "x"]):
         code, out = ca.regent(*arguments, check=False)
         assert code == 1 and "regent pki init" in out, out
+        assert "--dir" in out and "/etc/regent/pki on the first manager" in out and "regent-group/pki" in out

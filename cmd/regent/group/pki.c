@@ -33,8 +33,10 @@ enum client_code run_pki_init(const struct cli *cli)
     if (rv != 0) return exit_code_of(rv, &e);
     if (cli->json) return show_pki(dir, true);
     printf("Created the Regent CA %s: %s/ca.crt, its key ca.key, and crl.pem, which revokes nothing yet.\nAnyone with "
-           "ca.key can act as a manager: keep it secret, best on no host of the group.\nNext: regent pki issue manager "
-           "NAME --host HOST, for each manager; regent pki issue operator operator\n", name, dir);
+           "ca.key can act as a manager: keep it secret, best on no host of the group.\nNext, issue a certificate "
+           "to each manager, and one to yourself:\n"
+           "    regent pki issue manager NAME --host HOST --dir %s\n"
+           "    regent pki issue operator operator --dir %s\n", name, dir, dir, dir);
     return CLIENT_OK;
 }
 
@@ -120,6 +122,15 @@ enum client_code run_pki_issue(const struct cli *cli)
     return exit_code_of(rv, &e);
 }
 
+static void tell_how_to_install(const struct pki_entry *entry)
+{
+    printf("Next: copy these two files over the old ones on the host of %s, keeping owner and mode.\n", entry->name);
+    if (entry->role == TLS_MANAGER)
+        puts("No restart is needed: after some seconds `regent manager list` shows the new date.");
+    else if (entry->role == TLS_AGENT)
+        puts("No restart is needed.");
+}
+
 enum client_code run_pki_renew(const struct cli *cli)
 {
     struct pki_entry entry, old = {0};
@@ -134,9 +145,9 @@ enum client_code run_pki_renew(const struct cli *cli)
     if (rv != 0) return exit_code_of(rv, &e);
     tell_issued(cli, &entry, "renewed");
     tell_cut(&entry, end_s(cli, PKI_DAYS) - 1);
-    if (!cli->json && old.not_after_s > now_s())
-        printf("Replace the old files by both; the running program notices it. The old certificate is valid until its "
-               "end. If\nits key may be known to others: regent pki revoke %s\n", old.serial);
+    if (cli->json) return CLIENT_OK;
+    tell_how_to_install(&entry);
+    if (old.not_after_s > now_s()) printf("The old certificate (serial %s) is valid until it expires.\n", old.serial);
     return CLIENT_OK;
 }
 

@@ -92,7 +92,7 @@ void render_pki(const struct style *s, json_t *pki)
     table_print(s, t, 0);
 }
 
-static void warn(const struct pki *p, int64_t now_s)
+static void warn(const struct pki *p, const char *dir, int64_t now_s)
 {
     struct pki_about about;
     const struct pki_entry *entries;
@@ -104,9 +104,9 @@ static void warn(const struct pki *p, int64_t now_s)
         int64_t days = days_left(entries[i].not_after_s, now_s);
 
         if (entries[i].state != PKI_CURRENT || days >= PKI_WARN_DAYS) continue;
-        fprintf(stderr, "regent: the certificate of %s %s%s: regent pki renew %s\n", entries[i].name,
+        fprintf(stderr, "regent: the certificate of %s %s%s: regent pki renew %s --dir %s\n", entries[i].name,
                 days < 0 ? "has expired" : "ends within 30 days", days < 0 ? ", so it is refused" : "",
-                entries[i].name);
+                entries[i].name, dir);
     }
     if (days_left(about.not_after_s, now_s) < CA_WARN_DAYS)
         fprintf(stderr, "regent: the CA ends in %" PRId64 " days, and so does all that it issues: create a new one "
@@ -133,7 +133,7 @@ enum client_code show_pki(const char *dir, bool is_json)
         render_pki(&s, json);
     }
     json_decref(json);
-    warn(p, now_s);
+    warn(p, dir, now_s);
     pki_close(p);
     return CLIENT_OK;
 }
