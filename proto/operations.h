@@ -373,8 +373,11 @@ COMMAND(SHOW(render_server), "server show", "CLUSTER SERVER", "show positions, t
 CHANGE(SERVER_TRUST, 20, OP_SERVER | OP_NEEDS_MASTER | OP_NEEDS_READING, answer_trust, say_trusted)
 COMMAND(PLAIN, "server trust", "CLUSTER SERVER", "end the quarantine of a server, or a doubt",
         "You vouch that it has every row of its master and keeps all that comes: it may acknowledge again, and be "
-        "promoted. Rebuild it first. Refused (exit code 5) while a problem is visible.",
-        .op = CLIENT_SERVER_TRUST, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER}, .example = "shop db3")
+        "promoted. It repairs nothing: use it after you have undone its errant transactions or found its data equal "
+        "(docs/operate/replicas.md). If you are not sure, rebuild it instead. Refused (exit code 5) while a problem is "
+        "visible.",
+        .op = CLIENT_SERVER_TRUST, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER}, .takes = {P_YES},
+        .example = "shop db3", .texts = {{P_YES, "has no effect: this command does not ask"}})
 
 TRIAL(SERVER_REJOIN, 25, OP_SERVER | OP_NEEDS_MASTER, answer_rejoin, say_rejoin, describe_rejoin)
 TRIAL(SERVER_REBUILD, 26, OP_SERVER | OP_NEEDS_MASTER, answer_rejoin, say_rebuild, describe_rebuild_by_hand)

@@ -344,7 +344,7 @@ static const char *find_refusal(const struct work *w, uint8_t server, bool rebui
 static const char *find_unready(const struct work *w, uint8_t server)
 {
     if (!fsm_server_is_replaced(&w->cluster->servers[server])) {
-        return "it is not quarantined as a former master: use --rebuild, or regent server trust";
+        return "it is not quarantined as a former master: regent status shows its next step";
     }
     return returning_is_back(w, server) ? NULL : "it must run, be read-only, and be the server that was registered";
 }

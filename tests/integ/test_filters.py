@@ -83,7 +83,7 @@ def test_a_filter_that_is_set_later(scene):
     code, _, said = lab.group.regent("server", "trust", "shop", "db2", check=False)
     assert (code, "leaves data out" in said) == (5, True), said
     lab.db2.sql("STOP SLAVE", "SET GLOBAL replicate_ignore_db=''", "START SLAVE")
-    lab.group.regent("server", "trust", "shop", "db2", seconds=40)  # At once: it is judged by a new reading.
+    lab.group.regent("server", "trust", "shop", "db2", "--yes", seconds=40)  # At once: a new reading judges it.
     lab.group.wait_ok("db1")
 
 
