@@ -93,7 +93,8 @@ static int drop_tail(const struct task *task, struct err *e)
     }
     if (!was_cut) return tree_remove(dir, e);
     if (fetch_own(task, &problem) != 0) log_warn("agent.fetch_failed", "text=\"%s\"", problem.text);
-    task_say(task, "it has dropped the commits that no semi-sync replica has; its binary log as it was is in %s", dir);
+    task_say(task, "it has rolled back unfinished commits, for which no client got OK; its old binary log is in %s",
+             dir);
     return site_sql(site, restore, e);
 }
 

@@ -103,8 +103,8 @@ def test_an_old_master_that_is_the_same_is_the_backup_again(scene, grants):
     found = server_of(stage.wait_whole(stage.cluster.backup, old, 60), old)
     if grants:
         assert found["doubt"] is None
-        assert events(stage, "doubt.cleared") == ["db1 was compared with the master: no difference in 3 rows of 2 "
-                                                  "tables"]
+        assert events(stage, "doubt.cleared") == ["db1 was compared with the master: no difference in the data that "
+                                                  "was in doubt (3 rows of 2 tables)"]
         return
     assert found["doubt"]["state"] == "not_compared" and "GRANT SELECT ON *.*" in found["reason"]
     assert "NOTE      db1: not compared after an undo" in regent(stage, "status")
