@@ -1,7 +1,8 @@
 /* Identifiers in an operator's words: see the header. PURE. */
 #include "fsm/words.h"
 
-#include "fsm/state.h"
+#include <string.h>
+
 #include "lib/base/text.h"
 
 static const struct step_words {
@@ -297,4 +298,29 @@ const char *words_job_step(const char *step)
 const char *words_role(const char *role)
 {
     return find(roles, ARRAY_LEN(roles), role);
+}
+
+/* NULL: 'text' does not begin so. */
+static const char *after(const char *prefix, const char *text)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
+}
+
+static void add_certificate(struct text *t, const char *name)
+{
+    int len = (int)strcspn(name, " ");
+    const char *login = after(" login:", name + len);
+    if (login != NULL) text_addf(t, "%s (certificate %.*s)", login, len, name);
+    else text_addf(t, "certificate %s", name);
+}
+
+const char *words_by(const char *by, char buffer[WORDS_BY_SIZE])
+{
+    struct text t = text_on(buffer, WORDS_BY_SIZE);
+    const char *user = after("api:", by), *certificate = after("certificate:", by), *login = after("login:", by);
+    if (user != NULL) text_addf(&t, "%s (API)", user);
+    else if (certificate != NULL) add_certificate(&t, certificate);
+    else if (login != NULL) text_add(&t, text_equal(login, "?") ? "an operator" : login);
+    else text_add(&t, by);
+    return buffer;
 }

@@ -110,7 +110,7 @@ def test_events_name_who_has_asked(scene: Scene, login: str, monkeypatch: pytest
     assert {(event["text"], event["by"]) for event in group.events() if event["by"]} == {
         ("by the API", "api:admin"), ("over TLS", f"certificate:operator login:{login}"),
         ("at the socket", "login:" + ("anna?api?bert" if os.getuid() == 0 else login))}
-    assert "by the API  (by api:admin)\n" in group.regent("events")[1]
+    assert "by the API  [by admin (API)]\n" in group.regent("events")[1]
     assert api.ask(group.managers[0], "/v1/limits/set", {"events": 2048}, "admin")[0] == 200
     assert [event["by"] for event in group.events() if event["kind"].startswith("limit")] == ["api:admin"]
 

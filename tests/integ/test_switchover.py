@@ -112,7 +112,8 @@ def test_there_and_back(stage):
     assert not kinds & {"server.quarantined", "reign.degraded", "reign.unproven"}
     told = [event for event in stage.group.events() if event["fields"].get("plan") == "switchover"]
     assert told and all("login:" in event["by"] for event in told)
-    assert told[0]["by"] in stage.group.regent("plan", "list")[1]
+    login = told[0]["by"].removeprefix("certificate:operator login:")
+    assert f"{login} (certificate operator)" in stage.group.regent("plan", "list")[1]
     assert_as_announced(stage, "failover")
     stage.wait_whole(db2, db1)
     stage.write(10)

@@ -118,6 +118,18 @@ static void all_events_of_a_plan_name_its_operator(void **arg)
     expect(last_event(), "by", "api:bob");
 }
 
+static void an_operator_is_shown_by_name(void **arg)
+{
+    char by[WORDS_BY_SIZE];
+    (void)arg;
+    assert_string_equal(words_by("api:jane", by), "jane (API)");
+    assert_string_equal(words_by("certificate:operator login:root", by), "root (certificate operator)");
+    assert_string_equal(words_by("certificate:operator", by), "certificate operator");
+    assert_string_equal(words_by("login:root", by), "root");
+    assert_string_equal(words_by("login:?", by), "an operator");
+    assert_string_equal(words_by("newer:jane", by), "newer:jane");
+}
+
 static void a_job_keeps_its_operator_and_its_name_through_a_retry(void **arg)
 {
     (void)arg;
@@ -185,6 +197,7 @@ int main(void)
         cmocka_unit_test(each_step_verb_and_fence_has_words),
         cmocka_unit_test_setup(a_failover_is_told_by_what_was_done, set_up),
         cmocka_unit_test_setup(all_events_of_a_plan_name_its_operator, set_up),
+        cmocka_unit_test(an_operator_is_shown_by_name),
         cmocka_unit_test_setup(a_job_keeps_its_operator_and_its_name_through_a_retry, set_up),
         cmocka_unit_test_setup(no_loss_is_promised_only_with_its_record, set_up),
         cmocka_unit_test_setup(a_plan_names_the_server_that_it_changes, set_up),

@@ -43,18 +43,19 @@ void render_event(const struct style *s, json_t *event, bool is_verbose)
     fprintf(s->out, "%s%s%s  ", cluster, cluster[0] != '\0' ? "  " : "", field(event, "kind"));
     put_safe(s->out, field(event, "text"));
     if (field(event, "by")[0] != '\0') {
-        fputs("  (by ", s->out);
-        put_safe(s->out, field(event, "by"));
-        fputc(')', s->out);
+        char by[WORDS_BY_SIZE];
+        fputs("  [by ", s->out);
+        put_safe(s->out, words_by(field(event, "by"), by));
+        fputc(']', s->out);
     }
     fputc('\n', s->out);
     if (is_verbose || needs_evidence(event)) put_indented(s->out, field(event, "evidence"));
 }
 
-static const char *actor_of(json_t *plan)
+static const char *actor_of(json_t *plan, char buffer[WORDS_BY_SIZE])
 {
     if (json_object_get(plan, "by_operator") == NULL) return "-"; /* The list of an older manager. */
-    if (field(plan, "by")[0] != '\0') return field(plan, "by");
+    if (field(plan, "by")[0] != '\0') return words_by(field(plan, "by"), buffer);
     return flag_at(plan, "by_operator") ? "an operator" : "Regent";
 }
 
@@ -86,7 +87,7 @@ void render_plans(const struct style *s, json_t *plans)
 {
     static const char *const columns[] = {">PLAN",   "CLUSTER",  "KIND", "STATE",  "SERVER",
                                           "STARTED", ">TOOK ms", "BY",   "DETAIL", NULL};
-    char servers[SERVERS_SIZE];
+    char servers[SERVERS_SIZE], by[WORDS_BY_SIZE];
     json_t *list = field_array(plans, "plans"), *p;
     size_t i;
     struct libscols_table *t = table_new(s, columns);
@@ -97,7 +98,7 @@ void render_plans(const struct style *s, json_t *plans)
             t, NULL,
             (const char *const[]){field(p, "token"), field(p, "cluster"), field(p, "kind"), state,
                                   servers_of(p, servers), short_time(field(p, "started")), field(p, "took_ms"),
-                                  actor_of(p), detail_of(p), NULL});
+                                  actor_of(p, by), detail_of(p), NULL});
         colour_cell(s, line, 3, state);
     }
     table_print(s, t, 0);
@@ -154,7 +155,7 @@ static void render_loss(const struct style *s, json_t *plan)
 void render_plan(const struct style *s, json_t *plan)
 {
     const char *state = field(plan, "state"), *kind = field(plan, "kind");
-    char servers[SERVERS_SIZE];
+    char servers[SERVERS_SIZE], by[WORDS_BY_SIZE];
     fprintf(s->out, "plan %s: %s of cluster %s, %s%s%s", field(plan, "token"), kind, field(plan, "cluster"),
             colour_of(s, state), state, colour_end(s));
     if (field(plan, "took_ms")[0] != '\0') fprintf(s->out, " after %s ms", field(plan, "took_ms"));
@@ -167,7 +168,7 @@ void render_plan(const struct style *s, json_t *plan)
     put_line(s->out, replaces_master(plan) ? "master:" : "server:", servers_of(plan, servers));
     put_line(s->out, "epoch:", field(plan, "epoch"));
     put_line(s->out, "cause:", words_cause(field(plan, "verdict")));
-    put_line(s->out, "begun by:", actor_of(plan));
+    put_line(s->out, "begun by:", actor_of(plan, by));
     render_loss(s, plan);
     put_line(s->out, "fence:", words_fence(field(plan, "fence")));
     if (json_array_size(field_array(plan, "revoked")) > 0) {

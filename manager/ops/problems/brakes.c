@@ -1,5 +1,6 @@
 /* Problems of a cluster whose automatic failover is off (fsm/brake.h): private.h. */
 #include "fsm/brake.h"
+#include "fsm/words.h"
 #include "lib/clock.h"
 #include "manager/ops/maintenance.h"
 #include "manager/ops/problems/private.h"
@@ -28,10 +29,10 @@ static bool is_by_recovery(const struct fsm_event *pause)
 static const char *describe_pause(const struct fsm_event *pause, char buffer[FSM_TEXT_SIZE])
 {
     enum { DAY_LENGTH = 10 };
-    char time[32];
+    char time[32], by[WORDS_BY_SIZE];
     struct text t = text_on(buffer, FSM_TEXT_SIZE);
     if (pause == NULL) return "paused by an operator";
-    const char *who = pause->by[0] != '\0' ? pause->by : "an operator";
+    const char *who = pause->by[0] != '\0' ? words_by(pause->by, by) : "an operator";
     clock_print(pause->time, time);
     text_addf(&t, "paused by %s at %.*s %.5s UTC", is_by_recovery(pause) ? "the recovery of the managers" : who,
               DAY_LENGTH, time, time + DAY_LENGTH + 1);
