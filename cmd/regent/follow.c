@@ -61,12 +61,18 @@ static void show_plan(struct screen *s, json_t *plan)
     }
 }
 
+/* A new server gets its data by the job that rebuilds an old one. */
+static const char *job_name(const struct procedure *p, json_t *job)
+{
+    return p->end == END_OF_ADDITION ? "setup" : field(job, "kind");
+}
+
 static void show_job(struct screen *s, json_t *job)
 {
     char line[sizeof s->job];
     struct text t = TEXT_ON(line);
     text_addf(&t, "%s: ", field(job, "server"));
-    describe_job(job, &t);
+    describe_job(job, job_name(s->p, job), &t);
     char phase[sizeof s->job_phase];
     TEXT_FORMAT(phase, "%s %s %s %s", field(job, "kind"), field(job, "state"), field(job, "step"), field(job, "peer"));
     bool is_progress = text_equal(phase, s->job_phase) && text_equal(field(job, "state"), "running");
@@ -169,7 +175,7 @@ static void show_failure(const struct procedure *p)
         fprintf(stderr, "plan %s %s (last step: %s): ", field(plan, "token"), field(plan, "state"),
                 words_doing(field(plan, "kind"), field(plan, "step")));
     } else if (job != NULL) {
-        fprintf(stderr, "the %s of %s %s: ", field(job, "kind"), field(job, "server"),
+        fprintf(stderr, "the %s of %s %s: ", job_name(p, job), field(job, "server"),
                 text_equal(field(job, "state"), "failed") ? "has failed" : "was cancelled");
     }
     put_safe_line(stderr, "", p->text);

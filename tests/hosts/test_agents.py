@@ -145,7 +145,7 @@ def test_host_with_nothing_but_the_packages_is_added(lab):
     host.power_on()
     lab.start_agent(host)
     wait_for("its agent reports", 30, lambda: "db5" in regent(lab, "agent", "list"), 0.2)
-    assert "rebuild done" in regent(lab, "server", "add", "shop", "db5", server.address)
+    assert "setup done" in regent(lab, "server", "add", "shop", "db5", server.address)
     assert lab.cluster.follows(server, lab.cluster.server(wait_whole(lab)["master"].name))
     host.power_off()
     host.power_on()

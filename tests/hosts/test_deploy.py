@@ -210,7 +210,7 @@ class TestMariadb:
         hosts.boot("db4")
         command = host_add(hosts, word).splitlines()[-1]
         assert all(hosts.shell(name, "grep -c ' db5 # regent$' /etc/hosts") == "1" for name in hosts.addresses)
-        assert "rebuild done" in hosts.shell("ops", command)
+        assert "setup done" in hosts.shell("ops", command)
         wait_verified(hosts)
         assert hosts.sql("db5", "SELECT @@innodb_buffer_pool_size >> 20, @@server_id") == "128\t1001"
         wait_for("db5 has its own account", 60, lambda: "replication-db5" in hosts.sql("db5", "SHOW SLAVE STATUS"), 1)
@@ -245,7 +245,7 @@ class TestMysql:
         assert "denied" in hosts.shell("db1", "runuser -u nobody -- mysql -u root -e 'DO 1' 2>&1 || true")
         application = Application(hosts, "db1", ["db1", "db2"])
         command = host_add(hosts, "db3=" + hosts.addresses["db3"]).splitlines()[-1]
-        assert "rebuild done" in hosts.shell("ops", command)
+        assert "setup done" in hosts.shell("ops", command)
         wait_verified(hosts)
         application.write(50)
         assert application.finish("db1") == []

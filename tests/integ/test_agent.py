@@ -241,7 +241,7 @@ def test_bare_host_is_added(scene, way):
     stage.agents.wait_connected()
     assert "not declared" in regent(stage, "agent", "list")
     said = regent(stage, *words)
-    assert "rebuild done" in said and "old data" not in said
+    assert "setup done" in said and "old data" not in said
     assert "setup of db9 is done: it replicates" in events(stage, "job.finished")
     assert new.value("@@server_id") == 1001
     assert new.value("@@slave_parallel_workers") == 8

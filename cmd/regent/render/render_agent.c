@@ -25,10 +25,10 @@ static void add_progress(json_t *job, struct text *t)
     else if (left_s > 0) text_addf(t, ", %lld s left", left_s);
 }
 
-void describe_job(json_t *job, struct text *t)
+void describe_job(json_t *job, const char *name, struct text *t)
 {
     const char *state = field(job, "state"), *step = field(job, "step"), *kind = field(job, "kind");
-    text_add(t, kind);
+    text_add(t, name);
     if (!text_equal(state, "running")) {
         text_addf(t, " %s", text_equal(state, "finished") ? "done" : text_equal(state, "failed") ? state : "cancelled");
         if (flag_at(job, "retries")) text_add(t, " (it is tried again)");
@@ -48,7 +48,7 @@ void render_job_line(const struct style *s, json_t *server, const char *name)
     struct text t = TEXT_ON(line);
     bool is_healthy = text_equal(field(server, "health"), "ok");
     if (text_equal(field(job, "state"), "running") || (text_equal(field(job, "state"), "failed") && !is_healthy)) {
-        describe_job(job, &t);
+        describe_job(job, field(job, "kind"), &t);
         fprintf(s->out, "  %s: job ", name);
         put_safe_line(s->out, "", line);
     }
