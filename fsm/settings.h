@@ -30,8 +30,8 @@ SETTING(bool, allow_unfenced, 0, 2, "", "allow_unfenced", config_type_bool, "fal
         "still answer clients. Not with `lossless`.")
 /* fsm/filters.h */
 SETTING(char[FSM_FILTERS_SIZE], filters, 92, 3, "", "filters", type_filters, "",
-        "Replication filters that all servers are [meant to have](servers.md#filters-that-are-intended). Needs "
-        "[group version](../operate/upgrade.md#the-group-version) 3.")
+        "Replication filters that all servers are [meant to have](servers.md#filters-that-are-intended): one line "
+        "of at most 158 characters. Needs [group version](../operate/upgrade.md#the-group-version) 3.")
 /* For fsm_failover_budget_ms(). */
 SETTING(uint32_t, failover_budget_ms, 93, 3, "", "failover_budget", DURATION(FSM_BUDGET_MIN_MS, FSM_BUDGET_MAX_MS), "",
         "A longer expected outage raises an alarm and throttles batch jobs. If unset, 10s. Needs group version 3.")

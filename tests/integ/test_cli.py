@@ -240,6 +240,8 @@ def test_help_names_every_command_and_exit_code():
         assert word in done.stdout
     for command in ("failover", "plan abort", "cluster add"):
         assert "usage: regent " + command in regent(*command.split(), "--help").stdout
+    assert "[CLUSTER] NAME --reason TEXT [OPTIONS]" in regent("help", "maintenance", "on").stdout
+    assert "[CLUSTER] NAME [OPTIONS]" in regent("help", "maintenance", "off").stdout
     manual = regent("--man").stdout
     assert manual.splitlines()[1].startswith(".TH REGENT 1")
     assert manual.count("\n.TP\n") > 20

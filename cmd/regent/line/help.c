@@ -75,6 +75,7 @@ static void print_command_help(const struct command *command)
     char line[1024];
     struct text t = TEXT_ON(line);
     add_synopsis(&t, command);
+    add_required_options(&t, command);
     printf("usage: regent %s%s\n\n", line, takes_options(command) ? " [OPTIONS]" : "");
     t = TEXT_ON(line);
     add_description(&t, command);

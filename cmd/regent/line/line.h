@@ -36,6 +36,8 @@ void add_description(struct text *t, const struct command *command);
 void add_synopsis(struct text *t, const struct command *command);
 void add_example(struct text *t, const struct command *command);
 void add_option(struct text *t, enum param option);
+/* Appends those that it cannot run without: " --reason TEXT". */
+void add_required_options(struct text *t, const struct command *command);
 
 /* ---- guess.c ---- */
 

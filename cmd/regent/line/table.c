@@ -83,3 +83,12 @@ void add_option(struct text *t, enum param option)
     text_addf(t, "--%s", params[option].name);
     if (params[option].value != NULL) text_addf(t, " %s", params[option].value);
 }
+
+void add_required_options(struct text *t, const struct command *command)
+{
+    for (enum param o = 0; o < PARAMS_N; o++) {
+        if (!takes_option(command, o) || !command_needs(command, o)) continue;
+        text_add(t, " ");
+        add_option(t, o);
+    }
+}
