@@ -1,5 +1,5 @@
 /* plan_step() by scripts: tests/golden/plan_*.txt. Lines that begin with "> " drive a small world (plan_world.h), the
- * others are the transcript that must come out: verdicts, proposals, verbs. GOLDEN_UPDATE=1 writes them anew. */
+ * others are the transcript that must come out: verdicts, proposals, verbs. GOLDEN=write writes them anew. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -217,7 +217,8 @@ static void play_golden(const char *path)
     assert_int_equal(w->refused_n, 0);
     assert_string_equal(w->broken, "");
     world_free(w);
-    if (getenv("GOLDEN_UPDATE") != NULL) {
+    const char *mode = getenv("GOLDEN");
+    if (mode != NULL && text_equal(mode, "write")) {
         FILE *f = fopen(path, "w");
         assert_non_null(f);
         fputs(out, f);
