@@ -217,8 +217,8 @@ static void stop_at_gap(struct choosing *c)
     const struct fsm_cluster *from = cluster_at(c, c->cluster);
     if (ndb_is_echo(c->link)) {
         text_addf(&c->problem, "another cluster has read %s of %s, whose log therefore has its own epochs twice, and "
-                               "no other SQL node can send: start one that was not read, or replace %s "
-                               "(docs/operate/ndb.md)",
+                               "no other SQL node can send: start one that was not read. Only if there is none, "
+                               "replace %s (docs/operate/ndb.md)",
                   from->servers[c->source].name, from->name, c->w->cluster->name);
         return;
     }
@@ -231,10 +231,10 @@ static void stop_at_gap(struct choosing *c)
     }
     text_addf(&c->problem, "no SQL node of %s that answers has logged what came after epoch ", from->name);
     ndb_add_epoch(&c->problem, c->choice->link.route.has);
-    text_addf(&c->problem, ": each was down for a time, %s the shortest. Start one that ran then, or replace %s "
-                           "(docs/operate/ndb.md). If nothing was written there or passed on in that time, or that may "
-                           "be "
-                           "lost, run on %s: SET GLOBAL sql_replica_skip_counter = 1; START REPLICA",
+    text_addf(&c->problem, ": each was down for a time, %s the shortest. Start one that ran then. Only if there is "
+                           "none, replace %s (docs/operate/ndb.md). If nothing was written there or passed on in that "
+                           "time, or that may be lost, run on %s: "
+                           "SET GLOBAL sql_replica_skip_counter = 1; START REPLICA",
               from->servers[c->source].name, c->w->cluster->name, work_name(c->w, c->sink));
 }
 
@@ -294,9 +294,9 @@ static bool settles(struct choosing *c)
     bool is_stuck = c->link != NULL && c->link->sql_errno != 0 && c->link->sql_errno != VIEW_LOST_EVENTS;
     if (lost != NULL && is_stuck && !lost->ring.may_drop) {
         text_addf(&c->problem, "its SQL thread has stopped with error %u (%s), and its relay log may have the last "
-                               "copy of updates of %s: remove the cause and START REPLICA SQL_THREAD on %s, or give "
-                               "them up with regent channel heal %s --accept-loss", c->link->sql_errno, c->link->error,
-                  lost->name, work_name(c->w, c->sink), lost->name);
+                               "copy of updates of %s: remove the cause and START REPLICA SQL_THREAD on %s. Only if "
+                               "they may be lost: regent channel heal %s --accept-loss",
+                  c->link->sql_errno, c->link->error, lost->name, work_name(c->w, c->sink), lost->name);
     } else if (ndb_newest(c->w, c->w->in->cluster, 0) != NULL && !is_misled(c)) {
         c->choice->verdict = NDB_SOURCE_LOST;
     }
@@ -324,7 +324,7 @@ static bool awaits_sink(struct choosing *c)
     if (ndb_is_gone(c->w, c->sink) || evidence_ok(c->w->cluster, o)) return false;
     if (!evidence_fails(c->w->cluster, o) || ndb_newest(c->w, c->w->in->cluster, 0) == NULL) return true;
     text_addf(&c->problem, "its sink %s does not answer, but the data nodes still serve it, so it may still apply: "
-                           "bring it back or stop it", work_name(c->w, c->sink));
+                           "bring it back. If you cannot, stop its mysqld", work_name(c->w, c->sink));
     return true;
 }
 

@@ -102,7 +102,8 @@ static enum fsm_code check_servers(const struct work *w, struct text *t)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (w->cluster->servers[i].state != SERVER_MEMBER || ndb_facts(w, w->in->cluster, i) != NULL) continue;
         if (ndb_is_gone(w, i)) continue;
-        return REFUSE(t, FSM_UNSAFE, "%s does not answer, and may still apply: start it or stop it", work_name(w, i));
+        return REFUSE(t, FSM_UNSAFE, "%s does not answer, and may still apply: bring it back. If you cannot, stop its "
+                                     "mysqld", work_name(w, i));
     }
     enum { CHECKPOINTS_MAX = 16 }; /* That a crash can take back. */
     uint64_t now = ndb_epoch(w, w->in->cluster);
@@ -118,8 +119,8 @@ enum fsm_code ndb_operator_return(const struct work *w, enum fsm_policy policy, 
     enum fsm_code code = check_servers(w, t);
     if (code != FSM_OK) return code;
     if (policy == POLICY_DISCARD) {
-        return REFUSE(t, FSM_INVALID, "Regent undoes no rows in NDB: use --policy merge, or seed %s as a new cluster "
-                                      "(docs/operate/ndb.md)", name);
+        return REFUSE(t, FSM_INVALID, "Regent undoes no rows in NDB: see what a merge would do, with regent channel "
+                                      "return %s --policy merge --dry-run", name);
     }
     bool has_unsent = ndb_logged(w, w->in->cluster) > find_sent(w), has_gap = has_restarted(w);
     if (policy == POLICY_HOLD && (has_unsent || has_gap)) text_addf(t, "%s is held out of its ring.\n", name);
@@ -129,8 +130,8 @@ enum fsm_code ndb_operator_return(const struct work *w, enum fsm_policy policy, 
                      "nodes have, its last rows were never logged. These rows stay different\n", name);
     }
     if (policy == POLICY_HOLD && (has_unsent || has_gap)) {
-        return REFUSE(t, FSM_UNSAFE, "To take it back as it is: regent channel return %s --policy merge. For equal "
-                                     "data, seed it as a new cluster (docs/operate/ndb.md).\n", name);
+        return REFUSE(t, FSM_UNSAFE, "First decide whether rows may differ. If so: regent channel return %s --policy "
+                                     "merge. If not: docs/operate/ndb.md#replace-a-cluster\n", name);
     }
     text_addf(t, "%s fetches what it has missed\nits readers return to it\n", name);
     (void)TEXT_COPY(ring_move(w, ABSENCE_CATCHING_UP, command)->evidence, t->base);

@@ -236,8 +236,8 @@ static void check_history(struct checking *c, const struct fsm_cluster *from, co
                c->w->cluster->name, from->name, fork->domain);
     } else if (position_intersect(from->flavour, has, source->binlog) && has[0] == '\0') {
         REPORT(c, RING_DOUBT, "history", "%s shares no transaction with %s, and would execute its whole binary log, "
-               "accounts included: make one a copy of the other (docs/operate/channels.md), or add --anyway",
-               c->w->cluster->name, from->name);
+               "accounts included: make one a copy of the other (docs/operate/channels.md). Only if you want that "
+               "whole log, add --anyway", c->w->cluster->name, from->name);
     }
 }
 

@@ -46,9 +46,11 @@ static enum fsm_code hold(const struct work *w, uint64_t unsent_n, const char *b
     const char *name = w->cluster->name;
     return REFUSE(t, FSM_UNSAFE,
                   "%s is held out of its ring: it has %" PRIu64 " transactions that no other cluster got (it is at %s, "
-                  "they have %s).\nTo send them now: regent channel return %s --policy merge (a row that was changed "
-                  "on both sides may stop a channel, or differ).\nTo save and undo them: regent channel return %s "
-                  "--policy discard.\n", name, unsent_n, POSITION_PAIR(binlog, kept), name, name);
+                  "they have %s).\nFirst read them in the binary log of its master.\n"
+                  "If they are wanted: regent channel return %s --policy merge (a row that was changed on both sides "
+                  "may stop a channel, or differ).\n"
+                  "If not, this saves and undoes them: regent channel return %s --policy discard.\n",
+                  name, unsent_n, POSITION_PAIR(binlog, kept), name, name);
 }
 
 static void add_steps(const struct work *w, uint64_t unsent_n, bool discards, struct text *t)
@@ -70,7 +72,8 @@ static enum fsm_code judge_master(const struct work *w, const struct view_facts 
     if (!position_contains(w->cluster->flavour, master->binlog, kept)) {
         return REFUSE(t, FSM_UNSAFE,
                       "other clusters have transactions of %s that its master %s lacks (they have %s, it "
-                      "has %s): regent failover %s if a replica has them, else rebuild %s from a survivor",
+                      "has %s): first read the GTIDs of its replicas. If one has them: regent failover %s. If not, "
+                      "rebuild %s from a survivor",
                       name, server, POSITION_PAIR(kept, master->binlog), name, name);
     }
     if (obstacle == NULL) return FSM_OK;
@@ -118,8 +121,9 @@ enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy 
     bool discards = unsent_n > 0 && policy == POLICY_DISCARD;
     for (uint8_t c = 0; discards && c < FSM_RING_PLACES; c++) {
         if (!ring_has(readers, c) || fsm_cluster_reads(&in->state->clusters[c])) continue;
-        return REFUSE(t, FSM_UNSAFE, "%s is out of the ring too, and may have those transactions: return it first, or "
-                                     "use --policy merge", in->state->clusters[c].name);
+        return REFUSE(t, FSM_UNSAFE, "%s is out of the ring too, and may have those transactions: return it first. "
+                                     "Only --policy merge, which keeps them, need not wait for it",
+                      in->state->clusters[c].name);
     }
     struct fsm_cmd_ring *c = ring_move(&w, discards ? ABSENCE_DISCARDING : ABSENCE_CATCHING_UP, command);
     struct text evidence = TEXT_ON(c->evidence);

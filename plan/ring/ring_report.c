@@ -122,8 +122,8 @@ bool ring_report(const struct plan_input *in, struct text *t)
         return true;
     }
     if (in->view == NULL || !ring_has_timed_out(&w, &asks, &unused) || !asks) return false;
-    text_addf(t, "no server answers, and its ring is interrupted: bring it back, or regent channel heal %s",
-              w.cluster->name);
+    text_addf(t, "no server answers, and its ring is interrupted: bring it back. Only if that takes too long: "
+                 "regent channel heal %s", w.cluster->name);
     return true;
 }
 

@@ -86,7 +86,8 @@ static void add_lost(const struct work *w, struct text *t)
     else text_add(t, "its master answers again and takes writes, which no other cluster gets, until: ");
     text_addf(t, "regent channel return %s", w->cluster->name);
     if (discard != NULL && discard->token > w->cluster->ring.since) {
-        text_addf(t, " --policy merge, or rebuild it; %s", PHRASE_SHOWN(discard->reason));
+        text_addf(t, " --policy merge, but first read docs/operate/channels.md#the-cluster-returns; %s",
+                  PHRASE_SHOWN(discard->reason));
     }
 }
 
