@@ -57,6 +57,14 @@ void errant_add_reason(const struct work *w, fsm_set servers, struct text *t);
 uint64_t errant_count(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
                       uint8_t server);
 
+/* For status: appends only their GTIDs; nothing if the server cannot be read. */
+void errant_report_gtids(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
+                         uint8_t server, struct text *t);
+/* True when a replica of MariaDB that was quarantined for them no longer shows any, and `server trust` would accept
+ * it. That says nothing of its rows. One of MySQL returns by itself. */
+bool errant_awaits_trust(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
+                         uint8_t server);
+
 /* For status: appends those of 'server' and the ways out. False when it is not known to have any. */
 bool errant_report(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
                    uint8_t server, struct text *t);

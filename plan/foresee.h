@@ -11,6 +11,7 @@ struct foresight {
     bool is_possible; /* A server would be promoted without an operator: */
     uint8_t to;       /* this server; else FSM_SERVER_NONE. */
     char why[FSM_TEXT_SIZE]; /* Why not, when it is not possible. */
+    const char *brief;       /* The same in a few words and without advice; static. NULL for a rare reason. */
     struct forecast forecast; /* When it is possible. */
 };
 

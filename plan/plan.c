@@ -112,7 +112,10 @@ static void begin(struct work *w)
     if (is_master_open(d->row) && (ahead_set_aside(w) || errant_set_aside(w) || errant_release(w))) return;
     if (is_master_read(d->row) && proof_withdraw(w)) return;
     if (switchover_begin_back(w) || restarted_begin(w)) return;
-    if (d->acts && !w->cluster->paused && neutralise_precedes_failover(w)) return;
+    if (d->acts && !w->cluster->paused && neutralise_precedes_failover(w)) {
+        w->update->about_why.brief = "errant transactions have to be read first";
+        return;
+    }
     if (w->cluster->paused) {
         brake_name(w, fsm_brake_find(w->cluster));
     } else if (w->cluster->epoch == 0) {

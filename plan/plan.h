@@ -44,6 +44,7 @@ struct plan_update {
         const char *brake;  /* The one that holds back the replacement of the master; or NULL. */
         bool may_pass;      /* Of jobs_judge(): it also holds for a moment after a declaration has changed. */
         size_t premise_len; /* So much of 'why' only says that the master must be replaced. */
+        const char *brief;  /* Why the master cannot be replaced, in a few words and without advice; or NULL. */
     } about_why;
 };
 

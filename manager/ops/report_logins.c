@@ -30,9 +30,9 @@ static void advise_own_accounts(const struct report_cluster *c, struct text *tex
         text_addf(text, "%s%s", n++ > 0 ? ", " : text->len > 0 ? "\n" : "", c->cluster->servers[i].name);
     }
     if (n == 0) return;
-    text_add(text, ": the replication account is shared, so a lost semi-sync replica could not be locked out, and "
-                   "would block failovers. Run regent cluster accounts FILE --apply; the control account needs "
-                   "CREATE USER");
+    text_add(text, ": the replication account is shared. With one for each server, a failover stays possible after "
+                   "the backup master is lost. regent cluster accounts creates them "
+                   "(docs/reference/accounts.md#an-account-for-each-server)");
 }
 
 /* The enrolment made them frequent, so a person has changed them. */

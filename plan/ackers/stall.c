@@ -286,7 +286,7 @@ bool plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const s
         text_add(t, "Regent reconnects the semi-sync replica, then writes resume");
         return true;
     } else if (awaited != 0) {
-        text_add(t, "writes resume when it is back: bring back ");
+        text_add(t, "no semi-sync replica is connected: bring back ");
         work_names(t, c, awaited);
     } else {
         text_addf(t, "no semi-sync replica is listed: SET GLOBAL %s = 0 there",

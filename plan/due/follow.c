@@ -482,6 +482,8 @@ static enum replica_stop describe_last(const struct work *w, uint8_t server, str
         text_addf(t, "Regent tries again; plan %llu did not succeed: %s", (unsigned long long)last->token,
                   PHRASE_SHOWN(last->reason));
         return REPLICA_STOP_OTHER;
+    } else if (w->cluster->plan != 0) {
+        text_add(t, "Regent is starting its replication");
     } else if (is_sole_reign(w)) {
         text_addf(t, "Regent makes it follow again once %s is reachable and writable",
                   work_name(w, w->cluster->master));
@@ -546,7 +548,12 @@ enum replica_stop plan_report_stopped(const struct fsm_state *state, uint8_t clu
     const struct fsm_cluster *c = &state->clusters[cluster];
     struct plan_input in = {.state = state, .cluster = cluster, .view = view};
     struct work w = {.in = &in, .cluster = c};
-    if (c->epoch == 0 || c->plan != 0 || server >= c->servers_n || server == c->master) return REPLICA_STOP_OTHER;
+    if (c->epoch == 0 || server >= c->servers_n || server == c->master) return REPLICA_STOP_OTHER;
+    if (c->plan != 0) {
+        const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
+        bool is_its_repair = plan != NULL && plan->kind == PLAN_FOLLOW && plan->from == server;
+        return is_its_repair ? describe_last(&w, server, t) : REPLICA_STOP_OTHER;
+    }
     const struct view_observation *o = evidence_best(c, view, server);
     if (o == NULL || c->servers[server].state != SERVER_MEMBER) return REPLICA_STOP_OTHER;
     const struct view_channel *ch = only_channel(&o->facts);

@@ -67,6 +67,15 @@ static void say_why(const struct plan_input *input, const struct plan_update *up
     else text_add(&t, diagnosis_text(d->row));
 }
 
+static const char *brief_of(const struct plan_update *update)
+{
+    const struct diagnosis *d = &update->diagnosis;
+    if (d->row == DIAGNOSIS_WAITING) return "no replica could confirm the master's death";
+    if (!d->acts) return diagnosis_text(d->row);
+    if (update->about_why.brief != NULL) return update->about_why.brief;
+    return update->propose ? "Regent has another step to take first" : NULL;
+}
+
 static void imagine(const struct fsm_cluster *cluster, struct view *view)
 {
     for (uint8_t m = 0; m < view->managers_n; m++) {
@@ -103,12 +112,14 @@ void plan_foresee(const struct plan_input *input, struct view *view, struct plan
                              update->command.u.plan_begin.kind == PLAN_FAILOVER;
     if (!foresight->is_possible) {
         say_why(input, update, is_alive, foresight);
+        foresight->brief = brief_of(update);
         return;
     }
     uint8_t to = update->command.u.plan_begin.to;
     const struct view_observation *o = evidence_self(view, to);
     foresight->is_possible = !o->refuses_control;
     foresight->to = o->refuses_control ? FSM_SERVER_NONE : to;
+    foresight->brief = o->refuses_control ? "the candidate refuses Regent's control account" : NULL;
     struct text t = TEXT_ON(foresight->why);
     if (o->refuses_control) text_addf(&t, "the candidate %s: %s", cluster->servers[to].name, o->accounts);
     else foresight->forecast = forecast_failover(input, to);

@@ -67,6 +67,7 @@ static bool replace_master(struct work *w)
         WORK_WHY(w, "%s may have been made writable by an earlier failover and is not known to be gone, so no other "
                     "server is promoted%s%s",
                  work_name(w, open), problem != NULL ? ": " : "", problem != NULL ? problem : "");
+        w->update->about_why.brief = "an earlier failover did not finish";
         return false;
     }
     if (to == FSM_SERVER_NONE) {
@@ -74,6 +75,7 @@ static bool replace_master(struct work *w)
         struct text why = say_premise(w);
         text_add(&why, "no server can be promoted:");
         choose_add_problems(w, FSM_SERVER_NONE, &why);
+        w->update->about_why.brief = "no replica is fit to be promoted";
         return false;
     }
     char missing[FSM_TEXT_SIZE];
@@ -82,6 +84,7 @@ static bool replace_master(struct work *w)
         MARK(failover_no_proof);
         struct text why = say_premise(w);
         text_addf(&why, "writes could be lost: %s", missing);
+        w->update->about_why.brief = "acknowledged writes could be lost";
         return false;
     }
     uint8_t acker = choose_acker(w, to, 0);
@@ -91,6 +94,7 @@ static bool replace_master(struct work *w)
         text_addf(&why, "%s could be promoted, but %s could acknowledge for it, and the cluster is lossless: "
                         "bring one back.", work_name(w, to), ackers_lack(w));
         choose_add_problems(w, to, &why);
+        w->update->about_why.brief = "too few replicas are left to acknowledge the commits of a new master";
         return false;
     }
     failover_propose(w, to, acker);

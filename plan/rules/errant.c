@@ -481,6 +481,27 @@ bool errant_report(const struct fsm_state *state, const struct fsm_cluster *clus
     return true;
 }
 
+void errant_report_gtids(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
+                         uint8_t server, struct text *t)
+{
+    const struct plan_input in = {.state = state, .cluster = fsm_cluster_index(state, cluster), .view = view};
+    const struct work w = {.in = &in, .cluster = cluster};
+    if (work_reads(&w, server)) errant_add_of(&w, server, t);
+}
+
+bool errant_awaits_trust(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
+                         uint8_t server)
+{
+    const struct plan_input in = {.state = state, .cluster = fsm_cluster_index(state, cluster), .view = view};
+    const struct work w = {.in = &in, .cluster = cluster};
+    const struct view_facts *f = facts_of(&w, server);
+    if (!traits_of(cluster)->has_gtid_domains || !fsm_server_is_errant(&cluster->servers[server])) return false;
+    if (read_master(&w) == NULL || !work_reads(&w, server)) return false;
+    if (position_has_hole(f)) return false; /* It lacks a transaction of the master. */
+    if (position_has_own(cluster->flavour, f->binlog, f->executed, f)) return false;
+    return filter_distrust(&w, server) == NULL;
+}
+
 uint64_t errant_count(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
                       uint8_t server)
 {

@@ -154,11 +154,25 @@ static void stalled(void)
 static void brake(void)
 {
     shop->is_braked = true;
+    for (uint8_t i = 0; i < 5; i++) { /* The first is one too many, and the last was ordered. */
+        struct wall time = {HANDMADE_TIME - (5 - i) * 60000000};
+        h->state.plans[i] = (struct fsm_plan){.token = 100u + i, .kind = PLAN_FAILOVER, .state = PLAN_STATE_FINISHED,
+                                              .step = STEP_DONE, .from = i % 2 ? DB1 : DB2, .to = i % 2 ? DB2 : DB1,
+                                              .acker = FSM_SERVER_NONE, .holder = FSM_SERVER_NONE, .epoch = 1,
+                                              .by_operator = i == 4, .started = time, .ended = time};
+    }
+}
+
+static void errant_undone(void)
+{
+    quarantine_db4(PHRASE_OF(errant));
+    shop->servers[DB4].is_judged = true;
 }
 
 static void quarantined(void)
 {
-    quarantine_db4(PHRASE_OF(errant));
+    errant_undone();
+    HANDMADE_FACTS(h, DB4, TEXT_COPY(f->binlog, "0-14-1235"));
 }
 
 /* A rebuild would have no donor, and could destroy the last copy. */
@@ -282,6 +296,58 @@ static void old_master_at_version_1(void)
     old_master();
 }
 
+static void failover_has_stopped_io_threads(void)
+{
+    master_down();
+    shop->epoch_used = handmade_plan(h, PLAN_STATE_RUNNING, STEP_REVOKE)->epoch;
+    for (uint8_t i = DB2; i <= DB4; i++) HANDMADE_FACTS(h, i, f->channels[0].io = VIEW_IO_NO);
+    stopped_on_error();
+}
+
+static void stalled_while_replica_is_reconnected(void)
+{
+    stalled_and_repair_failed();
+    struct fsm_plan *plan = &h->state.plans[0];
+    plan->state = PLAN_STATE_RUNNING;
+    plan->ended.us = 0;
+    shop->plan = plan->token;
+    HANDMADE_FACTS(h, DB2, (f->channels[0].io = VIEW_IO_NO, f->channels[0].applier = false));
+}
+
+static void disk_full_under_one_commit(void)
+{
+    HANDMADE_FACTS(h, DB1, f->commits.space_n = 1);
+}
+
+static void advice(void)
+{
+    HANDMADE_FACTS(h, DB2, TEXT_COPY(f->channels[0].user, "repl"));
+}
+
+static void advice_and_manager_down(void)
+{
+    advice();
+    manager_down();
+}
+
+static void advice_and_rare_finding(void)
+{
+    advice();
+    HANDMADE_FACTS(h, DB3, f->replica_enabled = true);
+}
+
+static void semi_sync_replica_down(void)
+{
+    handmade_fails(h, DB2, VIEW_REFUSED);
+}
+
+static void lossless_with_one_replica(void)
+{
+    shop->durability = DURABILITY_LOSSLESS;
+    handmade_fails(h, DB3, VIEW_REFUSED);
+    handmade_fails(h, DB4, VIEW_REFUSED);
+}
+
 static void print_alarm(void *out, const struct alarm *alarm)
 {
     json_t *json = alarm_json(alarm);
@@ -334,6 +400,9 @@ static void situations(void **unused)
         ROW(semi_sync_replica_stopped_and_master_down), ROW(slow_failover_and_disk_low),
         ROW(master_cut_off), ROW(paused_and_master_cut_off), ROW(stalled_and_repair_failed),
         ROW(errant_and_reading_failed), ROW(old_master_just_started), ROW(old_master_at_version_1),
+        ROW(errant_undone), ROW(failover_has_stopped_io_threads), ROW(stalled_while_replica_is_reconnected),
+        ROW(disk_full_under_one_commit), ROW(advice), ROW(advice_and_manager_down), ROW(advice_and_rare_finding),
+        ROW(semi_sync_replica_down), ROW(lossless_with_one_replica),
     };
     char *text;
     size_t size;

@@ -67,9 +67,9 @@ static void render_head(const struct style *s, json_t *status)
         fprintf(s->out, "leader %s, term %s, index %s\n", or_none(field(status, "leader")), field(status, "term"),
                 field(status, "index"));
     } else {
-        fprintf(s->out, "%sNO LEADER: this is the last state that %s knows (term %s, index %s), and it may be out of "
-                        "date.%s\n", colour_of(s, "failed"), field(status, "from"), field(status, "term"),
-                field(status, "index"), colour_end(s));
+        fprintf(s->out, "%sNO LEADER: the servers are shown as %s sees them now. Their roles may be out of date "
+                        "(term %s, index %s).%s\n", colour_of(s, "failed"), field(status, "from"),
+                field(status, "term"), field(status, "index"), colour_end(s));
     }
     if (flag_at(status, "stale") && !lists_problems(status)) {
         fputs("No failover can happen until a majority of the managers run and reach each other.\n", s->out);
@@ -79,6 +79,8 @@ static void render_head(const struct style *s, json_t *status)
 
 static const char *role_of(json_t *server)
 {
+    const char *quarantine = json_string_value(json_array_get(field_array(server, "codes"), 0));
+    if (quarantine != NULL && text_equal(quarantine, "replaced")) return "old master";
     return text_equal(field(server, "role"), "backup") ? "backup master" : field(server, "role");
 }
 
@@ -171,7 +173,7 @@ static void render_failover(const struct style *s, json_t *cluster)
         if (!is_problem) render_forecast(s, forecast);
         return;
     }
-    fprintf(s->out, "  failover: %snot possible now%s", colour_of(s, "no_master"), colour_end(s));
+    fprintf(s->out, "  automatic failover: %snot possible now%s", colour_of(s, "no_master"), colour_end(s));
     if (lists_problems(cluster)) fputc('\n', s->out);
     else put_safe_line(s->out, ": ", field(now, "reason"));
 }
@@ -305,17 +307,31 @@ static void render_cluster(const struct style *s, json_t *cluster)
     render_cluster_head(s, cluster);
     (is_ndb(cluster) ? render_nodes : render_servers)(s, cluster);
     print_lines(s->out, "  writers: ", field_array(cluster, lists_problems(cluster) ? "privileged" : "writers"));
-    /* Advice can wait, and would be taken for a second step. */
-    if (takes_writes(cluster)) print_lines(s->out, "  advice, not urgent: ", field_array(cluster, "advice"));
     render_problems(s, cluster);
+}
+
+static bool has_any_problem(json_t *status)
+{
+    json_t *cluster;
+    size_t i;
+    json_array_foreach(field_array(status, "clusters"), i, cluster)
+    {
+        if (!takes_writes(cluster) || json_array_size(field_array(cluster, "problems")) > 0) return true;
+    }
+    return json_array_size(field_array(status, "problems")) > 0;
 }
 
 void render_status(const struct style *s, json_t *status)
 {
     json_t *clusters = field_array(status, "clusters"), *cluster;
     size_t i;
+    bool shows_advice = !has_any_problem(status); /* Beside a problem it would be taken for the next step. */
     render_head(s, status);
-    json_array_foreach(clusters, i, cluster) render_cluster(s, cluster);
+    json_array_foreach(clusters, i, cluster)
+    {
+        render_cluster(s, cluster);
+        if (shows_advice) print_lines(s->out, "  advice, not urgent: ", field_array(cluster, "advice"));
+    }
     if (json_array_size(clusters) == 0)
         fputs("No cluster is declared yet: `regent cluster add FILE`.\n", s->out);
 }

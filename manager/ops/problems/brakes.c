@@ -6,6 +6,8 @@
 #include "manager/ops/problems/private.h"
 #include "model/traits.h"
 
+enum { DAY_LENGTH = 10, BRAKING_FAILOVERS_N = 3 };
+
 #define ON_COMMAND "Regent replaces a failed master only on your command."
 
 /* NULL: it is no longer kept. */
@@ -28,7 +30,6 @@ static bool is_by_recovery(const struct fsm_event *pause)
 
 static const char *describe_pause(const struct fsm_event *pause, char buffer[FSM_TEXT_SIZE])
 {
-    enum { DAY_LENGTH = 10 };
     char time[32], by[WORDS_BY_SIZE];
     struct text t = text_on(buffer, FSM_TEXT_SIZE);
     if (pause == NULL) return "paused by an operator";
@@ -84,13 +85,43 @@ void problem_of_option_files(const struct fsm_cluster *cluster, struct problem *
     problem_offer(p, "cluster confirm", cluster);
 }
 
-void problem_of_brake(const struct fsm_cluster *cluster, struct problem *p)
+/* The youngest automatic failover before the plan 'token'. NULL: none is kept. */
+static const struct fsm_plan *find_failover_before(const struct report_cluster *c, uint64_t token)
 {
+    uint8_t slot = fsm_cluster_index(c->state, c->cluster);
+    const struct fsm_plan *plans = fsm_plans_of(c->state, slot), *last = NULL;
+    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
+        if (p->token == 0 || p->token >= token || p->cluster != slot) continue;
+        if (p->kind != PLAN_FAILOVER || p->state != PLAN_STATE_FINISHED) continue;
+        if (p->by_operator || p->from == p->to) continue; /* The brake counts neither. */
+        if (last == NULL || p->token > last->token) last = p;
+    }
+    return last;
+}
+
+static void add_failed_masters(const struct report_cluster *c, struct text *t)
+{
+    const struct fsm_plan *plan = find_failover_before(c, UINT64_MAX);
+    for (unsigned n = 0; plan != NULL && n < BRAKING_FAILOVERS_N; n++) {
+        char time[32];
+        clock_print(plan->started, time);
+        text_addf(t, "%s%s at %.*s %.8s", n == 0 ? " (" : ", ", name_of(c->cluster, plan->from), DAY_LENGTH, time,
+                  time + DAY_LENGTH + 1);
+        plan = find_failover_before(c, plan->token);
+    }
+    if (t->len > 0) text_add(t, " UTC)");
+}
+
+void problem_of_brake(const struct report_cluster *c, struct problem *p)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text masters = TEXT_ON(buffer);
+    add_failed_masters(c, &masters);
     problem_clear(p, "");
     problem_is(p, PROBLEM_BRAKE, "Automatic failover is off: three failovers within 30 minutes have set the brake.");
     problem_doing(p, ON_COMMAND);
-    problem_next(p, "Find in their error logs why the masters failed, then release the brake.");
-    TEXT_FORMAT(p->command, "regent brake release %s", cluster->name);
+    problem_next(p, "Find in their error logs why the masters failed%s, then release the brake.", buffer);
+    TEXT_FORMAT(p->command, "regent brake release %s", c->cluster->name);
     p->operation = "ack";
 }
 

@@ -115,7 +115,7 @@ static void list_brakes(struct listing *l)
         list(l, &p);
     }
     if (fsm_brake_is_on(cluster, BRAKE_FAILOVERS)) {
-        problem_of_brake(cluster, &p);
+        problem_of_brake(l->c, &p);
         list(l, &p);
     }
 }
@@ -123,13 +123,16 @@ static void list_brakes(struct listing *l)
 static void list_no_failover(struct listing *l)
 {
     const struct foresight *f = l->c->foresight;
+    char buffer[FSM_TEXT_SIZE];
+    struct text obstacle = TEXT_ON(buffer);
     struct problem p;
     if (f == NULL || !f->is_known || f->is_possible || !observed_by_leader(l->c)) return;
     if (fsm_brake_find(l->c->cluster) != BRAKE_NONE || l->has[PROBLEM_UNCONFIRMED]) return; /* That is the cause. */
     problem_clear(&p, "");
-    problem_is(&p, PROBLEM_NO_FAILOVER, "The master would not be replaced if it failed now.");
+    problem_add_failover_obstacle(l->c, &obstacle);
+    problem_is(&p, PROBLEM_NO_FAILOVER, "The master would not be replaced if it failed now%s.", buffer);
     problem_doing(&p, "Regent fails over only when that is safe.");
-    problem_refer(&p, "If no other problem explains that, read what blocks a failover.", l->c->cluster);
+    problem_refer(&p, "If no other problem explains that, read the details.", l->c->cluster);
     list(l, &p);
 }
 

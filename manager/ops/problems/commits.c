@@ -6,7 +6,7 @@
 #include "plan/foresee.h"
 #include "plan/sick.h"
 
-/* Names the ackers and their health. '*lost' gets the problem of the first one that is down. */
+/* Names the ackers and their health. '*lost' gets the problem of the first that is down, or being reconnected. */
 static void add_ackers(const struct report_cluster *c, struct text *brief, struct problem *lost, struct text *detail)
 {
     const struct fsm_reign *reign = fsm_reign_current(c->cluster);
@@ -19,8 +19,10 @@ static void add_ackers(const struct report_cluster *c, struct text *brief, struc
         const char *health = problem_of_server(c, i, &its, &why);
         text_addf(detail, "; semi-sync replica %s is %s", its.subject, health);
         if (why.len > 0) text_addf(detail, " (%s)", buffer);
-        if (its.code != PROBLEM_SERVER_DOWN || lost->code != PROBLEM_none) continue;
-        text_addf(brief, ", because its semi-sync replica %s is %s", its.subject, health);
+        bool is_returning = its.code == PROBLEM_STOPPED && its.next[0] == '\0';
+        if ((its.code != PROBLEM_SERVER_DOWN && !is_returning) || lost->code != PROBLEM_none) continue;
+        text_addf(brief, ", because its semi-sync replica %s is %s", its.subject,
+                  is_returning ? "not replicating yet" : health);
         *lost = its;
     }
 }
@@ -57,7 +59,7 @@ void problem_of_stall(const struct report_cluster *c, struct problem *p, struct 
                           ? "Until then commits wait, because the cluster is lossless."
                           : "If none can, it lets commits continue with less protection.");
         if (lost.code != PROBLEM_none) problem_next(p, "%s", lost.next);
-        else problem_next(p, "Remove the cause: %s.", advice);
+        else problem_next(p, "Remove the cause (%s).", advice);
     }
 }
 
@@ -80,21 +82,26 @@ void problem_of_hung_commits(const struct report_cluster *c, struct problem *p, 
     const struct view_facts *facts = report_facts(c->view, c->cluster->master);
     const struct view_commits *commits = facts != NULL ? &facts->commits : &unknown;
     if (commits->space_n > 0) {
-        problem_is(p, PROBLEM_DISK_FULL, "No commit ends on the master %s, because a disk is full there.", p->subject);
+        problem_is(p, PROBLEM_DISK_FULL, "Commits hang on the master %s, because a disk is full there.", p->subject);
         problem_next(p, "Free space on the disk of its binary log and its data, but delete none of the server's files. "
                         "Commits resume within a minute.");
     } else if (commits->locked_n > 0) {
         find_lock(commits, p);
     } else {
-        problem_is(p, PROBLEM_CANNOT_COMMIT, "No commit has ended on %s for %" PRId64 " s, though no acknowledgement "
+        problem_is(p, PROBLEM_CANNOT_COMMIT, "Commits have hung on %s for %" PRId64 " s, though no acknowledgement "
                                              "is missing.", p->subject, commits->hung_ms / 1000);
         problem_next(p, "Check its disk and its error log.");
     }
     bool can_fail_over = c->state->version >= 2 && (c->foresight == NULL || c->foresight->is_possible);
     int64_t patience_ms = can_fail_over ? sick_replaced_after_ms(c->cluster, c->view) : -1;
-    if (commits->pending_n == 0) problem_doing(p, "Regent fails over only when commits queue up for the disk.");
-    else if (patience_ms < 0) problem_doing(p, "Regent cannot fail over safely now.");
-    else problem_doing(p, "Regent fails over when a commit has hung for %" PRId64 " s.", patience_ms / 1000);
+    if (commits->pending_n == 0) {
+        problem_doing(p, "Do not wait for a failover: Regent plans none%s.",
+                      commits->space_n > 0 ? " unless further commits hang behind the first" : " for this");
+    } else if (patience_ms < 0) {
+        problem_doing(p, "Regent cannot fail over safely now.");
+    } else {
+        problem_doing(p, "Regent fails over when a commit has hung for %" PRId64 " s.", patience_ms / 1000);
+    }
     problem_describe(p, detail);
     if (c->state->version < 2 || commits->pending_n == 0) return;
     text_add(detail, " (");

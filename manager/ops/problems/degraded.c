@@ -142,7 +142,7 @@ static void find_channel(const struct problem_search *s, const struct report_clu
     problem_clear(&p, channel->spec.name);
     if (!r.is_well) {
         problem_is(&p, PROBLEM_CHANNEL, "The channel %s: %s: %s.", p.subject, r.state, r.problem);
-        problem_next(&p, "Correct that if it lasts.");
+        problem_next(&p, STEP_IS_IN_FINDING);
     } else if (s->lag_max_ms > 0 && r.lag_ms > s->lag_max_ms) {
         problem_is(&p, PROBLEM_CHANNEL, "The channel %s is %lld s behind: %s has old data of other clusters.",
                    p.subject, (long long)r.lag_ms / 1000, c->cluster->name);

@@ -73,8 +73,9 @@ static void find_certificate(const struct problem_search *s, const char *manager
     problem_is(&p, PROBLEM_CERTIFICATE, "The certificate of manager %s expires in %lld day%s. The others refuse it "
                "then.", manager, days, days == 1 ? "" : "s");
     problem_doing(&p, "Regent does not renew certificates by itself.");
-    problem_next(&p, "Renew it where the CA is, and copy the new files to %s. No restart is needed.", manager);
-    TEXT_FORMAT(p.command, "regent pki renew %s", manager);
+    problem_next(&p, "Renew it, with the directory that has ca.key as CA_DIR, and copy the new files to %s. No restart "
+                     "is needed.", manager);
+    TEXT_FORMAT(p.command, "regent pki renew %s --dir CA_DIR", manager);
     s->found(s->arg, &p);
 }
 

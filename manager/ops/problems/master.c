@@ -98,15 +98,32 @@ static bool is_failover_near(const struct report_cluster *c)
     return o == NULL || o->failing_ms < OVERDUE_MS + (int64_t)c->cluster->timeout_ms;
 }
 
+void problem_add_failover_obstacle(const struct report_cluster *c, struct text *t)
+{
+    const struct fsm_reign *reign = fsm_reign_current(c->cluster);
+    const struct fsm_plan *failed = observed_failed_plan(c);
+    if (c->foresight != NULL && c->foresight->brief != NULL) text_addf(t, ": %s", c->foresight->brief);
+    else if (failed != NULL && failed->kind == PLAN_FAILOVER) text_add(t, ": its last attempt has failed");
+    else if (observed_is(c, DIAGNOSIS_WAITING)) text_add(t, ": no replica confirms the master's death");
+    for (uint8_t i = 0; reign != NULL && i < c->cluster->servers_n; i++) {
+        if (!fsm_set_has(reign->ackers, i) || report_facts(c->view, i) != NULL) continue;
+        text_addf(t, " (the semi-sync replica %s cannot be read)", name_of(c->cluster, i));
+        return;
+    }
+}
+
 static void find_down(const struct report_cluster *c, struct problem *p)
 {
+    char buffer[FSM_TEXT_SIZE];
+    struct text obstacle = TEXT_ON(buffer);
     problem_is(p, PROBLEM_MASTER_DOWN, "The master %s is down, so the cluster takes no writes.", p->subject);
     if (problem_advise_braked(c, p)) return;
     if (is_failover_near(c)) {
         problem_doing(p, "Regent fails over to %s.", name_of(c->cluster, c->foresight->to));
         return;
     }
-    problem_doing(p, "Regent fails over as soon as that is safe, but cannot now.");
+    problem_add_failover_obstacle(c, &obstacle);
+    problem_doing(p, "Regent fails over as soon as that is safe, but cannot now%s.", buffer);
     problem_refer(p, "Bring the master back: that loses nothing. If you cannot, read what blocks the failover.",
                   c->cluster);
 }
@@ -281,7 +298,7 @@ static enum report_state find_broken(const struct report_cluster *c, const struc
 enum report_state problem_of_master(const struct report_cluster *c, struct problem *p, struct text *detail)
 {
     const struct fsm_cluster *cluster = c->cluster;
-    const struct fsm_plan *plan = cluster->plan != 0 ? fsm_plan_find(c->state, cluster->plan) : NULL;
+    const struct fsm_plan *plan = observed_running_plan(c);
     uint8_t master = master_or_declared(cluster);
     problem_clear(p, master < cluster->servers_n ? cluster->servers[master].name : "");
     if (c->broken != NULL) return find_broken(c, plan, p, detail);

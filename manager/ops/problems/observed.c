@@ -59,6 +59,11 @@ bool observed_by_leader(const struct report_cluster *c)
     return c->node == NULL || c->node->established;
 }
 
+const struct fsm_plan *observed_running_plan(const struct report_cluster *c)
+{
+    return c->cluster->plan != 0 ? fsm_plan_find(c->state, c->cluster->plan) : NULL;
+}
+
 const struct fsm_plan *observed_failed_plan(const struct report_cluster *c)
 {
     uint8_t slot = fsm_cluster_index(c->state, c->cluster);

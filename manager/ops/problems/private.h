@@ -19,7 +19,8 @@ void problem_offer(struct problem *p, const char *operation, const struct fsm_cl
 void problem_offer_on_subject(struct problem *p, const char *operation, const struct fsm_cluster *cluster);
 /* The step is to read `regent explain`. */
 void problem_refer(struct problem *p, const char *next, const struct fsm_cluster *cluster);
-/* For a finding of the planner, whose sentence includes its repair. */
+/* For a finding of the planner, whose sentence mostly includes its repair. So the step only points to that. */
+#define STEP_IS_IN_FINDING "Take the step named above. If none is named, follow the runbook."
 void problem_quote(struct problem *p, enum problem_code code, const char *finding);
 
 static inline const char *name_of(const struct fsm_cluster *cluster, uint8_t server)
@@ -34,6 +35,8 @@ bool observed_master_answers(const struct report_cluster *c);
 bool observed_master_is_writable(const struct report_cluster *c);
 bool observed_is(const struct report_cluster *c, enum diagnosis_row row);
 bool observed_has_agent(const struct report_cluster *c, uint8_t server);
+/* NULL: none runs. */
+const struct fsm_plan *observed_running_plan(const struct report_cluster *c);
 /* The youngest plan of the cluster, when it failed; else NULL. Its reason says why nothing more happens. */
 const struct fsm_plan *observed_failed_plan(const struct report_cluster *c);
 /* False: this manager hears neither the agents nor the other managers. */
@@ -56,6 +59,8 @@ void problem_advise_rebuild(const struct report_cluster *c, uint8_t server, stru
 
 /* master.c. What keeps the cluster from taking writes, or from being managed. REPORT_OK: nothing. */
 enum report_state problem_of_master(const struct report_cluster *c, struct problem *p, struct text *detail);
+/* Appends ": " and a few words on why no failover is possible; nothing if only `regent explain` can tell. */
+void problem_add_failover_obstacle(const struct report_cluster *c, struct text *t);
 /* commits.c */
 void problem_of_stall(const struct report_cluster *c, struct problem *p, struct text *detail);
 void problem_of_hung_commits(const struct report_cluster *c, struct problem *p, struct text *detail);
@@ -63,7 +68,7 @@ void problem_of_hung_commits(const struct report_cluster *c, struct problem *p, 
 /* brakes.c */
 void problem_of_pause(const struct report_cluster *c, struct problem *p);
 void problem_of_option_files(const struct fsm_cluster *cluster, struct problem *p);
-void problem_of_brake(const struct fsm_cluster *cluster, struct problem *p);
+void problem_of_brake(const struct report_cluster *c, struct problem *p);
 /* For a master that has failed. False: no brake holds its failover back. */
 bool problem_advise_braked(const struct report_cluster *c, struct problem *p);
 

@@ -80,7 +80,7 @@ void problem_quote(struct problem *p, enum problem_code code, const char *findin
 {
     problem_is(p, code, "%s%s%s.", p->subject, p->subject[0] != '\0' ? ": " : "", finding);
     problem_doing(p, "Regent keeps checking, and notices when it is corrected.");
-    problem_next(p, "Correct that if it lasts.");
+    problem_next(p, STEP_IS_IN_FINDING);
 }
 
 void problem_describe(const struct problem *p, struct text *text)

@@ -28,19 +28,42 @@ static void add_step(const struct problem *p, struct text *detail)
     if (p->command[0] != '\0') text_addf(detail, " Run: %s", p->command);
 }
 
-static void find_errant(const struct report_cluster *c, uint8_t server, struct problem *p)
+static void name_errant(const struct report_cluster *c, uint8_t server, struct problem *p)
 {
     const struct fsm_server *s = &c->cluster->servers[server];
+    char buffer[REPORT_TEXT_SIZE];
+    struct text gtids = TEXT_ON(buffer);
+    errant_report_gtids(c->state, c->cluster, c->view, server, &gtids);
+    const char *label = gtids.len > 0 ? ". Their GTIDs: " : "";
     if (s->state == SERVER_QUARANTINED) {
-        problem_is(p, PROBLEM_QUARANTINED, "%s is quarantined (%s).", s->name, PHRASE_SHOWN(s->reason));
+        problem_is(p, PROBLEM_QUARANTINED, "%s is quarantined (%s)%s%s.", s->name, PHRASE_SHOWN(s->reason), label,
+                   buffer);
     } else {
-        problem_is(p, PROBLEM_QUARANTINED, "%s has errant transactions, which its master never had.", s->name);
+        problem_is(p, PROBLEM_QUARANTINED, "%s %s%s%s.", s->name, ERRANT_REASON, label, buffer);
     }
+}
+
+static void find_undone(const struct report_cluster *c, struct problem *p)
+{
+    problem_is(p, PROBLEM_QUARANTINED, "%s is still quarantined, though its GTIDs no longer show errant transactions.",
+               p->subject);
+    problem_doing(p, "Regent cannot tell from GTIDs whether their changes were undone.");
+    problem_next(p, "Only if you have undone all their changes, end the quarantine. Otherwise it needs a rebuild.");
+    problem_offer_on_subject(p, "server trust", c->cluster);
+}
+
+static void find_errant(const struct report_cluster *c, uint8_t server, struct problem *p)
+{
     const struct fsm_plan *failed;
+    name_errant(c, server, p);
     if (outlook_reads_errant(c->state, c->cluster, c->view, server, &failed)) {
         problem_doing(p, "Regent reads them%s, and neutralises them if they change no row.",
                       c->cluster->paused ? " when the cluster is resumed" : "");
         if (failed != NULL) problem_next(p, "Correct why its last attempt failed: %s.", PHRASE_SHOWN(failed->reason));
+        return;
+    }
+    if (errant_awaits_trust(c->state, c->cluster, c->view, server)) {
+        find_undone(c, p);
         return;
     }
     problem_doing(p, KEPT_OUT);

@@ -16,6 +16,16 @@ static bool is_waiting(const struct report_cluster *c, const struct view_facts *
     return evidence_channel_from(c->cluster, f, c->cluster->master) == ch;
 }
 
+/* A failover stops the IO thread, which keeps the error of its lost connection until it gets the new master. */
+static bool awaits_new_master(const struct report_cluster *c, const struct view_facts *f)
+{
+    const struct fsm_plan *plan = observed_running_plan(c);
+    const struct view_channel *ch = &f->channels[0];
+    if (plan == NULL || plan->kind != PLAN_FAILOVER || c->broken != NULL || f->channels_n == 0) return false;
+    if (ch->sql_errno != 0 || passing_source_refuses(ch->io_errno)) return false; /* No failover cures these. */
+    return ch->io_errno != 0 || ch->io == VIEW_IO_CONNECTING;
+}
+
 /* NULL: both run. */
 static const char *judge_threads(const struct view_facts *f, struct text *text)
 {
@@ -44,6 +54,10 @@ const char *problem_of_threads(const struct report_cluster *c, uint8_t server, s
     const struct view_facts *f = report_facts(c->view, server);
     if (is_waiting(c, f)) {
         text_addf(detail, "it waits for its master %s", c->cluster->servers[c->cluster->master].name);
+        return "waiting";
+    }
+    if (awaits_new_master(c, f)) {
+        text_add(detail, "it waits for the end of the failover");
         return "waiting";
     }
     const char *health = judge_threads(f, detail);
@@ -80,8 +94,8 @@ static void advise(const struct report_cluster *c, uint8_t server, struct proble
     text_addf(detail, "; %s", buffer);
     switch (stop) {
     case REPLICA_STOP_BY_HAND:
-        problem_doing(p, "Regent does not start it: it was stopped by hand, perhaps to keep its data.");
-        problem_next(p, "When the reason for the stop is over, start replication on %s.", p->subject);
+        problem_doing(p, "Regent does not start it, because it was stopped by hand.");
+        problem_next(p, "Ask the person who stopped it. If they are done, start replication on %s.", p->subject);
         (void)TEXT_COPY(p->command, ADVICE(report_facts(c->view, server), "", ADVICE_START, ";"));
         break;
     case REPLICA_STOP_AWAITS_MASTER:
