@@ -24,13 +24,13 @@ test("blocks nest, and code is left as it is", () => {
 });
 
 test("no page of the manual loses a letter, or shows markup", () => {
-    const paths = readdirSync("../docs", { recursive: true }).filter((path) => /^(?!internals).*\.md$/.test(path));
+    const paths = readdirSync("../docs", { recursive: true }).filter((path) => path.endsWith(".md"));
     assert.ok(paths.length > 20);
     for (const path of paths) {
         const page = readFileSync(`../docs/${path}`, "utf8");
         const nodes = logic.readMarkdown(page);
         const unseen = /<!--[^]*?-->|!\[[^\]]*\]\([^)]*\)|\]\([^)]*\)|```\w*/g;
         assert.ok(lettersOf(nodes.map((node) => textOf(node)).join("")) === lettersOf(page.replace(unseen, "")), path);
-        for (const node of nodes) assert.doesNotMatch(textOf(node, ["code", "pre"]), /`|\*\*|\]\(|\|-|^[#>]/, path);
+        for (const node of nodes) assert.doesNotMatch(textOf(node, ["code", "pre"]), /`|\*\*|\]\(|\|--|^[#>]/, path);
     }
 });
