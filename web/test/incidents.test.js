@@ -165,3 +165,10 @@ test("only the first copy of a new server is no rebuild, and a rebuild may leave
     assert.match(told(find(2, events))["Left to do"], /^Nothing/);
     assert.match(told(find(4, events))["Left to do"], /kept the old data/);
 });
+
+test("an operator of the command line is named by login and certificate", () => {
+    const shown = ["certificate:dba login:anna", "login:anna", "certificate:dba", "login:?"].map((by) =>
+        logic.actorOf({ ...EVENTS[0], by }),
+    );
+    assert.deepEqual(shown, ["anna (certificate dba)", "anna", "an operator (certificate dba)", "an operator"]);
+});

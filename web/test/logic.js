@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { build } from "esbuild";
 
 process.env.TZ = "UTC";
-const modules = ["axes", "format", "incidents", "markdown", "operations", "problems", "story"];
+const modules = ["axes", "events", "format", "incidents", "markdown", "operations", "problems", "story"];
 const contents = modules.map((name) => `export * from "./${name}";`).join("");
 const { outputFiles } = await build({
     stdin: { contents, resolveDir: new URL("../src/logic", import.meta.url).pathname },

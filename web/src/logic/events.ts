@@ -16,9 +16,17 @@ export function isRoutine(event: LogEvent): boolean {
     return ["plan.step", "job.step", "hook.done"].includes(event.kind) && severityOf(event) === "info";
 }
 
+/** `by` has "api:NAME", or "certificate:NAME" and "login:NAME" with a blank between them. */
+function nameOf(by: string): string {
+    if (by.startsWith("api:")) return by.slice("api:".length);
+    const [, certificate, login] = /^(?:certificate:(\S+) ?)?(?:login:(\S+))?$/.exec(by) ?? [];
+    const person = login === undefined || login === "?" ? "an operator" : login;
+    return certificate === undefined ? person : `${person} (certificate ${certificate})`;
+}
+
 /** The events of an older group name no user. */
 export function actorOf(event: LogEvent): string {
-    if (event.by) return event.by.replace(/^api:/, "");
+    if (event.by) return nameOf(event.by);
     const isAsked = ["asked_by_operator", "job_ordered", "maintenance_asked", "maintenance_of_all"].some((code) =>
         says(event, code),
     );
