@@ -209,8 +209,7 @@ PHRASE(set_aside, OF_QUARANTINE, "plan {token} had to continue without it", toke
 PHRASE(errant, OF_QUARANTINE, "has errant transactions, which its master never had")
 PHRASE(would_skip, OF_QUARANTINE, "has GTIDs that another server is still to use, and would skip those transactions")
 PHRASE(being_rebuilt, OF_QUARANTINE, "it is being rebuilt")
-PHRASE(not_fetched, OF_QUARANTINE,
-       "has transactions that {master} could not fetch from it; none was acknowledged", master)
+PHRASE(not_fetched, OF_QUARANTINE, "has transactions that {master} could not fetch from it", master)
 PHRASE(ahead_of_successor, OF_QUARANTINE, "{server} has transactions that {master} lacks. ", server, master)
 PHRASE(ahead_of_adopted, OF_QUARANTINE, "may have transactions that {master} lacks, which was promoted by hand", master)
 PHRASE(ahead_of_master, OF_QUARANTINE, "has transactions that the master lacks")
