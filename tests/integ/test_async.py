@@ -85,7 +85,7 @@ def test_gone_master_is_replaced(scene, number):
 
     old = next(s for s in status["servers"] if s["name"] == "db1")
     assert old["state"] == "quarantined"
-    assert re.search({"mariadb": r"last seen at 0-1-\d+, and db[23] opened at 0-1-\d+",
+    assert re.search({"mariadb": r"last seen at 0-1-\d+, and db[23] took over at 0-1-\d+",
                       "mysql": r"regent plan show \d+ says where it was last seen"}[scene.flavour], old["reason"])
     lab.db1.wait_ready()
     lab.wait_closed()

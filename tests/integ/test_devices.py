@@ -93,6 +93,9 @@ class Lab:
         plan = self.failovers()[-1]
         shown = json.loads(self.group.regent("--json", "plan", "show", str(plan["token"]))[1])
         assert plan["state"] == "finished" and re.fullmatch(fence, shown["fence"]), shown
+        words = {"device": "its host is powered off", "closed": "it is read-only or not running"}[fence]
+        text = self.group.regent("plan", "show", str(plan["token"]))[1]
+        assert re.search(f"fence: +old master fenced, {words}\n", text), text
 
     def wait_failed(self):
         """The reason."""
