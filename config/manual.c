@@ -27,7 +27,7 @@ static const char *const credentials[] = {
     "[Accounts](accounts.md) stand in MySQL option files of mode 0600, with `user`, `password` (or `pass`), "
     "`ssl-ca`, `ssl-cert`, `ssl-key` and `ssl-verify-server-cert`.",
     "For `--credentials` and `mysqld.login`, `[client]` is read alone if it names a user; else all groups that the "
-    "`mariadb` client reads, such as `[mysql]`.",
+    "`mariadb` client reads, such as `[mysql]`. Those may also have the password that `[client]` lacks.",
     "`!include` and `!includedir` take absolute paths: at most 64, 4 deep. These must belong to root, the reader or "
     "the including file's owner, and not be world-writable.",
 };

@@ -52,7 +52,7 @@ struct db_endpoint {
  * that names file, line and key. Never logs a secret. */
 int db_endpoint_read(struct db_endpoint *to, const char *path, const char *group, struct err *e) MUST_CHECK;
 /* The same for a person's own file: [client] alone if it names a user, else all groups that the programs mariadb and
- * mysql read. */
+ * mysql read. Those may also have that user's missing password. */
 int db_endpoint_read_client(struct db_endpoint *to, const char *path, struct err *e) MUST_CHECK;
 
 /* Once per process, before the first db_open(). */

@@ -401,5 +401,11 @@ int db_endpoint_read(struct db_endpoint *to, const char *path, const char *group
 
 int db_endpoint_read_client(struct db_endpoint *to, const char *path, struct err *e)
 {
-    return read_account(to, path, "client", false, NULL) == 0 ? 0 : read_account(to, path, "client", true, e);
+    if (read_account(to, path, "client", false, NULL) != 0) return read_account(to, path, "client", true, e);
+    if (to->password[0] != '\0') return 0;
+    struct db_endpoint all = *to;
+    bool is_same_user = read_account(&all, path, "client", true, NULL) == 0 && text_equal(all.user, to->user);
+    if (is_same_user) (void)TEXT_COPY(to->password, all.password);
+    explicit_bzero(&all, sizeof(all));
+    return 0;
 }

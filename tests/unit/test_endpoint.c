@@ -194,6 +194,7 @@ static void groups_of_clients(void **state)
     client_is("[Client]\nuser=u\npass=p\n", "u:p");
     client_is("[client-mariadb]\nuser=u\npassword=p\n[mysqld]\nuser=mysql\n", "u:p");
     client_is("[client]\npassword=p\n[mysql]\nuser=u\nno-auto-rehash\nprompt='\\u> '\n", "u:p");
+    client_is("[client]\nuser=u\n[mysql]\npassword=p\n", "u:p");
     client_is("[client]\nuser=u\n[mysql]\nuser=other\npassword=other\n", "u:");
     client_is("[mysql]\nuser=u\nssl-mode=REQUIRED\n", ":3: unknown key ssl-mode in group [mysql]");
     client_is("[mysql]\nuser=u\npasword=p\n", ":3: unknown key pasword in group [mysql]");
