@@ -78,8 +78,14 @@ static void list_with_agent(struct listing *l, uint8_t server, struct problem *p
     if (agent.rebuild[0] != '\0' && !l->is_unsettled) {
         if (p->code == PROBLEM_none) problem_is(p, PROBLEM_AGENT, "%s needs a rebuild.", p->subject);
         problem_doing(p, "No rebuild runs: %s.", agent.rebuild);
-        if (agent.needs_command) problem_advise_rebuild(c, server, p);
-        else problem_next(p, "Correct what the rebuild waits for.");
+        if (agent.needs_command) {
+            problem_advise_rebuild(c, server, p);
+        } else if (c->cluster->paused) {
+            problem_next(p, "It needs a rebuild: resume the cluster when the reason for the pause is over.");
+            problem_offer(p, "cluster resume", c->cluster);
+        } else {
+            problem_next(p, "Correct what the rebuild waits for.");
+        }
     }
     list(l, p);
     list_lines(l, p->subject, agent.host);
