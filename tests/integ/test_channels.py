@@ -238,6 +238,7 @@ def test_with_ask_the_ring_stays_open_until_an_operator_heals_it(scene):
     ring = running(scene, on_cluster_lost="ask")
     ring.kill("east")
     assert "regent channel heal east" in ring.wait_states({"east": "silent"})["east"]["problem"]
+    assert ring.group.status_now("east")["problems"][0]["command"] == "regent channel heal east"
     dry = ring.regent("channel", "heal", "east", "--dry-run")[1]
     assert "on west1 of west:" in dry and str(ring["north"].backup.port) in dry
     assert ring.status()["east-west"]["source_cluster"] == "east"

@@ -237,13 +237,35 @@ static void find_promoted(const struct report_cluster *c, struct problem *p, str
     p->operation = "adopt";
 }
 
-static void find_out_of_ring(bool takes_writes, const char *account, struct problem *p)
+static void find_lost_to_ring(const struct report_cluster *c, enum problem_code code, struct problem *p)
 {
-    problem_is(p, takes_writes ? PROBLEM_DEGRADED : PROBLEM_LOST_TO_RING, "The cluster is out of its ring: %s.",
-               account);
-    problem_doing(p, "Regent keeps the other clusters of the ring working.");
-    problem_next(p, "Look at the channels of the ring.");
-    (void)TEXT_COPY(p->command, "regent ring status");
+    const char *master = "", *next = "Take it back. A dry run shows what becomes of writes that the ring lacks.";
+    if (c->cluster->flavour == FLAVOUR_NDB) next = "Keep its applications away, and take it back.";
+    else if (report_facts(c->view, c->cluster->master) == NULL) next = "When its servers run again, take it back.";
+    else if (observed_master_is_writable(c)) master = " Its master takes writes, which no other cluster gets.";
+    else master = " Its master answers again, and stays read-only.";
+    problem_is(p, code, "The cluster was lost to its ring.%s", master);
+    problem_doing(p, "Regent leads the channels around it, and takes it back only on your command.");
+    problem_next(p, "%s", next);
+    problem_offer(p, "channel return", c->cluster);
+}
+
+static void find_out_of_ring(const struct report_cluster *c, bool takes_writes, const char *account, struct problem *p)
+{
+    enum problem_code code = takes_writes ? PROBLEM_DEGRADED : PROBLEM_LOST_TO_RING;
+    if (c->cluster->ring.absence == ABSENCE_LOST) {
+        find_lost_to_ring(c, code, p);
+    } else if (c->cluster->ring.absence == fsm_absence_none) {
+        problem_is(p, code, "No server of the cluster answers, and its ring is interrupted.");
+        problem_doing(p, "Regent leads the channels around it only on your command.");
+        problem_next(p, "Unless it can come back soon, lead the channels around it.");
+        problem_offer(p, "channel heal", c->cluster);
+    } else {
+        problem_is(p, code, "The cluster %s.", account);
+        problem_doing(p, "Regent takes it back step by step.");
+        problem_next(p, "If that lasts, look at the channels of the ring.");
+        (void)TEXT_COPY(p->command, "regent ring status");
+    }
 }
 
 static enum report_state state_of_ndb(const struct report_cluster *c, struct problem *p, struct text *detail)
@@ -258,7 +280,7 @@ static enum report_state state_of_ndb(const struct report_cluster *c, struct pro
         problem_next(p, "Start the nodes that are down: management nodes, then data nodes, then SQL nodes.");
         return REPORT_DOWN;
     }
-    if (is_out) find_out_of_ring(true, buffer, p);
+    if (is_out) find_out_of_ring(c, true, buffer, p);
     return is_out ? REPORT_DEGRADED : REPORT_OK;
 }
 
@@ -320,7 +342,7 @@ enum report_state problem_of_master(const struct report_cluster *c, struct probl
     }
     if (cluster->flavour == FLAVOUR_NDB) return state_of_ndb(c, p, detail);
     if (c->input != NULL && ring_report(c->input, detail)) {
-        find_out_of_ring(observed_master_is_writable(c), detail->base, p);
+        find_out_of_ring(c, observed_master_is_writable(c), detail->base, p);
         return observed_master_is_writable(c) ? REPORT_DEGRADED : REPORT_NO_MASTER;
     }
     if (cluster->epoch == 0 || cluster->master == FSM_SERVER_NONE) {
