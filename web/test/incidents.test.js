@@ -172,3 +172,43 @@ test("an operator of the command line is named by login and certificate", () => 
     );
     assert.deepEqual(shown, ["anna (certificate dba)", "anna", "an operator (certificate dba)", "an operator"]);
 });
+
+/** The lossless failover 363, with one event changed. */
+function failoverWith(index, change, last = Infinity) {
+    return find(
+        363,
+        until(last).map((e) => (e.index === index ? { ...e, ...change(e) } : e)),
+    );
+}
+
+test("a failover with an accepted loss is not called lossless, even with a fence", () => {
+    const accept = (e) => ({ codes: [...e.codes, "asked_by_operator", "loss_accepted"] });
+    const incident = failoverWith(363, accept);
+    assert.equal(logic.briefOf(find(363)).loss, "none");
+    assert.equal(logic.briefOf(incident).loss, "possible");
+    assert.match(told(incident)["The data"], /may be lost: an operator accepted/);
+    assert.match(told(incident).state, /writes may be lost/);
+    assert.equal(logic.briefOf(failoverWith(363, accept, 363)).loss, "not known");
+});
+
+test("an event that may have been cut before its warning proves nothing", () => {
+    const cut = (e) => ({ text: e.text.padEnd(255, "x") });
+    const asked = (e) => ({ ...cut(e), codes: [...e.codes, "asked_by_operator"] });
+    const crowded = (e) => ({ fields: { ...e.fields, revoked: [1, 2, 3, 4].map(pay).join(", ") } });
+    for (const incident of [failoverWith(367, cut), failoverWith(367, crowded), failoverWith(363, asked)]) {
+        assert.equal(logic.briefOf(incident).loss, "not known");
+        assert.equal(told(incident)["The data"], undefined);
+    }
+    assert.equal(logic.briefOf(failoverWith(363, cut)).loss, "none");
+});
+
+test("what only an operator does is not credited to Regent in a group that stores no user", () => {
+    const actor = (kind, ...codes) => logic.actorOf({ kind, codes, by: null });
+    assert.equal(actor("doubt.cleared", "trusted"), "an operator");
+    assert.equal(actor("server.renamed", "server_renamed"), "an operator");
+    assert.equal(actor("server.moved", "server_moved"), "an operator");
+    assert.equal(actor("brake.released", "brake_released"), "an operator");
+    assert.equal(actor("plan.aborted", "plan_aborted", "by_operator"), "an operator");
+    assert.equal(actor("plan.aborted", "plan_aborted"), "Regent");
+    assert.equal(actor("doubt.cleared", "compared"), "Regent");
+});

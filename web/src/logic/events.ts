@@ -24,11 +24,25 @@ function nameOf(by: string): string {
     return certificate === undefined ? person : `${person} (certificate ${certificate})`;
 }
 
+/** What Regent never does by itself. */
+const OPERATOR_CODES = [
+    "asked_by_operator",
+    "brake_released",
+    "by_operator",
+    "gone_for_good",
+    "job_ordered",
+    "maintenance_asked",
+    "maintenance_of_all",
+    "ring_heal",
+    "server_moved",
+    "server_renamed",
+    "trusted",
+    "verify_cancelled",
+];
+
 /** The events of an older group name no user. */
 export function actorOf(event: LogEvent): string {
     if (event.by) return nameOf(event.by);
-    const isAsked = ["asked_by_operator", "job_ordered", "maintenance_asked", "maintenance_of_all"].some((code) =>
-        says(event, code),
-    );
+    const isAsked = OPERATOR_CODES.some((code) => says(event, code));
     return isAsked || /^(note|cluster\.|channel\.|limits\.)/.test(event.kind) ? "an operator" : "Regent";
 }

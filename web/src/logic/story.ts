@@ -56,6 +56,12 @@ const failure = (move: Move) => move.events.find((e) => e.kind === "plan.failed"
 const byOperator = (event: LogEvent) => says(event, "asked_by_operator");
 const fenceOf = (move: Move) => move.events.map((e) => field(e, "fence")).find(Boolean) ?? "";
 
+/** With an accepted loss even a fence proves nothing: the replica with the last writes may have been left behind. */
+function lossOf(incident: Incident): LogEvent | undefined {
+    const accepted = movesOf(incident).find((move) => says(move.begin, "loss_accepted") && opening(move) !== undefined);
+    return incident.events.find(isLoss) ?? accepted?.begin;
+}
+
 /** The master that the managers have probed. */
 const probed = (event: LogEvent) => field(event, "master") ?? "";
 
@@ -107,7 +113,7 @@ function lastFailure({ events }: Incident): LogEvent | undefined {
 }
 
 export function outcomeOf(incident: Incident): { text: string; tone: Tone } {
-    if (incident.events.some(isLoss)) {
+    if (lossOf(incident) !== undefined) {
         return { text: `${incident.open.size > 0 ? "not over" : "over"}, writes may be lost`, tone: "bad" };
     }
     if ([...incident.open.keys()].some((s) => /^(plan|job) /.test(s))) return { text: "under way", tone: "busy" };
@@ -185,23 +191,33 @@ function whereabouts({ events }: Incident, move: Move): string {
         : "";
 }
 
+/** Formats 1 and 2 cut the text of an event at this length, and a warning of loss is near its end. */
+const OLD_TEXT_MAX = 255;
+/** Format 3 has 320 bytes for codes and their values. The codes leave at least this much. */
+const VALUES_MAX = 200;
+const mayBeCut = (event: LogEvent) =>
+    event.text.length === OLD_TEXT_MAX || Object.values(event.fields ?? {}).join("").length > VALUES_MAX;
+
 /** No promise is made without the event that proves it. */
 function isLossless(move: Move): boolean {
     if (opening(move) === undefined) return false;
     if (move.kind === "switchover") return move.events.some((e) => says(e, "same_position"));
+    if (byOperator(move.begin) && mayBeCut(move.begin)) return false; // The operator may have accepted a loss.
+    if (move.events.some((e) => says(e, "fence") && mayBeCut(e))) return false; // Semi-sync may have been off.
     return move.kind === "failover" && FENCES.has(fenceOf(move));
 }
 
 function data(incident: Incident, move: Move): Paragraph[] {
     const label = "The data";
-    const loss = incident.events.find(isLoss);
+    const loss = lossOf(incident);
     const saved = incident.events
         .filter((e) => e.kind.startsWith("salvage."))
         .map((e) => ` ${sentence(capitalised(e.text))}`);
     if (loss !== undefined) {
-        const why = says(loss, "not_proven")
-            ? "an operator accepted a failover that was not known to be lossless"
-            : "commits did not wait for a semi-sync replica at that time";
+        const why =
+            says(loss, "not_proven") || says(loss, "loss_accepted")
+                ? "an operator accepted a failover that was not known to be lossless"
+                : "commits did not wait for a semi-sync replica at that time";
         return [
             {
                 label,
@@ -306,7 +322,7 @@ export function briefOf(incident: Incident): { cause: string; outage: string; lo
     return {
         cause: briefCause(incident, moves[0]),
         outage: outage(incident, moves),
-        loss: incident.events.some(isLoss) ? "possible" : isSafe ? "none" : "not known",
+        loss: lossOf(incident) !== undefined ? "possible" : isSafe ? "none" : "not known",
         actors: isUntouched
             ? "no one"
             : [...new Set([actorOf(last?.begin ?? incident.events[0]!), ...users])].join(", "),
