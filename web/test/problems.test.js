@@ -22,3 +22,15 @@ test("the worst cluster is named", () => {
     const clusters = [SHOP, { ...SHOP, name: "a", state: "paused" }, { ...SHOP, name: "b", state: "no_master" }];
     assert.equal(logic.summaryOf({ clusters }), "b: no master, 1 more not ok");
 });
+
+test("the step for a ring has one button", () => {
+    const banner = (operation) => [{ action: null }, { action: { operation } }];
+    for (const [state, step] of Object.entries({
+        in: "channel heal",
+        silent: "channel heal",
+        lost: "channel return",
+    })) {
+        assert.equal(logic.ringStepOf(state, banner("channel list")), step);
+        assert.equal(logic.ringStepOf(state, banner(step)), undefined);
+    }
+});

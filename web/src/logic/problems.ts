@@ -35,3 +35,16 @@ export function summaryOf(status: Status): string {
     if (worst === undefined) return status.problems?.some(isSerious) ? "managers need attention" : "all ok";
     return `${worst.name}: ${conditionOf(worst).text}${more.length > 0 ? `, ${more.length} more not ok` : ""}`;
 }
+
+/** By the state of a cluster that has a problem. One that is still in its ring has interrupted it. */
+const RING_STEPS = new Map([
+    ["in", "channel heal"],
+    ["silent", "channel heal"],
+    ["lost", "channel return"],
+]);
+
+/** None if one of the banners on the same page has its button. */
+export function ringStepOf(state: string, banners: Problem[]): string | undefined {
+    const step = RING_STEPS.get(state);
+    return banners.some((problem) => problem.action?.operation === step) ? undefined : step;
+}

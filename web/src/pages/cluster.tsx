@@ -121,7 +121,7 @@ export function ClusterPage({ name }: { name: string }) {
                 </Panel>
             </div>
             <HistoryPanel cluster={cluster} />
-            <Rings only={name} />
+            <Rings only={cluster} />
             <RecentIncidents cluster={name} />
         </>
     );

@@ -1,8 +1,9 @@
 // Clusters that replicate to each other, on a circle, with a table that says the same.
 import { urlOf } from "../data/api";
 import { useQuery } from "../data/query";
-import type { Channel, Channels } from "../data/types";
+import type { Channel, Channels, Cluster, Problem } from "../data/types";
 import { duration, linkTo } from "../logic/format";
+import { problemsOf, ringStepOf } from "../logic/problems";
 import { Circle, NODE_RADIUS, type Ring, ringsOf } from "../logic/rings";
 import { toneOf } from "../logic/words";
 import { Panel, State, Table } from "./basics";
@@ -96,16 +97,10 @@ function ChannelTable({ channels }: { channels: Channel[] }) {
     return <Table columns={["Channel", "State", "Servers", "Lag"]} rows={rows} />;
 }
 
-/** By the state of a cluster that has a problem. One that is still in its ring has interrupted it. */
-const STEPS = new Map([
-    ["in", "channel heal"],
-    ["lost", "channel return"],
-]);
-
-function Trouble({ name, state, problem }: Channels["clusters"][number]) {
-    const command = STEPS.get(state);
+function Trouble({ name, state, problem, banners }: Channels["clusters"][number] & { banners: Problem[] }) {
+    const command = ringStepOf(state, banners);
     return (
-        <div class={`note problem ${command ? "bad" : toneOf(state)}`}>
+        <div class={`note problem ${state === "in" ? "bad" : toneOf(state)}`}>
             <div>
                 <p>
                     <strong>{name}:</strong> {problem}
@@ -121,9 +116,11 @@ function Trouble({ name, state, problem }: Channels["clusters"][number]) {
 }
 
 /** All rings, or that of one cluster. */
-export function Rings({ only }: { only?: string }) {
+export function Rings({ only }: { only?: Cluster }) {
     const { data } = useQuery<Channels>(urlOf("channel list"), 2000);
-    const rings = ringsOf(data?.channels ?? []).filter((ring) => only === undefined || ring.clusters.includes(only));
+    const rings = ringsOf(data?.channels ?? []).filter(
+        (ring) => only === undefined || ring.clusters.includes(only.name),
+    );
     return (
         <>
             {data &&
@@ -132,7 +129,7 @@ export function Rings({ only }: { only?: string }) {
                         {data.clusters
                             .filter((c) => c.problem !== "" && ring.clusters.includes(c.name))
                             .map((c) => (
-                                <Trouble key={c.name} {...c} />
+                                <Trouble key={c.name} {...c} banners={c.name === only?.name ? problemsOf(only) : []} />
                             ))}
                         <div class="beside">
                             <Drawing ring={ring} clusters={data.clusters} />
