@@ -484,6 +484,47 @@ def test_rejoin_that_discards_needs_the_name(scene):
 
 @needs_browser
 @pytest.mark.mariadb_in_full
+def test_trust_and_one_of_two_promotions(scene):
+    stage, api, page = set_up(scene)
+    stage.writer.stop()
+    old, other, new = stage.cluster.servers
+    page.log_in(api.url(follower_of(stage.group)), "admin")
+    page.visit("/clusters/shop/db3")
+    with stage.group.paused():
+        new.sql("STOP SLAVE", "SET GLOBAL replicate_ignore_db = 'billing'", "START SLAVE")
+    page.see("quarantined", ".heading .badge")
+    new.sql("STOP SLAVE", "SET GLOBAL replicate_ignore_db = ''", "START SLAVE")
+    begin(page, "Trust", "What can be done with db3")
+    assert page.button("Trust now").isDisabled()
+    page.getByLabel("type the name of the cluster").fill("shop")
+    assert "Done" in confirm(page, "Trust")
+    page.button("Close").click()
+    stage.wait_whole(old, other)
+
+    page.visit("/clusters/shop")
+    stage.group.regent("cluster", "pause", "shop")
+    old.sql("SET GLOBAL read_only = 1")
+    stage.cluster.wait_caught_up(old, [other, new])
+    promotion = ("STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL read_only = 0")
+    other.sql(*promotion)
+    page.locator(".problem").getByRole("button", name="Accept promotion").click()
+    assert page.getByLabel("New master").inputValue() == "db2"
+    page.button("Cancel").click()
+
+    new.sql(*promotion)
+    page.locator(".problem").getByRole("button", name="Accept promotion").waitFor(state="detached")
+    begin(page, "Accept promotion")
+    assert page.getByLabel("New master").inputValue() == ""
+    page.getByLabel("New master").selectOption("db3")
+    page.getByLabel("Accept the loss").check()
+    page.getByLabel("type the name of the cluster").fill("shop")
+    assert "Done. db3 is the master" in confirm(page, "Accept promotion")
+    page.button("Close").click()
+    page.see("possible", "tr:has-text('db3 was promoted by hand')")
+
+
+@needs_browser
+@pytest.mark.mariadb_in_full
 def test_ring_is_drawn_with_its_detour(scene):
     ring = Ring(scene)
     api = Api(ring.group)

@@ -30,3 +30,15 @@ test("a dialogue sends only what its route takes, and shows each dry run", () =>
         assert.equal(takes(command, "wait"), end === "plan" || end === "job", command);
     }
 });
+
+test("a promotion is accepted for the server that is shown, and the user chooses among several", () => {
+    const first = (...healths) => {
+        const servers = healths.map((health, i) => ({ name: `db${i + 1}`, health }));
+        const cluster = { state: "promoted_by_hand", master: "db1", servers };
+        return logic.firstParams({ command: "adopt", cluster: "shop", server: null }, cluster, new Date());
+    };
+    assert.deepEqual(first("ok", "attention", "writable"), { cluster: "shop", server: "db3" });
+    assert.deepEqual(first("ok", "writable", "writable"), { cluster: "shop" });
+    assert.equal(logic.missingOption("adopt", { cluster: "shop" }).name, "server");
+    assert.equal(logic.missingOption("adopt", { cluster: "shop", server: "db3" }), undefined);
+});

@@ -4,7 +4,7 @@ import type { Action, Cluster, Role, User } from "../data/types";
 export interface Option {
     name: string;
     label: string;
-    type: "text" | "flag" | "server" | "backup" | "choice";
+    type: "text" | "flag" | "server" | "promoted" | "backup" | "choice";
     /** Of a choice: each value with its label. */
     choices?: [string, string][];
     /** For a text: its example. For a server: what an empty choice means. */
@@ -180,7 +180,7 @@ export const OPERATIONS: Record<string, Operation> = {
     adopt: {
         ...PLAIN,
         label: "Accept promotion",
-        options: [ACCEPT_LOSS],
+        options: [{ name: "server", label: "New master", type: "promoted", hint: "choose one" }, ACCEPT_LOSS],
         hasDryRun: true,
         end: "plan",
         isOccasional: true,
@@ -365,6 +365,12 @@ export function backupsOf(cluster: Cluster | undefined, server: string | null) {
     return backups.toSorted((a, b) => b.time.localeCompare(a.time));
 }
 
+/** The servers that were promoted by hand. */
+export function promotedOf(cluster: Cluster | undefined): string[] {
+    if (cluster?.state !== "promoted_by_hand") return [];
+    return cluster.servers.filter((s) => s.health === "writable" && s.name !== cluster.master).map((s) => s.name);
+}
+
 /** A guess: it has the domain and the port of the other servers. */
 function newAddress(name: string, cluster: Cluster | undefined): string {
     const other = cluster?.servers[0];
@@ -387,7 +393,16 @@ export function firstParams(
     if (command === "server add") return { ...named, address: newAddress(server ?? "", cluster) };
     if (command === "backup take") return { ...named, backup: now.toISOString().replace(/[-:]|\.\d+/g, "") };
     if (command === "backup restore") return { ...named, backup: backupsOf(cluster, server)[0]?.name ?? "" };
+    const promoted = promotedOf(cluster);
+    if (command === "adopt" && promoted.length === 1) return { server: promoted[0]!, ...named };
     return named;
+}
+
+/** The first option that the user must still fill in. */
+export function missingOption(command: string, params: object): Option | undefined {
+    return OPERATIONS[command]!.options.find(
+        (o) => ["text", "promoted", "backup"].includes(o.type) && !o.isOptional && !(o.name in params),
+    );
 }
 
 const ROLES: Role[] = ["viewer", "operator", "admin"];

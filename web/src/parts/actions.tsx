@@ -5,7 +5,7 @@ import { useLive } from "../data/live";
 import { type Query, useQuery } from "../data/query";
 import type { Action, Cluster } from "../data/types";
 import { sentence } from "../logic/format";
-import { labelOf, obstacle, OPERATIONS } from "../logic/operations";
+import { labelOf, obstacle, OPERATIONS, promotedOf } from "../logic/operations";
 import { Pending } from "./basics";
 import { OpenDialogue } from "./dialogue";
 
@@ -49,7 +49,9 @@ interface ListProps {
 function findAction(command: string, { cluster, server, query }: ListProps): Action[] {
     const { isOfCluster, isUnjudged, isOccasional, needsAgent } = OPERATIONS[command]!;
     const subject = isOfCluster ? null : server;
-    if (isUnjudged) return [{ command, server: subject, possible: true, reason: "" }];
+    // The leader judges a request that names no server, and refuses that one when several were promoted.
+    const needsChoice = command === "adopt" && promotedOf(cluster).length > 1;
+    if (isUnjudged || needsChoice) return [{ command, server: subject, possible: true, reason: "" }];
     const action = query.data?.actions.find((a) => a.command === command && a.server === subject);
     if (action === undefined || (isOccasional && !action.possible && action.needs === undefined)) return [];
     const hasAgent = cluster.servers.some((s) => s.agent !== undefined && (server === null || s.name === server));

@@ -5,7 +5,7 @@ import { type Answer, type Params, post } from "../data/api";
 import { useChange } from "../data/change";
 import { useLive } from "../data/live";
 import type { DryRun } from "../data/types";
-import { firstParams, OPERATIONS, type Request } from "../logic/operations";
+import { firstParams, missingOption, OPERATIONS, type Request } from "../logic/operations";
 import { Note } from "./basics";
 import { DryRunView } from "./dry_run";
 import { Field } from "./field";
@@ -59,9 +59,7 @@ function Form({ request, send, close }: { request: Request; send: (params: Param
     const [typed, setTyped] = useState("");
     const [round, setRound] = useState(0);
     const params = paramsOf(options);
-    const missing = operation.options.find(
-        (o) => ["text", "backup"].includes(o.type) && !o.isOptional && !(o.name in params),
-    );
+    const missing = missingOption(request.command, params);
     const dryRun = useDryRun(request.command, operation.hasDryRun && !missing ? params : null, round);
     const loses = operation.loses || operation.options.some((option) => option.loses && option.name in params);
     const isAllowed = operation.hasDryRun ? dryRun?.isOk : !missing;

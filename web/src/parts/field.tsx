@@ -14,7 +14,7 @@ interface Props {
 function choicesOf({ option, request, value }: Omit<Props, "set">, cluster: Cluster | undefined) {
     if (option.type === "backup")
         return backupsOf(cluster, request.server).map((b) => [b.name, `${b.name} (${moment(b.time)})`]);
-    const excluded = option.name === "to" ? cluster?.master : request.server;
+    const excluded = option.name === "to" || option.type === "promoted" ? cluster?.master : request.server;
     const servers = cluster?.servers.filter((s) => s.name !== excluded || s.name === value) ?? [];
     return [["", option.hint], ...servers.map((s) => [s.name, s.name])];
 }

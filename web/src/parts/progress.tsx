@@ -58,7 +58,7 @@ function PlanEnd({ token, command }: { token: number; command: string }) {
             </Note>
         );
     }
-    const master = OPERATIONS[command]!.target && `${plan.to} is the master. `;
+    const master = (OPERATIONS[command]!.target !== undefined || command === "adopt") && `${plan.to} is the master. `;
     return (
         <Note tone="good">
             <strong>Done.</strong> {master}The plan took {duration(plan.took_ms ?? 0)}.
