@@ -175,6 +175,13 @@ static void quarantined(void)
     HANDMADE_FACTS(h, DB4, TEXT_COPY(f->binlog, "0-14-1235"));
 }
 
+static void paused_and_quarantined_is_writable(void)
+{
+    quarantined();
+    paused();
+    HANDMADE_FACTS(h, DB4, f->read_only = false);
+}
+
 /* A rebuild would have no donor, and could destroy the last copy. */
 static void quarantined_and_master_down(void)
 {
@@ -396,6 +403,7 @@ static void situations(void **unused)
         ROW(manager_down), ROW(no_quorum), ROW(no_quorum_and_master_down), ROW(certificate),
         ROW(stalled), ROW(brake), ROW(disk_full), ROW(disk_low_and_lag),
         ROW(quarantined), ROW(quarantined_with_agent), ROW(quarantined_and_master_down), ROW(rebuilding),
+        ROW(paused_and_quarantined_is_writable),
         ROW(stopped), ROW(stopped_and_master_down), ROW(stopped_on_error),
         ROW(semi_sync_replica_stopped_and_master_down), ROW(slow_failover_and_disk_low),
         ROW(master_cut_off), ROW(paused_and_master_cut_off), ROW(stalled_and_repair_failed),

@@ -1,6 +1,7 @@
 /* Problems of quarantined servers, among them the old master after each failover: private.h. PURE. */
 #include "fsm/salvage.h"
 #include "manager/ops/problems/private.h"
+#include "model/words.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/outlook.h"
@@ -151,8 +152,8 @@ static void find_other(const struct report_cluster *c, uint8_t server, struct pr
     }
 }
 
-const char *problem_of_quarantine(const struct report_cluster *c, uint8_t server, struct problem *p,
-                                  struct text *detail)
+static const char *find_quarantine(const struct report_cluster *c, uint8_t server, struct problem *p,
+                                   struct text *detail)
 {
     const struct fsm_server *s = &c->cluster->servers[server];
     if (!observed_is(c, DIAGNOSIS_PROMOTED) && errant_report(c->state, c->cluster, c->view, server, detail)) {
@@ -168,4 +169,25 @@ const char *problem_of_quarantine(const struct report_cluster *c, uint8_t server
     find_other(c, server, p);
     if (!fsm_job_runs(&s->job)) add_step(p, detail);
     return "quarantined";
+}
+
+static bool stays_writable(const struct report_cluster *c, uint8_t server)
+{
+    const struct view_facts *f = report_facts(c->view, server);
+    if (f == NULL || f->read_only || server == c->cluster->master) return false;
+    if (!c->cluster->paused) return false;                            /* Regent makes it read-only. */
+    if (fsm_job_runs(&c->cluster->servers[server].job)) return false; /* Its agent may be loading data. */
+    return observed_master_is_writable(c);                            /* Else it may be the only one that serves. */
+}
+
+const char *problem_of_quarantine(const struct report_cluster *c, uint8_t server, struct problem *p,
+                                  struct text *detail)
+{
+    const char *health = find_quarantine(c, server, p, detail);
+    if (health == NULL || !stays_writable(c, server)) return health;
+    problem_is(p, p->code, "%s is writable beside the master, and its data may differ.", p->subject);
+    problem_doing(p, "Regent does not make it read-only while the cluster is paused.");
+    problem_next(p, "Make %s read-only: what clients write there reaches no other server.", p->subject);
+    TEXT_FORMAT(p->command, "SET GLOBAL %s = 1;", words_for(report_facts(c->view, server), WORD_READ_ONLY));
+    return health;
 }
