@@ -349,5 +349,7 @@ void phrase_old_complete(const struct fsm_event *event, struct text *t)
 
     if (!phrase_is_sentence(event->text) || !phrase_is_sentence(event->evidence)) return;
     if (is_job && strstr(event->text, ": by an operator") != NULL) PHRASE_ADD(t, FSM_VERSION_CODES, job_ordered);
+    if (text_equal(event->kind, "server.cleared") && strstr(event->text, "an operator vouches") != NULL)
+        PHRASE_ADD(t, FSM_VERSION_CODES, by_operator);
     add_probed(event->evidence, t);
 }

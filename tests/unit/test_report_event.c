@@ -156,6 +156,18 @@ static void a_job_keeps_its_operator_and_its_name_through_a_retry(void **arg)
     expect(last_event(), "severity", "warning");
 }
 
+static void trust_in_an_older_group_is_an_operators_act(void **arg)
+{
+    (void)arg;
+    state.version = 2;
+    next_command("");
+    fsm_event_add(&a, shop, "server.cleared");
+    text_add(&a.event, "db3 is a member again: an operator vouches for its data");
+    json_t *event = last_event(), *codes = json_object_get(event, "codes");
+    assert_string_equal(json_string_value(json_array_get(codes, json_array_size(codes) - 1)), "by_operator");
+    json_decref(event);
+}
+
 static void no_loss_is_promised_only_with_its_record(void **arg)
 {
     static struct fsm_plan plan = {.token = 1, .kind = PLAN_FAILOVER, .to = 1, .fence = FENCE_F1_ACKS_REVOKED};
@@ -199,6 +211,7 @@ int main(void)
         cmocka_unit_test_setup(all_events_of_a_plan_name_its_operator, set_up),
         cmocka_unit_test(an_operator_is_shown_by_name),
         cmocka_unit_test_setup(a_job_keeps_its_operator_and_its_name_through_a_retry, set_up),
+        cmocka_unit_test_setup(trust_in_an_older_group_is_an_operators_act, set_up),
         cmocka_unit_test_setup(no_loss_is_promised_only_with_its_record, set_up),
         cmocka_unit_test_setup(a_plan_names_the_server_that_it_changes, set_up),
     };
