@@ -107,7 +107,7 @@ def test_an_old_master_that_is_the_same_is_the_backup_again(scene, grants):
                                                   "was in doubt (3 rows of 2 tables)"]
         return
     assert found["doubt"]["state"] == "not_compared" and "GRANT SELECT ON *.*" in found["reason"]
-    assert "NOTE      db1: not compared after an undo" in regent(stage, "status")
+    assert "NOTE      db1 was not compared after an undo" in regent(stage, "status")
     stage.cluster.backup.sql(GRANT)
     regent(stage, "verify", "shop")
     wait_doubt(stage, old, None, "ok")

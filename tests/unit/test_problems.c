@@ -182,6 +182,25 @@ static void paused_and_quarantined_is_writable(void)
     HANDMADE_FACTS(h, DB4, f->read_only = false);
 }
 
+static void old_master_is_writable(void)
+{
+    quarantine_db4(PHRASE_OF(replaced, "db1", "1"));
+    HANDMADE_FACTS(h, DB4, f->read_only = false);
+}
+
+static void not_compared(void)
+{
+    shop->servers[DB3].doubt = (struct fsm_doubt){.state = DOUBT_NOT_COMPARED, .causes = DOUBT_BY_UNDO};
+}
+
+static void connecting_after_a_switchover(void)
+{
+    h->state.plans[0] = (struct fsm_plan){.token = 100, .kind = PLAN_SWITCHOVER, .state = PLAN_STATE_FINISHED,
+                                          .step = STEP_DONE, .from = DB2, .to = DB1, .acker = DB2,
+                                          .holder = FSM_SERVER_NONE, .epoch = 1, .ended = {HANDMADE_TIME}};
+    HANDMADE_FACTS(h, DB3, f->channels[0].io = VIEW_IO_CONNECTING);
+}
+
 /* A rebuild would have no donor, and could destroy the last copy. */
 static void quarantined_and_master_down(void)
 {
@@ -403,7 +422,8 @@ static void situations(void **unused)
         ROW(manager_down), ROW(no_quorum), ROW(no_quorum_and_master_down), ROW(certificate),
         ROW(stalled), ROW(brake), ROW(disk_full), ROW(disk_low_and_lag),
         ROW(quarantined), ROW(quarantined_with_agent), ROW(quarantined_and_master_down), ROW(rebuilding),
-        ROW(paused_and_quarantined_is_writable),
+        ROW(paused_and_quarantined_is_writable), ROW(old_master_is_writable), ROW(not_compared),
+        ROW(connecting_after_a_switchover),
         ROW(stopped), ROW(stopped_and_master_down), ROW(stopped_on_error),
         ROW(semi_sync_replica_stopped_and_master_down), ROW(slow_failover_and_disk_low),
         ROW(master_cut_off), ROW(paused_and_master_cut_off), ROW(stalled_and_repair_failed),

@@ -126,7 +126,7 @@ static void tell_how_to_install(const struct pki_entry *entry)
 {
     printf("Next: copy these two files over the old ones on the host of %s, keeping owner and mode.\n", entry->name);
     if (entry->role == TLS_MANAGER)
-        puts("No restart is needed: after some seconds `regent manager list` shows the new date.");
+        puts("No restart is needed: after some seconds `regent member list` shows the new date.");
     else if (entry->role == TLS_AGENT)
         puts("No restart is needed.");
 }

@@ -108,6 +108,7 @@ static bool is_just_back(const struct report_cluster *c, uint8_t server)
 static void find_old_master(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
 {
     const struct view_observation *o = observed_best(c->view, server);
+    const struct view_facts *f = report_facts(c->view, server);
     struct outlook_return r;
     if (o != NULL && !view_outcome_is_alive(o->outcome)) {
         bool was_master = !fsm_server_has_overrun(&c->cluster->servers[server]);
@@ -121,6 +122,12 @@ static void find_old_master(const struct report_cluster *c, uint8_t server, stru
         plan_report_returning(c->state, fsm_cluster_index(c->state, c->cluster), c->view, server, detail);
     } else if (is_just_back(c, server)) {
         find_returned(c, server, &(struct outlook_return){.needs = RETURNING_NOTHING}, p);
+        add_step(p, detail);
+    } else if (f != NULL && !f->read_only && observed_master_is_writable(c)) {
+        problem_is(p, PROBLEM_OLD_MASTER, "%s is still writable, although %s has taken over.", p->subject,
+                   name_of(c->cluster, c->cluster->master));
+        problem_doing(p, "Regent is making it read-only, which waits for commits that hang there.");
+        problem_next(p, "Send it no clients. If it is still writable in two minutes, end its mysqld with SIGKILL.");
         add_step(p, detail);
     } else {
         problem_is(p, PROBLEM_OLD_MASTER, "%s has not rejoined after the failover.", p->subject);

@@ -1,6 +1,7 @@
 /* Problems of a replica's IO and SQL threads: private.h. PURE. */
 #include <inttypes.h>
 
+#include "fsm/kind.h"
 #include "manager/ops/problems/private.h"
 #include "model/advice.h"
 #include "model/passing.h"
@@ -118,6 +119,24 @@ static void advise(const struct report_cluster *c, uint8_t server, struct proble
     }
 }
 
+/* A plan restarts its IO thread, or has done so since the last probe may have been taken. */
+static bool is_reconnected(const struct report_cluster *c, uint8_t server)
+{
+    enum { PROBED_MS = 1500 };
+    const struct view_facts *f = report_facts(c->view, server);
+    const struct view_channel *ch = &f->channels[0];
+    if (c->input == NULL || c->broken != NULL || !f->read_only) return false;
+    if (f->channels_n == 0 || ch->io_errno != 0 || ch->sql_errno != 0) return false;
+    for (const struct fsm_plan *plan = c->state->plans; plan < c->state->plans + fsm_plans_end(c->state); plan++) {
+        if (plan->token == 0 || plan->cluster != c->input->cluster) continue;
+        if (plan->from != server && plan->acker != server && !fsm_plan_moves_master(plan)) continue;
+        if (plan->state == PLAN_STATE_RUNNING) return true;
+        int64_t ended_ms = (c->input->wall.us - plan->ended.us) / 1000;
+        if (plan->state == PLAN_STATE_FINISHED && ended_ms >= 0 && ended_ms < PROBED_MS) return true;
+    }
+    return false;
+}
+
 const char *problem_of_replica(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
 {
     const char *health = "applying";
@@ -133,6 +152,10 @@ const char *problem_of_replica(const struct report_cluster *c, uint8_t server, s
         text_add(detail, finding);
         problem_quote(p, PROBLEM_ATTENTION, finding);
         health = "attention";
+    }
+    if (p->next[0] != '\0' && is_reconnected(c, server)) {
+        problem_doing(p, "Regent has just changed its replication, which takes a moment to connect.");
+        problem_next(p, "Look again in a few seconds.");
     }
     advise(c, server, p, detail);
     return health;

@@ -139,6 +139,12 @@ static bool judge_data(const struct report_cluster *c, uint8_t server, struct pr
         problem_doing(p, "Regent compares it with the master before it promotes it or sends it readers.");
     } else if (needs_attention) {
         problem_quote(p, differs ? PROBLEM_DIFFERS : PROBLEM_ATTENTION, detail->base);
+    } else if (c->cluster->servers[server].doubt.state == DOUBT_NOT_COMPARED) {
+        problem_is(p, PROBLEM_NOT_COMPARED, "%s was not compared after %s.", p->subject,
+                   fsm_doubt_cause_text(&c->cluster->servers[server].doubt));
+        problem_doing(p, "Regent knows of no difference, and uses it as usual.");
+        problem_next(p, "This can wait until morning: compare the data. You are told if that needs a grant.");
+        problem_offer(p, "verify", c->cluster);
     } else if (has_remark) {
         problem_is(p, PROBLEM_NOT_COMPARED, "%s: %s.", p->subject, detail->base);
         problem_doing(p, "Regent uses it as usual.");
