@@ -274,7 +274,7 @@ def test_wrong_requests_get_their_cause(api):
             ({"text": "x" * 200000}, {}, 413, "128 KiB"), ({"text": "x"}, {"Idempotency_Key": "k" * 600}, 431, "511")]:
         got, said = api.ask(follower, "/v1/note", body, **headers)
         assert got == status and words in said["error"], (body, said)
-    assert "file:2: " in api.ask(follower, "/v1/cluster/add", {"file": "cluster: a\nflavor: mysql\n"})[1]["error"]
+    assert "file:2: " in api.ask(follower, "/v1/cluster/add", {"file": "cluster: a\nflavur: mysql\n"})[1]["error"]
     assert api.ask(follower, "/v1/status?cluster=%zz")[0] == api.ask(follower, "/v1/status?cluster=%ff")[0] == 400
     assert api.ask(follower, "/v1/status?" + "x" * 3000)[0] == 414
     assert api.ask(follower, "/v1/events?cluster=none")[0] == api.ask(follower, "/v2/status")[0] == 404

@@ -125,7 +125,8 @@ def test_mail_has_the_package(scene):
     assert regent(scene, *words, "package").returncode == 0
     mail, = smtp.got
     attachment, = mail.iter_attachments()
-    assert mail["Subject"] == "[Regent] shop deployment package" and "bash deploy.sh" in mail.get_body().get_content()
+    assert mail["Subject"] == "[Regent] shop: deployment package"
+    assert "bash deploy.sh" in mail.get_body().get_content()
     assert attachment.get_filename() == "shop-deployment.tar.gz"
     with tarfile.open(fileobj=io.BytesIO(attachment.get_content())) as archive:
         assert archive.getmember("shop-deployment/deploy.sh").mode == 0o755

@@ -1,4 +1,5 @@
 """What `regent upgrade` refuses before it logs in anywhere. The upgrade itself: tests/hosts/test_upgrade.py."""
+import json
 import subprocess
 
 import pytest
@@ -22,4 +23,8 @@ def test_refusals(tmp_path, words, code, text):
     (tmp_path / "regent.deb").write_text("!<arch>\ndebian-binary   ")
     done = subprocess.run([binary("regent"), "--connect", str(tmp_path / "none.sock"), "--tls-dir", "", "upgrade",
                            *words], cwd=tmp_path, capture_output=True, text=True, timeout=30)
-    assert (done.returncode, done.stdout) == (code, "") and text in done.stderr, done.stderr
+    assert done.returncode == code and text in done.stderr, done.stderr
+    if "--json" in words:
+        assert text in json.loads(done.stdout)["error"]
+    else:
+        assert done.stdout == ""
