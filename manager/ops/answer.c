@@ -663,7 +663,7 @@ void say_rebuild(const struct answer_world *w, const struct client_request *r, c
     char steps[2 * sizeof(a->text)]; /* With long host names only the JSON has room for all. */
     struct text t = TEXT_ON(steps);
     plan_report_rebuild(cluster, view_of(w, cluster), r->server, &t);
-    (void)TEXT_COPY(a->text, steps);
+    TEXT_COPY_MARKED(a->text, steps);
     attach(a, json_pack("{s:s, s:o}", "result", fsm_code_name(result->code), "steps", report_lines(steps)));
 }
 

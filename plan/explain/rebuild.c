@@ -29,14 +29,17 @@ static void add_backup(const struct donor *d, struct text *t)
 static void add_clone(const struct donor *d, const struct view_facts *f, struct text *t)
 {
     const char *source = words_for(f, WORD_SOURCE);
-    text_addf(t, "2. Run mysqld --initialize; start it with its option file, its old mysqld-auto.cnf and"
-                 " event_scheduler=OFF.\n"
-                 "3. On %s, once: INSTALL PLUGIN clone SONAME 'mysql_clone.so'. Then on the new server:\n"
+    text_addf(t, "2. Run mysqld --no-defaults --initialize --user=mysql --datadir=DIR (add your"
+                 " lower_case_table_names and innodb_page_size). Start it with its option file, its old"
+                 " mysqld-auto.cnf if it had one, and event_scheduler=OFF.\n"
+                 "3. On %s, once: INSTALL PLUGIN clone SONAME 'mysql_clone.so'. ADMIN is an account of yours there"
+                 " with BACKUP_ADMIN. As root on the new server:\n"
                  "   SET GLOBAL super_read_only=0; INSTALL PLUGIN clone SONAME 'mysql_clone.so';\n"
                  "   SET GLOBAL clone_valid_donor_list='%s:%u'; CLONE INSTANCE FROM 'ADMIN'@'%s':%u IDENTIFIED BY"
                  " 'SECRET';\n",
               d->name, d->host, d->port, d->host, d->port);
-    text_addf(t, "4. Start it again (error 3707 asks for that). With the replication account, run there:\n"
+    text_addf(t, "4. Start it again (error 3707 asks for that). USER is its replication account in the"
+                 " credentials file. As root there:\n"
                  "   SET GLOBAL super_read_only=0; SET sql_log_bin=0; DROP TABLE IF EXISTS regent.fence; SET GLOBAL"
                  " super_read_only=1;\n"
                  "   %s TO %s_HOST='%s', %s_PORT=%u, %s_USER='USER', %s_PASSWORD='PASSWORD', %s_SSL=1,"
