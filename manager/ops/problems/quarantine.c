@@ -153,7 +153,9 @@ static void find_other(const struct report_cluster *c, uint8_t server, struct pr
         problem_next(p, "Finish its rebuild. The command prints the steps again.");
         TEXT_FORMAT(p->command, "regent server rejoin %s %s --rebuild", c->cluster->name, s->name);
     } else if (phrase_has(s->reason, PHRASE_leaves_data_out)) {
-        problem_next(p, "On %s remove the setting, then rebuild it, and keep its old data.", s->name);
+        problem_advise_rebuild(c, server, p);
+        if (p->command[0] == '\0') return; /* No rebuild is safe now. */
+        TEXT_FORMAT(p->next, "On %s remove the setting, then rebuild it, and keep its old data.", s->name);
     } else {
         problem_advise_rebuild(c, server, p);
     }
