@@ -45,6 +45,16 @@ void text_addf(struct text *t, const char *format, ...)
     t->len += (size_t)n;
 }
 
+void text_format(char *array, size_t size, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    int n = vsnprintf(array, size, format, args);
+    va_end(args);
+    MUST(n >= 0);
+}
+
 void text_add(struct text *t, const char *s)
 {
     MUST(t->len < t->size);

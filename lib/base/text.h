@@ -51,7 +51,8 @@ void text_copy_marked(char *to, size_t size, const char *s);
 #define TEXT_COPY_MARKED(array, s) text_copy_marked((array), sizeof(array), (s))
 
 /* Replaces the content of 'array' by printf-formatted text, which is cut if it does not fit. */
-#define TEXT_FORMAT(array, ...) text_addf(&(struct text){.base = (array), .size = sizeof(array)}, __VA_ARGS__)
+void text_format(char *array, size_t size, const char *format, ...) REGENT_PRINTF(3, 4);
+#define TEXT_FORMAT(array, ...) text_format((array), sizeof(array), __VA_ARGS__)
 
 /* True when both strings are equal. */
 bool text_equal(const char *a, const char *b);

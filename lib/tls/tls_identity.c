@@ -70,7 +70,7 @@ bool tls_name_is_valid(const char *name)
 {
     size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
 
-    return name[len] == '\0' && len < TLS_NAME_SIZE && isalnum((unsigned char)name[0]);
+    return len < TLS_NAME_SIZE && name[len] == '\0' && isalnum((unsigned char)name[0]);
 }
 
 static int take_id(struct tls_identity *id, const char *text, struct err *e)

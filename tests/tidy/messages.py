@@ -8,7 +8,8 @@ TRANSLATOR = "fsm/phrase_old.c"
 SEARCHES = re.compile(r"\b(?:strstr|strcasestr|strncmp|sscanf|strsep)\("
                       r'(?:[^,;]*(?:(?:->|\.)(?:reason|why|evidence)|event->text)\b|\w+\([^;]*?, "(?:reason|text)"\))')
 # The usual names of a server and a plan. The reason of a maintenance is plain text.
-PRINTS = re.compile(r"\b(?:text_addf|WORK_WHY|put_string|report_string|log_\w+)\((?:\"[^\"]*\"|[^;\"])*?"
+PRINTS = re.compile(r"\b(?:text_addf|TEXT_FORMAT|WORK_WHY|put_string|report_string|log_\w+)"
+                    r"\((?:\"[^\"]*\"|[^;\"])*?"
                     r"(?<![\w>.(])(?<!OF_PLAN, )(?:(?:w->)?(?:s|p|server|plan|last|failed)->reason|event->text)[,)]")
 TEXT = r"\.(?:text|summary|evidence|reason)"
 SEARCHES_IN_WEB = re.compile(rf"{TEXT}\s*\.(?:includes|startsWith|endsWith|indexOf|match|matchAll|split)\("
