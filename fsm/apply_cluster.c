@@ -6,6 +6,7 @@
 #include "fsm/fencing.h"
 #include "fsm/filters.h"
 #include "fsm/internal.h"
+#include "fsm/site.h"
 #include "fsm/version.h"
 
 enum { PERIOD_MIN_MS = 10, PERIOD_MAX_MS = 600000 };
@@ -190,6 +191,7 @@ static enum fsm_code create(struct fsm_apply *a, const struct fsm_cluster_spec *
     for (uint8_t i = 0; i < spec->servers_n; i++) add_server(cluster, spec, i);
     (void)fsm_nodes_set(&cluster->nodes, &spec->nodes);
     FSM_RECORD(a, cluster, cluster_added, cluster->name, PHRASE_NUMBER(cluster->servers_n));
+    fsm_site_join(a, cluster);
     return FSM_OK;
 }
 
@@ -259,6 +261,7 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
     code = check_change(a, cluster, spec);
     if (code != FSM_OK) return code;
     bool is_same = is_in_force(cluster, spec), has_new_roles = false;
+    bool names_other_site = !text_equal(cluster->standby_of, spec->standby_of);
     if (fsm_nodes_set(&cluster->nodes, &spec->nodes)) is_same = false;
     set_settings(a, cluster, spec);
     for (uint8_t i = 0; i < spec->servers_n; i++) {
@@ -278,14 +281,17 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
     FSM_RECORD(a, cluster, cluster_changed, cluster->name, PHRASE_NUMBER(cluster->servers_n),
                fsm_durability_name(cluster->durability));
     if (cluster->acks_n > 1) FSM_SAY(a, with_ackers, PHRASE_NUMBER(cluster->acks_n));
+    if (names_other_site) fsm_site_join(a, cluster);
     return FSM_OK;
 }
 
 enum fsm_code fsm_apply_cluster_set(struct fsm_apply *a)
 {
     const struct fsm_cmd_cluster_set *c = &a->command->u.cluster_set;
+    struct text why = TEXT_ON(a->result->text);
     enum fsm_code code = check_spec(a, &c->spec);
 
+    if (code == FSM_OK) code = fsm_site_check_spec(a->state, &c->spec, &why);
     if (code == FSM_OK) code = fsm_limits_check_servers(a, c->spec.name, c->spec.servers_n);
     if (code != FSM_OK) return code;
     return c->create ? create(a, &c->spec) : change(a, &c->spec);
@@ -323,6 +329,8 @@ enum fsm_code fsm_apply_cluster_remove(struct fsm_apply *a)
 
     if (cluster == NULL) return FSM_NOT_FOUND;
     if (cluster->plan != 0) return fsm_refuse_busy(a, cluster);
+    enum fsm_code code = fsm_site_leave(a, cluster);
+    if (code != FSM_OK) return code;
     if (fsm_channels_check_removal(a, cluster) != FSM_OK) return FSM_UNSAFE;
     FSM_RECORD(a, cluster, cluster_removed);
     a->result->value = fsm_token_at(a->state, a->index); /* The settings of its servers are restored under it (S3). */

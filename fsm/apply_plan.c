@@ -4,6 +4,7 @@
 #include "fsm/internal.h"
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
+#include "fsm/site.h"
 #include "lib/base/mutant.h"
 
 /* --- begin --- */
@@ -262,6 +263,7 @@ enum fsm_code fsm_apply_plan_step(struct fsm_apply *a)
     s.plan->step_at[c->next] = a->command->time;
     if (c->next == STEP_DONE) finish(a, &s);
     note_step(a, &s, row);
+    if (s.plan->kind == PLAN_ENROL) fsm_site_connect(a, s.cluster);
     bool has_replaced = fsm_plan_moves_master(s.plan) && s.cluster->master != master;
     if (has_replaced && !s.plan->by_operator) fsm_brake_count(a, s.cluster);
     return FSM_OK;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/site.h"
 
 bool fsm_channel_name_is_valid(const char *name)
 {
@@ -101,6 +102,10 @@ static enum fsm_code check_spec(const struct fsm_state *state, const struct fsm_
     const struct fsm_cluster *from = fsm_cluster_find(state, s->from), *to = fsm_cluster_find(state, s->to);
     if (!fsm_channel_name_is_valid(s->name)) return REFUSE(why, FSM_INVALID, "that is no name for a channel");
     if (from == to) return REFUSE(why, FSM_INVALID, "it leads from %s to itself", s->from);
+    const struct fsm_channel *own = fsm_site_channel(to);
+    if (fsm_site_is_in_set(to) && (own == NULL || !text_equal(own->spec.name, s->name))) {
+        return REFUSE(why, FSM_UNSAFE, "%s is a primary or standby site, whose channels Regent sets up itself", s->to);
+    }
     if (from->flavour != to->flavour) {
         return REFUSE(why, FSM_INVALID, "%s is %s and %s is %s: their GTIDs do not fit together", s->from,
                       fsm_flavour_name(from->flavour), s->to, fsm_flavour_name(to->flavour));
@@ -225,6 +230,10 @@ enum fsm_code fsm_channel_remove(struct fsm_apply *a, const char *name)
     struct fsm_channel *channel = find_writable(a->state, name, &to);
 
     if (channel == NULL) return FSM_REFUSE(a, FSM_NOT_FOUND, "there is no channel \"%s\": regent channel list", name);
+    if (fsm_site_is_in_set(to)) {
+        return FSM_REFUSE(a, FSM_UNSAFE, "channel %s feeds a standby site, and goes with it: regent cluster remove %s",
+                          name, to->name);
+    }
     if (fsm_cluster_reads(to)) channel->is_leaving = true;
     else if (to->plan == 0) fsm_channel_delete(a, to, channel);
     else return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s", (unsigned long long)to->plan, to->name);

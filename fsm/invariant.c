@@ -5,6 +5,7 @@
 #include "fsm/job.h"
 #include "fsm/kinds/kind_parts.h"
 #include "fsm/salvage.h"
+#include "fsm/site.h"
 #include "fsm/version.h"
 #include "lib/base/mark.h"
 
@@ -104,6 +105,7 @@ const char *fsm_cluster_invariant(const struct fsm_state *state, const struct fs
     for (uint8_t i = 0; broken == NULL && i < cluster->servers_n; i++) broken = check_server(cluster, i);
     if (broken == NULL) broken = check_reigns(cluster, cluster->reigns, cluster->reigns_n);
     if (broken == NULL) broken = fsm_channels_invariant(state, cluster);
+    if (broken == NULL) broken = fsm_site_invariant(state, cluster);
     if (broken == NULL && cluster->epoch != 0) broken = check_current(cluster, fsm_plan_running(state, place));
     for (const struct fsm_plan *plan = plans; broken == NULL && plan < plans + FSM_PLANS_MAX; plan++) {
         if (plan->token != 0 && plan->cluster == place) broken = check_plan(state, plan);

@@ -17,6 +17,7 @@ PHRASE(aim_again, "plan.begin", " again")
 PHRASE(aim_in_place_of, "plan.begin", " in place of {replaced}", replaced)
 PHRASE(aim_reopen, "plan.begin", ": making {server} writable again in epoch {epoch}", server, epoch)
 PHRASE(aim_stay_closed, "plan.begin", ": connecting the semi-sync replicas of {server}, which stays read-only", server)
+PHRASE(aim_open_site, "plan.begin", ": making {server} writable, since its site has become primary", server)
 PHRASE(aim_close, "plan.begin", ": make {server} read-only", server)
 PHRASE(aim_acker, "plan.begin", ": making {server} a semi-sync replica of {master}", server, master)
 PHRASE(aim_backup, "plan.begin", ": making {server} the backup master of {master}", server, master)
@@ -70,6 +71,7 @@ PHRASE(is_acker, "plan.", "; {acker} acknowledges commits", acker)
 PHRASE(is_backup, "plan.", "; {acker} is the backup master", acker)
 PHRASE(commits_wait, "plan.", "; commits on {master} wait for {acker}", master, acker)
 PHRASE(commits_do_not_wait, "plan.", "; commits on {master} no longer wait for a replica", master)
+PHRASE(is_head, "plan.", "; {master} is the head in epoch {epoch}, and stays read-only", master, epoch)
 PHRASE(channel_cut, "plan.", "; channel {channel} is stopped", channel)
 PHRASE(channel_reads, "plan.",
        "; channel {channel} reads {source} of {from}, in its epoch {epoch}", channel, source, from, epoch)
@@ -361,6 +363,12 @@ PHRASE(brake_set, "brake.set", "automatic failover is off, because three masters
        "the cause, then regent brake release {cluster}", cluster)
 PHRASE(held_by_brake, "brake.refused", "", brake)
 PHRASE(brake_released, "brake.released", "the brake is released: earlier failovers no longer count")
+
+/* Standby sites. */
+PHRASE(site_joined, "site.standby", "{cluster} is a standby site of {primary}", cluster, primary)
+PHRASE(site_primary, "site.primary",
+       "{cluster} is the primary site in place of {replaced}, in site epoch {epoch}", cluster, replaced, epoch)
+PHRASE(site_opened, "site.writable", "{cluster}, the new primary site, is writable", cluster)
 
 /* Channels and rings. */
 PHRASE(channel_added, "channel.add",

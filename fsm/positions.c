@@ -15,6 +15,7 @@ void fsm_cluster_positions(const struct fsm_cluster *cluster, fsm_position_fn *e
     for (unsigned i = 0; i < cluster->reigns_n; i++) each(arg, cluster->reigns[i].since);
     for (unsigned i = 0; i < cluster->channels_n; i++) each(arg, cluster->channels[i].received);
     each(arg, cluster->ring.due);
+    each(arg, cluster->site.due);
 }
 
 void fsm_plan_positions(const struct fsm_plan *plan, fsm_position_fn *each, void *arg)

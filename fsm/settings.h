@@ -28,6 +28,9 @@ SETTING(bool, replicas_from_backup, 50, 2, "", "replicas_from", EITHER("master",
 SETTING(bool, allow_unfenced, 0, 2, "", "allow_unfenced", config_type_bool, "false",
         "Fail over automatically even while writes are unprotected. Writes may be lost, and a silent master may "
         "still answer clients. Not with `lossless`.")
+/* Only the declaration: fsm/site.h says which site is primary now. */
+SETTING(char[FSM_NAME_SIZE], standby_of, 200, 3, "", "standby_of", config_type_name, "",
+        "Makes it a read-only standby site of that cluster. Needs group version 3.")
 /* fsm/filters.h */
 SETTING(char[FSM_FILTERS_SIZE], filters, 92, 3, "", "filters", type_filters, "",
         "Replication filters that all servers are [meant to have](servers.md#filters-that-are-intended): one line "

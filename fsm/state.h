@@ -485,6 +485,20 @@ struct fsm_ring {
     char due[FSM_GTID_SIZE]; /* What the other clusters had written when its return began. */
 };
 
+/* The stages of a site that has become primary; none: it was opened. CATCHING_UP: its master is still a head.
+ * OPENING: that has all that is due, and reads no other site any more. */
+#define FSM_SITE_STAGES(X) X(CATCHING_UP, catching_up) X(OPENING, opening)
+#define FSM_ENUM_ITEM_fsm_site_stage(id, text) SITE_##id,
+FSM_ENUM(fsm_site_stage, FSM_SITE_STAGES);
+
+/* A cluster's part in a set of sites (fsm/site.h); all zero: it is in none. Since version 3. */
+struct fsm_site {
+    char primary[FSM_NAME_SIZE]; /* This and the epoch are the same in all clusters of the set. */
+    uint64_t epoch;              /* Rises with each change of the primary. */
+    enum fsm_site_stage stage;   /* This and the next: only of the primary. */
+    char due[FSM_GTID_SIZE];     /* What its master must have before it opens. From OPENING on: all that it got. */
+};
+
 /* The work of a plan LINK or ROUTE. */
 struct fsm_link {
     char channel[FSM_NAME_SIZE]; /* Empty: the links of a server that is not the master are dropped. */
@@ -578,6 +592,7 @@ struct fsm_cluster {
     uint8_t channels_n;
     struct fsm_channel channels[FSM_CHANNELS_MAX]; /* From other clusters. */
     struct fsm_ring ring;
+    struct fsm_site site;
     struct fsm_fence_policy fence;
     struct fsm_lease lease;
     struct fsm_verify_spec verify_spec;

@@ -8,6 +8,7 @@
 #include "fsm/invariant.h"
 #include "fsm/kinds/kind_parts.h"
 #include "fsm/salvage.h"
+#include "fsm/site.h"
 #include "fsm/version.h"
 
 #define IS_TEXT(array) ((array)[sizeof(array) - 1] == '\0' || memchr((array), '\0', sizeof(array)) != NULL)
@@ -45,6 +46,8 @@ static const char *check_reigns(const struct fsm_cluster *cluster, const struct 
 static const char *check_channels(const struct fsm_state *state, const struct fsm_cluster *cluster)
 {
     HOLDS(cluster->channels_n <= FSM_CHANNELS_MAX, "the list of channels has its size");
+    HOLDS(!fsm_site_is_in_set(cluster) || fsm_site_primary(state, cluster) != NULL, "a primary site is a cluster");
+    HOLDS(cluster->site.stage != SITE_CATCHING_UP || cluster->channels_n > 0, "a site catches up by a channel");
     for (const struct fsm_channel *ch = cluster->channels; ch < cluster->channels + cluster->channels_n; ch++) {
         HOLDS(fsm_channel_name_is_valid(ch->spec.name), "a channel has a name");
         HOLDS(fsm_channel_find(state, ch->spec.name, NULL) == ch, "names of channels are unique");
