@@ -82,6 +82,7 @@ static const struct schema_key ndb_keys[] = {
 static const struct schema_key sql_node_keys[] = {
     SCHEMA_KEY(fsm_server_spec, "", "name", config_type_name, name, NULL),
     SCHEMA_KEY(fsm_server_spec, "", "address", ADDRESS(3306), address, NULL),
+    SCHEMA_KEY(fsm_server_spec, "", "zone", config_type_name, zone, ""),
 };
 
 static const struct schema_key node_keys[] = {
@@ -89,6 +90,7 @@ static const struct schema_key node_keys[] = {
     SCHEMA_KEY(fsm_node, "", "role", ONE_OF(FSM_NODE_ROLES), role, NULL),
     SCHEMA_KEY(fsm_node, "", "id", type_node_id, id, NULL),
     SCHEMA_KEY(fsm_node, "", "address", ADDRESS(1186), address, ""),
+    SCHEMA_KEY(fsm_node, "", "zone", config_type_name, zone, ""),
 };
 
 static const struct schema_list nodes_list = {

@@ -16,6 +16,7 @@ static const struct schema_key config_keys[] = {
     SCHEMA_KEY(config, "", "listen", ADDRESS(7401), listen, NULL,
                "Its address in `group`. With `tls` the host may be `0.0.0.0` or `[::]`. A name is resolved once, at "
                "the start."),
+    SCHEMA_KEY(config, "", "zone", config_type_name, zone, "", "Its [zone](../operate/zones.md), for `regent whatif`."),
     SCHEMA_KEY(config, "", "data_dir", config_type_path, data_dir, NULL,
                "Its Raft log and identity. Never copy or share it."),
     SCHEMA_KEY(config, "", "socket", config_type_socket, socket, "", "A Unix socket for clients on this host."),

@@ -49,6 +49,7 @@ struct config_hook {
 struct config {
     char node[FSM_NAME_SIZE];
     char listen[FSM_ADDRESS_SIZE];  /* host:port; with TLS the host may be 0.0.0.0 or [::] */
+    char zone[FSM_NAME_SIZE];       /* Empty: not given. */
     char data_dir[FSM_PATH_SIZE];
     char socket[FSM_PATH_SIZE];     /* Empty: none. */
     char devices_dir[FSM_PATH_SIZE]; /* config/device.h */

@@ -41,6 +41,7 @@ bool fsm_nodes_set(struct fsm_nodes *to, const struct fsm_nodes *from)
 
         FSM_TEXT_SET(node->name, from->list[to->n].name);
         FSM_TEXT_SET(node->address, from->list[to->n].address);
+        FSM_TEXT_SET(node->zone, from->list[to->n].zone);
         node->role = from->list[to->n].role;
         node->id = from->list[to->n].id;
     }

@@ -350,6 +350,11 @@ struct fsm_doubt {
 #define FSM_ENUM_ITEM_fsm_thread(id, text) THREAD_##id,
 FSM_ENUM(fsm_thread, FSM_THREADS);
 
+/* The key "promote" of a server, the most wanted first. None counts as NEUTRAL. Since version 3. */
+#define FSM_PROMOTIONS(X) X(PREFER, prefer) X(NEUTRAL, neutral) X(LAST, last) X(NEVER, never)
+#define FSM_ENUM_ITEM_fsm_promotion(id, text) PROMOTION_##id,
+FSM_ENUM(fsm_promotion, FSM_PROMOTIONS);
+
 struct fsm_server {
     char name[FSM_NAME_SIZE];
     char address[FSM_ADDRESS_SIZE]; /* host:port, as declared. */
@@ -429,6 +434,7 @@ struct fsm_nodes {
         char address[FSM_ADDRESS_SIZE]; /* Of a management node. */
         enum fsm_node_role role;
         uint32_t id; /* NodeId */
+        char zone[FSM_NAME_SIZE]; /* Since version 3. */
     } list[FSM_NODES_MAX];
 };
 

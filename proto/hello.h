@@ -9,13 +9,14 @@
 #include "lib/base/err.h"
 #include "lib/base/mtime.h"
 
-enum { HELLO_PROGRAM_SIZE = 32, HELLO_ERROR_SIZE = 256, HELLO_SIZE_MAX = 4096 };
+enum { HELLO_PROGRAM_SIZE = 32, HELLO_ZONE_SIZE = 64, HELLO_ERROR_SIZE = 256, HELLO_SIZE_MAX = 4096 };
 
 struct hello {
     uint64_t manager_id; /* 0: none. */
     char program[HELLO_PROGRAM_SIZE];
     uint32_t version_min, version_max;
     char users_error[HELLO_ERROR_SIZE]; /* Why it cannot read the users of its API; "": it can. */
+    char zone[HELLO_ZONE_SIZE];         /* "": not given. */
     struct mono sent; /* By the sender's clock; not set: unknown. */
     int64_t not_after_s; /* End of the certificate of its connection; not part of the message. 0: no TLS. */
 };
