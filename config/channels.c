@@ -9,7 +9,7 @@
 
 struct channel_file {
     uint32_t timeout_ms;
-    bool asks;
+    bool asks, merges;
     uint8_t entries_n;
     struct fsm_channel_spec entries[FSM_CHANNEL_SPECS_MAX];
 };
@@ -24,6 +24,7 @@ static const struct schema_type type_name = {
 static const struct schema_key file_keys[] = {
     ROW(channel_file, "cluster_timeout", DURATION(FSM_LOST_MIN_MS, FSM_LOST_MAX_MS), timeout_ms, "10s"),
     ROW(channel_file, "on_cluster_lost", EITHER("heal", "ask"), asks, "heal"),
+    ROW(channel_file, "on_cluster_back", EITHER("ask", "merge"), merges, "ask"),
 };
 
 static const struct schema_key entry_keys[] = {
@@ -72,6 +73,7 @@ static int take_channels(struct fsm_cmd_channels *to, struct yaml_file *file, st
         *spec = read.entries[to->specs_n];
         spec->timeout_ms = read.timeout_ms;
         spec->asks = read.asks;
+        spec->merges = read.merges;
     }
     return rv;
 }

@@ -88,7 +88,7 @@ struct json_t *config_settings_to_json(const struct fsm_cluster *cluster, struct
 struct json_t *config_server_to_json(const struct fsm_server *server, struct json_t *(*string)(const char *text));
 /* The way back, with servers and nodes. False: a text or a list is too long, or a server has no role. */
 bool config_settings_from_json(struct fsm_cluster_spec *spec, const struct json_t *json) MUST_CHECK;
-/* Reads a channel file; its cluster_timeout and on_cluster_lost go into each channel. */
+/* Reads a channel file; the keys at its top go into each channel. */
 int config_read_channels(struct fsm_cmd_channels *channels, const char *path, struct err *e) MUST_CHECK;
 /* As these two, for the content of such a file. */
 int config_parse_cluster(struct fsm_cluster_spec *spec, const char *content, struct err *e) MUST_CHECK;

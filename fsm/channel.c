@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/version.h"
 #include "fsm/site.h"
 
 bool fsm_channel_name_is_valid(const char *name)
@@ -110,6 +111,8 @@ static enum fsm_code check_spec(const struct fsm_state *state, const struct fsm_
         return REFUSE(why, FSM_INVALID, "%s is %s and %s is %s: their GTIDs do not fit together", s->from,
                       fsm_flavour_name(from->flavour), s->to, fsm_flavour_name(to->flavour));
     }
+    if (s->merges && from->flavour == FLAVOUR_NDB)
+        return REFUSE(why, FSM_INVALID, "an NDB cluster returns only on command: leave on_cluster_back out");
     code = check_servers(from, to, s, why);
     if (code != FSM_OK) return code;
     if (s->timeout_ms >= FSM_LOST_MIN_MS && s->timeout_ms <= FSM_LOST_MAX_MS) return FSM_OK;
@@ -145,6 +148,8 @@ static enum fsm_code check_new(const struct fsm_state *state, const struct fsm_c
     if (twin != NULL) return REFUSE(why, FSM_EXISTS, "channel %s leads from %s to %s too", twin->name, s->from, s->to);
     if (n >= FSM_CHANNELS_MAX)
         return REFUSE(why, FSM_FULL, "%s reads %u channels already: that is the limit", s->to, n);
+    /* A lost cluster may need a new channel to fetch what others wrote meanwhile (R4). GTIDs say where it begins. */
+    if (s->position == POSITIONING_GTID && state->version >= FSM_VERSION_RING_NOTES) return FSM_OK;
     if (from->ring.absence == fsm_absence_none && to->ring.absence == fsm_absence_none) return FSM_OK;
     return REFUSE(why, FSM_UNSAFE, "%s is out of its ring: regent channel return first",
                   from->ring.absence != fsm_absence_none ? s->from : s->to);
@@ -196,7 +201,8 @@ static bool declare(struct fsm_apply *a, const struct fsm_channel_spec *s)
     if (is_new) channel = &to->channels[to->channels_n++];
     struct fsm_channel_spec *kept = &channel->spec;
     bool has_same_ends = text_equal(kept->source, s->source) && text_equal(kept->sink, s->sink);
-    if (has_same_ends && kept->timeout_ms == s->timeout_ms && kept->asks == s->asks) return false;
+    bool has_same_rules = kept->timeout_ms == s->timeout_ms && kept->asks == s->asks && kept->merges == s->merges;
+    if (has_same_ends && has_same_rules) return false;
     if (!has_same_ends) channel->route.ids_mark = 0; /* A channel of NDB moves only when it is set up again. */
     FSM_TEXT_SET(kept->sink, s->sink);
     FSM_TEXT_SET(kept->name, s->name);
@@ -206,6 +212,7 @@ static bool declare(struct fsm_apply *a, const struct fsm_channel_spec *s)
     kept->position = s->position;
     kept->timeout_ms = s->timeout_ms;
     kept->asks = s->asks;
+    kept->merges = s->merges;
     if (is_new) FSM_RECORD(a, to, channel_added, s->name, s->from, s->source, s->to);
     else FSM_RECORD(a, to, channel_changed, s->name, s->from, s->source, s->to);
     return true;
@@ -254,6 +261,7 @@ void fsm_channel_cut(struct fsm_channel *channel)
     struct fsm_route *route = &channel->route;
 
     memset(&channel->source, 0, sizeof(channel->source));
+    memset(channel->at_most, 0, sizeof(channel->at_most));
     channel->linked_s = 0;
     route->sink_id = route->ids_mark = 0;
     route->carries = route->fetches = route->due = route->until = 0;

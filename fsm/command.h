@@ -246,8 +246,11 @@ struct fsm_cmd_channels { /* The content of a channel file. */
 };
 
 /* MOVE: the cluster's absence changes from 'was' to 'absence'. IDENTIFY: server 'name' has 'uuid'. REMOVE: channel
- * 'name' is to go. */
-#define FSM_RING_ACTS(X) X(MOVE, move) X(IDENTIFY, identify) X(REMOVE, remove)
+ * 'name' is to go. Since version 3, BOUND: channel 'name' has got at most 'position'. OPEN, SILENT: the lost cluster
+ * takes writes; it no longer does. EVENTS: it has these 'foreign_events'. */
+#define FSM_RING_ACTS(X)                                                                                              \
+    X(MOVE, move) X(IDENTIFY, identify) X(REMOVE, remove) X(BOUND, bound) X(OPEN, open) X(SILENT, silent)             \
+    X(EVENTS, events)
 #define FSM_ENUM_ITEM_fsm_ring_act(id, text) RING_ACT_##id,
 FSM_ENUM(fsm_ring_act, FSM_RING_ACTS);
 
@@ -262,6 +265,9 @@ struct fsm_cmd_ring {
     enum fsm_absence was, absence;
     bool may_drop, may_mix; /* As in struct fsm_ring. */
     char due[FSM_GTID_SIZE]; /* Likewise. */
+    char position[FSM_GTID_SIZE]; /* BOUND: fsm_channel.at_most. MOVE: fsm_ring.before. */
+    uint64_t channel_epoch;       /* BOUND: refused as STALE if it has moved. */
+    char foreign_events[FSM_EVENT_KEYS_SIZE];
     char evidence[FSM_EVIDENCE_SIZE];
 };
 

@@ -379,6 +379,10 @@ PHRASE(channel_removed, "channel.remove", "channel {channel} is removed", channe
 PHRASE(ring_lost, "ring.lost",
        "{cluster} is lost to its ring: its readers get other sources, until regent channel return", cluster)
 PHRASE(ring_heal, "ring.heal", "an operator has asked to heal the ring")
+PHRASE(ring_open, "ring.open", "{cluster} takes writes outside its ring, and keeps its failover", cluster)
+PHRASE(ring_silent, "ring.silent", "{cluster} takes no more writes, and stays read-only until it returns", cluster)
+PHRASE(channel_down, "channel.down",
+       "channel {channel} has ended with its server; it got no more than {from} has now", channel, from)
 PHRASE(ring_discarding, "ring.discarding",
        "{cluster} returns to its ring: what it had not sent is saved and undone", cluster)
 PHRASE(ring_catching_up, "ring.catching_up", "{cluster} returns to its ring: it fetches what it has missed", cluster)

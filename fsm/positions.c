@@ -14,6 +14,8 @@ void fsm_cluster_positions(const struct fsm_cluster *cluster, fsm_position_fn *e
 {
     for (unsigned i = 0; i < cluster->reigns_n; i++) each(arg, cluster->reigns[i].since);
     for (unsigned i = 0; i < cluster->channels_n; i++) each(arg, cluster->channels[i].received);
+    for (unsigned i = 0; i < cluster->channels_n; i++) each(arg, cluster->channels[i].at_most);
+    each(arg, cluster->ring.before);
     each(arg, cluster->ring.due);
     each(arg, cluster->site.due);
 }
@@ -37,6 +39,7 @@ void fsm_command_positions(const struct fsm_command *command, fsm_position_fn *e
 {
     if (command->kind == CMD_REIGN_PROOF) each(arg, command->u.reign_proof.since);
     if (command->kind == CMD_RING) each(arg, command->u.ring.due);
+    if (command->kind == CMD_RING) each(arg, command->u.ring.position);
     if (command->kind == CMD_SALVAGE) {
         each(arg, command->u.salvage.piece); /* No position, but as long. */
         fsm_tail_positions(&command->u.salvage.tail, each, arg);

@@ -17,6 +17,7 @@ void fsm_ring_set(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_abs
     cluster->ring.absence = absence;
     cluster->ring.since = fsm_token_at(a->state, a->index);
     cluster->ring.is_undoing = false;
+    if (absence == ABSENCE_LOST || absence == ABSENCE_DISCARDING) cluster->ring.is_open = false;
     if (absence == fsm_absence_none) memset(&cluster->ring, 0, sizeof(cluster->ring));
     for (uint8_t i = 0; absence == ABSENCE_LOST && i < cluster->channels_n; i++) {
         fsm_channel_cut(&cluster->channels[i]);
@@ -54,6 +55,7 @@ static enum fsm_code move(struct fsm_apply *a, struct fsm_cluster *cluster)
     if (!stays_lost) fsm_ring_set(a, cluster, c->absence, c->evidence);
     if (c->was == ABSENCE_LOST || c->due[0] != '\0') FSM_TEXT_SET(cluster->ring.due, c->due);
     if (c->absence != ABSENCE_LOST) return FSM_OK;
+    if (c->was == fsm_absence_none) FSM_TEXT_SET(cluster->ring.before, c->position);
     cluster->ring.may_drop = c->may_drop;
     cluster->ring.may_mix = c->may_mix;
     if (!stays_lost) return FSM_OK;
@@ -73,6 +75,30 @@ static enum fsm_code identify(struct fsm_apply *a, struct fsm_cluster *cluster)
     return FSM_OK;
 }
 
+/* R2. A plan LINK may start the receiver again, and so ends the bound. */
+static enum fsm_code bound(struct fsm_apply *a, struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_ring *c = &a->command->u.ring;
+
+    for (struct fsm_channel *ch = cluster->channels; ch < cluster->channels + cluster->channels_n; ch++) {
+        if (!text_equal(ch->spec.name, c->name) || ch->epoch != c->channel_epoch || ch->source.server_id == 0) continue;
+        FSM_TEXT_SET(ch->at_most, c->position);
+        if (c->position[0] != '\0') FSM_RECORD(a, cluster, channel_down, c->name, ch->source.cluster);
+        return FSM_OK;
+    }
+    return FSM_REFUSE(a, FSM_STALE, "channel %s has changed", c->name);
+}
+
+static enum fsm_code note_open(struct fsm_apply *a, struct fsm_cluster *cluster, bool is_open)
+{
+    if (cluster->ring.absence != ABSENCE_LOST && cluster->ring.absence != ABSENCE_CATCHING_UP)
+        return FSM_REFUSE(a, FSM_STALE, "%s is not lost to a ring", cluster->name);
+    cluster->ring.is_open = is_open;
+    if (is_open) FSM_RECORD(a, cluster, ring_open, cluster->name);
+    else FSM_RECORD(a, cluster, ring_silent, cluster->name);
+    return FSM_OK;
+}
+
 enum fsm_code fsm_apply_ring(struct fsm_apply *a)
 {
     const struct fsm_cmd_ring *c = &a->command->u.ring;
@@ -81,6 +107,12 @@ enum fsm_code fsm_apply_ring(struct fsm_apply *a)
     struct fsm_cluster *cluster = fsm_apply_cluster(a, c->cluster);
     if (cluster == NULL) return FSM_NOT_FOUND;
     if (c->act == RING_ACT_MOVE) return move(a, cluster);
+    if (c->act == RING_ACT_BOUND) return bound(a, cluster);
+    if (c->act == RING_ACT_OPEN || c->act == RING_ACT_SILENT) return note_open(a, cluster, c->act == RING_ACT_OPEN);
+    if (c->act == RING_ACT_EVENTS) {
+        FSM_TEXT_SET(cluster->foreign_events, c->foreign_events);
+        return FSM_OK;
+    }
     return c->act == RING_ACT_IDENTIFY ? identify(a, cluster) : FSM_REFUSE(a, FSM_INVALID, "no such change of a ring");
 }
 
@@ -92,6 +124,7 @@ enum fsm_code fsm_ring_check(struct fsm_apply *a, const struct fsm_cluster *clus
     bool opens = reopens || (kind != NULL && kind->has_epoch);
 
     if (!opens || fsm_cluster_feeds(cluster)) return FSM_OK;
+    if (cluster->ring.is_open) return FSM_OK; /* Its applications write there already. */
     if (c->by_operator && cluster->ring.absence != ABSENCE_DISCARDING) return FSM_OK;
     return FSM_REFUSE(a, FSM_UNSAFE, "%s is out of its ring, and becomes writable last: see regent ring status",
                       cluster->name);

@@ -49,6 +49,7 @@ enum {
     FSM_PIECE_SIZE = 128,         /* Of a field with a piece as base64, or with its name (lib/longtext.h). */
     FSM_CHANNELS_MAX = 4,         /* Channels from other clusters into one cluster. */
     FSM_UUID_SIZE = 37,
+    FSM_EVENT_KEYS_SIZE = 1152,   /* 128 scheduled events, each as a hash of its name: "1A2B3C4D,...". */
     FSM_NODES_MAX = 64,           /* Data and management nodes of one NDB cluster. */
     FSM_NODE_ID_MAX = 255,
 };
@@ -447,6 +448,7 @@ struct fsm_channel_spec {
     char sink[FSM_NAME_SIZE];   /* NDB: "any", or the preferred server of 'to'. Empty: the master. */
     uint32_t timeout_ms;        /* 'from' is lost after so long. */
     bool asks;                  /* Only an operator declares 'from' lost. */
+    bool merges;                /* A lost cluster returns by itself. Since version 3. */
 };
 
 /* The server from which a channel receives. All zero: none, the channel is cut. */
@@ -478,6 +480,9 @@ struct fsm_channel {
     struct fsm_source source;
     uint64_t linked_s;            /* The incarnation of the master on which it was set up; 0: that is not done. */
     char received[FSM_GTID_SIZE]; /* All that the master had, relay log included, when the channel was last cut. */
+    /* Its receiver has ended with its server, and got no more of the source cluster than this (R2); empty: it may
+     * receive. Since version 3. */
+    char at_most[FSM_GTID_SIZE];
     struct fsm_route route;
 };
 
@@ -489,6 +494,8 @@ struct fsm_ring {
     bool may_mix;     /* By an operator: a survivor may fetch its updates with others that it is not to get. */
     bool is_undoing;  /* DISCARDING: rows may be undone already, so there is no way back. */
     char due[FSM_GTID_SIZE]; /* What the other clusters had written when its return began. */
+    char before[FSM_GTID_SIZE]; /* What they had surely written before it fell silent. Since version 3. */
+    bool is_open; /* It was seen to take writes outside the ring, so it keeps its failover. Since version 3. */
 };
 
 /* The stages of a site that has become primary; none: it was opened. CATCHING_UP: its master is still a head.
@@ -598,6 +605,7 @@ struct fsm_cluster {
     uint8_t channels_n;
     struct fsm_channel channels[FSM_CHANNELS_MAX]; /* From other clusters. */
     struct fsm_ring ring;
+    char foreign_events[FSM_EVENT_KEYS_SIZE]; /* Scheduled events that belong to other clusters. Since version 3. */
     struct fsm_site site;
     struct fsm_fence_policy fence;
     struct fsm_lease lease;

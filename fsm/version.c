@@ -65,6 +65,8 @@ uint32_t fsm_command_needs(const struct fsm_command *command)
     if (command->kind == CMD_CLUSTER_SET) needed = newer(needed, spec_needs(&command->u.cluster_set.spec));
     if (command->kind == CMD_PLAN_STEP) needed = newer(needed, step_needs(&command->u.plan_step));
     if (command->kind == CMD_PLAN_BEGIN) needed = newer(needed, begin_needs(&command->u.plan_begin));
+    if (command->kind == CMD_RING && command->u.ring.act >= RING_ACT_BOUND)
+        needed = newer(needed, FSM_VERSION_RING_NOTES);
     if (needed == FSM_VERSION_FIRST) fsm_command_positions(command, note_name, &needed);
     return needed;
 }

@@ -135,6 +135,10 @@ struct verb {
     bool resumes;                  /* FORGET_OWN: the applier is to run afterwards. DETACH: the receiver is. */
     bool has_events;               /* CLEAR: scheduled events that are parked are to run, */
     char events_off[VIEW_EVENTS_SIZE]; /* but for these (view_events.off). */
+    /* CLEAR, THAW: the events of other clusters stay parked. They are known by name (fsm_cluster.foreign_events), or
+     * by the id of the server that made them: "11,12". */
+    char foreign_events[FSM_EVENT_KEYS_SIZE];
+    char foreign_ids[FSM_GTID_SIZE];
     bool is_master;                /* ENROL: this server also creates regent.reign, logged. */
     bool takes_as_it_runs;         /* ENROL of a master: settings that only a restart changes do not keep it out. */
     bool is_for_ring;              /* ENROL: the server is prepared for channels between clusters. */

@@ -20,6 +20,7 @@ enum {
     VIEW_HOLDER_SIZE = 160,
     VIEW_REIGNS_SIZE = 128,
     VIEW_EVENTS_SIZE = 1152, /* 127 events that are switched off. */
+    VIEW_EVENT_KEYS_MAX = 128,
     VIEW_FILTERS_SIZE = FSM_FILTERS_SIZE,
     VIEW_USER_SIZE = 128,
     VIEW_UUID_SIZE = FSM_UUID_SIZE,
@@ -114,6 +115,9 @@ struct view_events {
     uint32_t on_n, off_n;
     uint32_t parked_n; /* Replicated, and kept from running because they run on the master. */
     char off[VIEW_EVENTS_SIZE]; /* The events that are off: "1A2B3C4D,...". */
+    /* The same hashes: first of the events that are on, then of the parked ones. In this manager's own view only. */
+    bool has_keys; /* False: they are too many. */
+    uint32_t keys[VIEW_EVENT_KEYS_MAX];
 };
 
 /* Data that a server leaves out of its binary log, so that it reaches no replica. The setting is fixed at the server's
@@ -137,11 +141,12 @@ struct view_mysql {
     bool is_offline;           /* offline_mode, from which the account of the probe is exempt. */
 };
 
-/* Settings that matter between clusters. In this manager's own view only. */
+/* What matters between clusters. In this manager's own view only. */
 struct view_ring {
     uint32_t domain;         /* MariaDB: gtid_domain_id */
     bool ignores_duplicates; /* MariaDB: gtid_ignore_duplicates */
     uint32_t increment, offset; /* auto_increment_... */
+    int64_t quiet_ms;           /* For so long before this reading it has written no transaction of its own. */
 };
 
 enum { VIEW_NDB_IDS_MAX = 48 };

@@ -85,7 +85,8 @@ static const struct schema {
             "total_bytes:integer left_s:integer | server warning"},
     {"ring", "clusters:ring_cluster[] channels:channel[] stale:boolean"},
     {"ring_cluster", "name master state problem"},
-    {"channel", "name from to position source sink cluster_timeout_ms:integer on_cluster_lost epoch:integer state "
+    {"channel", "name from to position source sink cluster_timeout_ms:integer on_cluster_lost on_cluster_back "
+                "epoch:integer state "
                 "source_cluster source_server sink_server lag_ms:integer? behind:integer? problem"},
 
     {"members", "leader? term:integer index:integer group_version:integer stale:boolean from group "

@@ -47,11 +47,12 @@ static json_t *describe_channel(const struct plan_input *in, const struct fsm_ch
     const struct fsm_channel_spec *s = &channel->spec;
     struct channel_report r;
     channel_report(in, channel, &r);
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:I, s:s, s:I, s:s, s:s, s:s, s:s, s:o, s:o, s:o}",
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:I, s:s, s:s, s:I, s:s, s:s, s:s, s:s, s:o, s:o, s:o}",
                      "name", s->name, "from", s->from, "to", s->to, "position", fsm_positioning_name(s->position),
                      "source", s->source, "sink", s->sink[0] != '\0' ? s->sink : "master",
                      "cluster_timeout_ms", (json_int_t)s->timeout_ms,
-                     "on_cluster_lost", s->asks ? "ask" : "heal", "epoch", (json_int_t)channel->epoch,
+                     "on_cluster_lost", s->asks ? "ask" : "heal", "on_cluster_back", s->merges ? "merge" : "ask",
+                     "epoch", (json_int_t)channel->epoch,
                      "state", r.state, "source_cluster", channel->source.cluster, "source_server", r.source,
                      "sink_server", r.sink, "lag_ms", number_or_null(r.lag_ms),
                      "behind", number_or_null(r.behind), "problem", report_string(r.problem));

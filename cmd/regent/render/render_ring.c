@@ -57,8 +57,10 @@ void render_channels(const struct style *s, json_t *ring)
 void render_channel(const struct style *s, json_t *c)
 {
     char lag[LINE_SIZE];
-    fprintf(s->out, "cluster_timeout: %sms\non_cluster_lost: %s\nchannels:\n", field(c, "cluster_timeout_ms"),
+    fprintf(s->out, "cluster_timeout: %sms\non_cluster_lost: %s\n", field(c, "cluster_timeout_ms"),
             field(c, "on_cluster_lost"));
+    if (text_equal(field(c, "on_cluster_back"), "merge")) fputs("on_cluster_back: merge\n", s->out);
+    fputs("channels:\n", s->out);
     fprintf(s->out, "  - {name: %s, from: %s, to: %s, position: %s, source: %s, sink: %s}\n", field(c, "name"),
             field(c, "from"), field(c, "to"), field(c, "position"), field(c, "source"), field(c, "sink"));
     fprintf(s->out, "# %s in epoch %s", field(c, "state"), field(c, "epoch"));
