@@ -10,6 +10,8 @@ struct work;
 bool restarted_begin(struct work *w);
 /* After that: opens the master also where a failover would be better, but none begins. */
 void restarted_begin_anyway(struct work *w);
+/* True when the master keeps restarting, so that another server is better. */
+bool restarted_too_often(const struct work *w);
 
 /* For the closed master of a cluster that returns to its ring, restarted or not. Why it cannot be opened in its epoch:
  * a static text, or NULL. */

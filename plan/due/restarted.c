@@ -119,7 +119,7 @@ const char *restarted_obstacle(const struct work *w)
     return is_alone ? "no replica can acknowledge for it, and the cluster is lossless: bring one back" : NULL;
 }
 
-static bool keeps_restarting(const struct work *w)
+bool restarted_too_often(const struct work *w)
 {
     unsigned n = 1;
     FOR_EACH_PLAN(w, p) {
@@ -127,7 +127,7 @@ static bool keeps_restarting(const struct work *w)
         bool is_restart = text_equal(p->verdict, diagnosis_name(DIAGNOSIS_RESTARTED));
         n += p->state == PLAN_STATE_FINISHED && is_restart && work_since_ms(w, p) < LATELY_MS;
     }
-    return n >= RESTARTS_N;
+    return n >= RESTARTS_N && !is_planned(w);
 }
 
 static bool is_restarted(const struct work *w)
@@ -206,7 +206,7 @@ bool restarted_begin(struct work *w)
     }
     const struct fsm_plan *failed = find_failed(w);
     if (restarted_obstacle(w) != NULL || (failed != NULL && work_since_ms(w, failed) < LATELY_MS)) return false;
-    if (keeps_restarting(w) && !is_planned(w)) return false;
+    if (restarted_too_often(w)) return false;
     propose(w);
     return true;
 }

@@ -48,7 +48,9 @@ bool reopen_is_due(const struct work *w)
     bool is_of_now = last != NULL && text_equal(last->verdict, diagnosis_name(DIAGNOSIS_RESTARTED));
     /* The two ways alternate: after a failed failover to another server the master itself is tried, and the reverse. */
     if (is_of_now && last->state == PLAN_STATE_FAILED) return last->from != last->to;
-    return !can_anybody(w) || has_more(w);
+    if (!can_anybody(w)) return true;
+    /* A busy master has more after each crash, and would never be replaced. */
+    return !restarted_too_often(w) && has_more(w);
 }
 
 /* True when it still replicates: the channel from its time as a replica stays when its failover could not clear it. */

@@ -83,6 +83,26 @@ static void test_third_restart_in_ten_minutes_is_a_failover(void **state)
     assert_int_equal(c->master, DB2);
 }
 
+/* Under load each crash leaves a commit that no replica has received. */
+static void test_third_restart_with_the_last_writes_is_a_failover(void **state)
+{
+    (void)state;
+    begin(3, DURABILITY_LOSSLESS);
+    restart();
+    restart();
+    c->paused = true;
+    w->servers[DB2].is_starved = w->servers[DB3].is_starved = true;
+    uint64_t last = ++w->servers[DB1].executed;
+    restart();
+    assert_false(c->reigns[0].lossless);
+    c->paused = false;
+    for (int i = 0; i < 300 && c->plan == 0; i++) world_tick(w);
+    w->servers[DB2].is_starved = w->servers[DB3].is_starved = false;
+    world_run(w, 3000);
+    assert_int_equal(c->master, DB2);
+    assert_true(w->servers[DB2].executed > last);
+}
+
 static void test_restarts_in_maintenance_do_not_count(void **state)
 {
     (void)state;
@@ -264,6 +284,7 @@ int main(void)
         T(test_degraded_without_an_acker), T(test_leader_or_master_lost_at_each_step),
         T(test_failure_at_open_does_not_look_closed_by_hand), T(test_opened_by_hand_first),
         T(test_closed_by_hand_after_it_booted_open), T(test_refusals_of_the_state),
+        T(test_third_restart_with_the_last_writes_is_a_failover),
     };
     return cmocka_run_group_tests_name("plan_restarted", tests, NULL, NULL);
 }
