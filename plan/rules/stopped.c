@@ -92,6 +92,13 @@ static bool is_unexplained(const struct work *w, uint8_t server)
     return is_applier_interrupted(w, f) || (!stopped_by_plan(w, server) && !stopped_awaits_repointing(w, server));
 }
 
+/* True when a plan DETACH has stopped its receiver, because its applier did not run. */
+static bool was_detached_for_applier(const struct work *w, const struct view_facts *f)
+{
+    const struct fsm_plan *p = f->has_resumed ? NULL : work_find_plan(w, f->token);
+    return p != NULL && text_equal(p->verdict, STOPPED_APPLIER_VERDICT);
+}
+
 /* True when a recorded stop is over. A thread with an error was started, and has failed. */
 static bool is_started(const struct work *w, uint8_t server)
 {
@@ -103,8 +110,8 @@ static bool is_started(const struct work *w, uint8_t server)
     if (!ch->applier && ch->sql_errno == 0) return false;
     if (ch->io != VIEW_IO_NO || ch->io_errno != 0) return true;
     /* The operator has stopped the applier, and a plan the receiver. */
-    return w->cluster->servers[server].stopped == THREAD_APPLIER &&
-           (stopped_by_plan(w, server) || stopped_awaits_repointing(w, server));
+    if (w->cluster->servers[server].stopped != THREAD_APPLIER) return false;
+    return was_detached_for_applier(w, f) || stopped_by_plan(w, server) || stopped_awaits_repointing(w, server);
 }
 
 bool stopped_by_hand(const struct work *w, uint8_t server)

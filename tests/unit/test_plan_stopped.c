@@ -226,6 +226,19 @@ static void a_former_acker_needs_only_its_applier_started(void **state)
     assert_int_equal(world_cluster(w)->servers[DB2].stopped, fsm_thread_none);
 }
 
+static void a_start_that_fails_at_once_ends_the_stop(void **state)
+{
+    (void)state;
+    struct world_server *s = begin_with_stop(DB2, 4000);
+    s->receiving = false;
+    world_run(w, 2000);
+    assert_int_equal(world_cluster(w)->servers[DB2].stopped, THREAD_APPLIER);
+    s->sql_errno = 1032;
+    world_run(w, 2000);
+    assert_int_equal(world_cluster(w)->servers[DB2].stopped, fsm_thread_none);
+    assert_false(s->receiving);
+}
+
 /* db4 follows the candidate already. The failover stops its receiver, and then loses it. */
 static void assert_started_after_failover(bool has_applier)
 {
@@ -338,7 +351,7 @@ int main(void)
         T(a_former_acker_needs_only_its_applier_started), T(only_its_name_hands_it_back),
         T(maintenance_waits_for_the_record), T(wrong_records_are_refused),
         T(a_receiver_that_a_failover_has_left_is_started), T(a_broken_acker_is_replaced_until_it_is_repaired),
-        T(a_detach_does_not_hide_a_failed_plan),
+        T(a_detach_does_not_hide_a_failed_plan), T(a_start_that_fails_at_once_ends_the_stop),
         T(a_replica_that_was_repointed_but_not_started_is_started),
     };
     return cmocka_run_group_tests_name("plan_stopped", tests, NULL, NULL);
