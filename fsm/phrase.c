@@ -161,6 +161,7 @@ bool phrase_is_sentence(const char *message)
 
 static bool begins_with_code(const char *message, enum phrase code)
 {
+    if (message[1] != phrase_rows[code].code[0]) return false; /* A reader tries all codes, so this must be quick. */
     size_t n = strlen(phrase_rows[code].code);
 
     if (strncmp(message + 1, phrase_rows[code].code, n) != 0) return false;
