@@ -228,6 +228,7 @@ void fsm_apply(struct fsm_state *state, uint64_t index, const struct fsm_command
     unsigned broken_n = count_broken_clusters(state); /* A snapshot may have brought them; no command may add one. */
 #endif
     result->code = dispatch(&a);
+    if (result->code == FSM_OK) fsm_graph_update(state);
     if (command->id.client != 0) fsm_dedup_add(state, command->id, result);
 #ifdef REGENT_CHECK_INVARIANTS
     MUST(fsm_structure_problem(state) == NULL && fsm_group_invariant(state) == NULL);
@@ -241,6 +242,7 @@ void fsm_try(struct fsm_state *copy, const struct fsm_command *command, struct f
 
     memset(result, 0, sizeof(*result));
     result->code = dispatch(&a);
+    fsm_graph_update(copy);
 }
 
 void fsm_skip(struct fsm_state *state, uint64_t index)

@@ -177,9 +177,9 @@ static enum fsm_code create(struct fsm_apply *a, const struct fsm_cluster_spec *
     }
     while (place < FSM_CLUSTERS_MAX && a->state->clusters[place].used) place++;
     if (fsm_limits_check_cluster(a, place) != FSM_OK) return FSM_FULL;
-    if (spec->flavour == FLAVOUR_NDB && place >= FSM_RING_PLACES) {
-        return FSM_REFUSE(a, FSM_FULL, "only the first %d clusters of a group can be of NDB: use another group",
-                          FSM_RING_PLACES);
+    if (spec->flavour == FLAVOUR_NDB && place >= FSM_BLOCK_PLACES && a->state->version < FSM_VERSION_ANY_PLACE) {
+        return FSM_REFUSE(a, FSM_FULL, "only the first %d clusters of a group can be of NDB until all managers are "
+                          "upgraded", FSM_BLOCK_PLACES);
     }
     /* A free place is all zero, and clearing it would make the room of all its servers resident. */
     struct fsm_cluster *cluster = &a->state->clusters[place];

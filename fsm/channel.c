@@ -20,7 +20,7 @@ bool fsm_channel_name_is_valid(const char *name)
 const struct fsm_channel *fsm_channel_find(const struct fsm_state *state, const char *name,
                                            const struct fsm_cluster **to)
 {
-    for (const struct fsm_cluster *c = state->clusters; c < state->clusters + FSM_RING_PLACES; c++) {
+    for (const struct fsm_cluster *c = state->clusters; c < state->clusters + fsm_places_end(state); c++) {
         for (uint8_t i = 0; i < c->channels_n; i++) {
             if (!text_equal(c->channels[i].spec.name, name)) continue;
             if (to != NULL) *to = c;
@@ -33,7 +33,9 @@ const struct fsm_channel *fsm_channel_find(const struct fsm_state *state, const 
 const struct fsm_channel *fsm_channel_of(const struct fsm_state *state, const struct fsm_cluster *cluster)
 {
     if (cluster->channels_n > 0) return &cluster->channels[0];
-    for (const struct fsm_cluster *c = state->clusters; c < state->clusters + FSM_RING_PLACES; c++) {
+    RING_EACH(place, state->graph.readers[fsm_cluster_index(state, cluster)]) {
+        const struct fsm_cluster *c = &state->clusters[place];
+
         for (const struct fsm_channel *ch = c->channels; ch < c->channels + c->channels_n; ch++) {
             if (text_equal(ch->spec.from, cluster->name) || text_equal(ch->source.cluster, cluster->name)) return ch;
         }
@@ -64,9 +66,9 @@ static enum fsm_code check_end(const struct fsm_state *state, const char *name, 
 
     if (cluster == NULL)
         return REFUSE(why, FSM_NOT_FOUND, "there is no cluster \"%s\": regent cluster add first", name);
-    if (cluster >= state->clusters + FSM_RING_PLACES) {
+    if (cluster >= state->clusters + FSM_BLOCK_PLACES && state->version < FSM_VERSION_ANY_PLACE) {
         return REFUSE(why, FSM_FULL, "only the first %d clusters of a group can have channels, and %s is a later one: "
-                      "see docs/reference/limits.md", FSM_RING_PLACES, name);
+                      "upgrade all managers first", FSM_BLOCK_PLACES, name);
     }
     if (fsm_cluster_is_managed(cluster)) return FSM_OK;
     return REFUSE(why, FSM_INVALID, "%s is not registered yet: see regent status", name);
@@ -264,7 +266,8 @@ void fsm_channel_cut(struct fsm_channel *channel)
     memset(channel->at_most, 0, sizeof(channel->at_most));
     channel->linked_s = 0;
     route->sink_id = route->ids_mark = 0;
-    route->carries = route->fetches = route->due = route->until = 0;
+    route->carries = route->fetches = RING_EMPTY;
+    route->due = route->until = 0;
 }
 
 enum fsm_code fsm_channels_check_removal(struct fsm_apply *a, const struct fsm_cluster *cluster)
@@ -279,7 +282,7 @@ enum fsm_code fsm_channels_check_removal(struct fsm_apply *a, const struct fsm_c
 const char *fsm_channels_invariant(const struct fsm_state *state, const struct fsm_cluster *cluster)
 {
     bool is_plain = cluster->channels_n == 0 && cluster->ring.absence == fsm_absence_none;
-    uint64_t carried = 0;
+    ring_set carried = RING_EMPTY;
 
     HOLDS(is_plain || (state->version >= 2 && fsm_cluster_is_managed(cluster)),
           "only an enrolled cluster is part of a ring");
@@ -291,8 +294,8 @@ const char *fsm_channels_invariant(const struct fsm_state *state, const struct f
         HOLDS(from != cluster && fsm_cluster_is_managed(from), "a channel comes from another enrolled cluster");
         HOLDS(ch->source.server_id == 0 ? ch->source.cluster[0] == '\0' : fsm_cluster_is_managed(source),
               "the source of a channel is none, or of an enrolled cluster");
-        HOLDS((ch->route.carries & carried) == 0, "the updates of a cluster arrive on one channel (N1)");
-        carried |= ch->route.carries;
+        HOLDS(!ring_overlap(ch->route.carries, carried), "the updates of a cluster arrive on one channel (N1)");
+        carried = ring_union(carried, ch->route.carries);
     }
     return NULL;
 }

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "fsm/ring_set.h"
 #include "lib/base/mtime.h"
 #include "lib/base/must.h"
 #include "lib/base/text.h"
@@ -19,7 +20,6 @@ enum {
      * Version 1 has only the first block. */
     FSM_BLOCK_PLACES = 64,
     FSM_BLOCKS_MAX = 4,
-    FSM_RING_PLACES = FSM_BLOCK_PLACES, /* Only clusters of the first block can have channels. */
     FSM_SERVERS_MAX = 16,   /* Servers of one cluster. */
     FSM_ACKS_MAX = 7,       /* Acknowledgements that a commit waits for: k. */
     FSM_REIGNS_MAX = 4,     /* Reigns of one cluster that may still acknowledge (A8). */
@@ -457,16 +457,16 @@ struct fsm_source {
     uint32_t server_id;
 };
 
-/* What only a channel between NDB clusters has. Sets of clusters have a bit for each place in the state. Epochs are
- * NDB's, and each cluster counts its own. A plan has the route that it aims at, and a step what it has found. */
+/* What only a channel between NDB clusters has. Epochs are NDB's, and each cluster counts its own.
+ * A plan has the route that it aims at, and a step what it has found. */
 struct fsm_route {
     uint32_t sink_id;  /* The SQL node that receives; 0: the channel is cut. */
     uint32_t ids_mark; /* A hash of the ring's server ids, from which its ignore list was made. */
-    uint64_t carries;  /* The clusters whose updates it lets through (N1). */
-    uint64_t fetches;  /* The lost cluster that it catches up with, */
+    ring_set carries;  /* The clusters whose updates it lets through (N1). */
+    ring_set fetches;  /* The lost cluster that it catches up with, */
     uint64_t due;      /* up to this epoch of that cluster, */
     uint64_t until;    /* which this epoch of the source has. */
-    uint64_t carried, carried_from; /* 'carries' and the source cluster when it was last set up; 0: it never was. */
+    ring_set carried, carried_from; /* 'carries' and the source cluster when it was last set up; empty: never. */
     uint64_t has;    /* While spec.from is out of the ring: the last of its epochs that this cluster has (N2). */
     uint64_t has_at; /* An epoch of this cluster by which all of them were applied; 0: 'has' is not known. */
 };
@@ -740,6 +740,16 @@ struct fsm_salvage {
 /* The limits that operators can set: fsm/limits.h. Since version 2. */
 enum fsm_limit { LIMIT_CLUSTERS, LIMIT_SERVERS, LIMIT_EVENTS, LIMIT_PLANS, FSM_LIMITS_N };
 
+/* The ends of all channels as places, so that the work for a cluster depends on the size of its ring, and not on that
+ * of the group. It is not stored: it follows from the channels, after each command and each snapshot. */
+struct fsm_graph {
+    uint8_t from[FSM_CLUSTERS_MAX][FSM_CHANNELS_MAX]; /* spec.from of each channel of a cluster. */
+    ring_set reads[FSM_CLUSTERS_MAX];                 /* The same as a set. */
+    ring_set read_by[FSM_CLUSTERS_MAX];               /* The clusters that are declared to read it, */
+    ring_set readers[FSM_CLUSTERS_MAX];               /* and with them those that read it on a detour. */
+};
+_Static_assert(FSM_CLUSTERS_MAX == RING_NONE, "a ring_set has a bit for each place");
+
 struct fsm_state {
     uint64_t index; /* Last applied. */
     uint32_t version;       /* The active version of commands and snapshots: fsm/version.h. */
@@ -747,6 +757,7 @@ struct fsm_state {
     uint64_t version_since; /* Index of the command that raised it; 0: never raised. */
     struct fsm_cluster clusters[FSM_CLUSTERS_MAX];
     uint8_t last_block; /* No later one has a cluster. */
+    struct fsm_graph graph;
     /* A ring for each block: its plans_next is overwritten next, never a running one. */
     struct fsm_plan plans[FSM_ALL_PLANS_MAX];
     uint32_t plans_next[FSM_BLOCKS_MAX];
@@ -814,6 +825,7 @@ const struct fsm_plan *fsm_plan_find(const struct fsm_state *state, uint64_t tok
 const struct fsm_plan *fsm_plan_running(const struct fsm_state *state, uint8_t cluster);
 /* The value that 'last_block' must have. */
 uint8_t fsm_find_last_block(const struct fsm_state *state);
+void fsm_graph_update(struct fsm_state *state);
 
 /* No cluster has this place, or a later one. */
 static inline unsigned fsm_places_end(const struct fsm_state *state)

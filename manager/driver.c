@@ -95,26 +95,21 @@ void driver_poke_all(struct driver *driver)
     for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) driver->poked[c] = true;
 }
 
+/* The clusters of a ring depend on each other. */
 static void note_news(struct driver *d, uint8_t cluster)
 {
-    d->poked[cluster] = d->has_news[cluster] = true;
+    ring_set ring = ring_around(d->ports->consensus.state(d->ports->ctx), cluster);
+    RING_EACH(c, ring) d->poked[c] = d->has_news[c] = true;
 }
 
-static bool has_channels(const struct fsm_state *state)
-{
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++)
-        if (state->clusters[c].channels_n > 0) return true;
-    return false;
-}
-
-/* Clusters with channels depend on each other. Any other one of a large group hears of its own proposals, and an
- * operator's command leaves an event; whatever else changes, it sees within DRIVER_ROUND_MS. */
+/* In a large group a cluster hears of the proposals of its ring, and an operator's command leaves an event; whatever
+ * else changes, it sees within DRIVER_ROUND_MS. */
 void driver_note_applied(struct driver *driver)
 {
     const struct fsm_state *state = driver->ports->consensus.state(driver->ports->ctx);
     bool has_missed = driver->events_n < fsm_events_first(state) || driver->events_n > state->events_n;
-    unsigned all_n = state->last_block == 0 || has_channels(state) ? FSM_RING_PLACES : 0;
-    for (uint8_t c = 0; c < (has_missed ? FSM_CLUSTERS_MAX : all_n); c++) note_news(driver, c);
+    unsigned all_n = state->last_block == 0 ? FSM_BLOCK_PLACES : 0;
+    for (uint8_t c = 0; c < (has_missed ? FSM_CLUSTERS_MAX : all_n); c++) driver->poked[c] = driver->has_news[c] = true;
     for (uint64_t n = driver->events_n; !has_missed && state->last_block > 0 && n < state->events_n; n++) {
         const struct fsm_cluster *cluster = fsm_cluster_find(state, fsm_event_at(state, n)->cluster);
         if (cluster != NULL) note_news(driver, fsm_cluster_index(state, cluster));
@@ -293,9 +288,8 @@ static bool fill_input(struct driver *d, struct driver_cluster *dc, struct plan_
      * younger than the outcomes. */
     in->view = observe_view(d->observe, dc->cluster);
     if (!in->view) return false;
-    ring_set others = ring_around(in->state, dc->cluster) & ~RING_BIT(dc->cluster);
-    for (uint8_t c = 0; others != 0 && c < FSM_RING_PLACES; c++)
-        if (ring_has(others, c)) in->others[c] = observe_view(d->observe, c);
+    ring_set others = ring_others(in->state, dc->cluster);
+    RING_EACH(c, others) in->others[c] = observe_view(d->observe, c);
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++)
         for (unsigned k = 0; k < 2; k++) in->random[i][k] = d->ports->clock.random(d->ports->ctx);
     return true;

@@ -162,6 +162,7 @@ void snapshot_read_end(struct snapshot_reader *r)
     uint64_t dedup = r->state->dedup_n < FSM_DEDUP_MAX ? r->state->dedup_n : FSM_DEDUP_MAX;
 
     r->state->last_block = fsm_find_last_block(r->state);
+    fsm_graph_update(r->state);
     for (unsigned i = fsm_plans_end(r->state); i < FSM_ALL_PLANS_MAX; i++) {
         if (r->state->plans[i].token != 0) fields_fail(&r->f, -EPROTO, "plan", "is in a block without clusters");
     }

@@ -54,7 +54,7 @@ static enum fsm_code check_revoke(const struct fsm_step_context *s)
     for (const struct fsm_channel *c = s->cluster->channels; c < s->cluster->channels + s->cluster->channels_n; c++) {
         bool shares_sink = c->route.sink_id == s->cluster->servers[s->plan->to].server_id;
 
-        if (c == channel || (!shares_sink && (c->route.carries & link->route.carries) == 0)) continue;
+        if (c == channel || (!shares_sink && !ring_overlap(c->route.carries, link->route.carries))) continue;
         return FSM_REFUSE(s->a, FSM_UNSAFE, "route: channel %s has that sink, or those updates", c->spec.name);
     }
     return FSM_OK;
@@ -68,7 +68,7 @@ static void keep_remains(const struct fsm_step_context *s, struct fsm_channel *c
     if (s->c->route.has_at == 0) return;
     for (struct fsm_channel *c = s->cluster->channels; c < s->cluster->channels + s->cluster->channels_n; c++) {
         const struct fsm_cluster *from = fsm_cluster_find(s->a->state, c->spec.from);
-        bool is_fetched = (channel->route.fetches >> fsm_cluster_index(s->a->state, from) & 1) != 0;
+        bool is_fetched = ring_has(channel->route.fetches, fsm_cluster_index(s->a->state, from));
 
         if (fsm_cluster_feeds(from) || !(has_caught_up ? is_fetched : c == channel)) continue;
         c->route.has = has_caught_up ? channel->route.due : s->c->route.has;
@@ -108,7 +108,7 @@ static void enact_repoint(const struct fsm_step_context *s)
     channel->linked_s = s->c->started_s[s->plan->to];
     channel->route.until = s->c->route.until;
     channel->route.carried = channel->route.carries;
-    channel->route.carried_from = UINT64_C(1) << fsm_cluster_index(s->a->state, from);
+    channel->route.carried_from = ring_one(fsm_cluster_index(s->a->state, from));
     if (text_equal(from->name, channel->spec.from)) channel->route.has = channel->route.has_at = 0;
 }
 

@@ -14,7 +14,7 @@ enum { STEPS_SIZE = 4096 };
 static void take_views(const struct answer_world *w, struct plan_input *in)
 {
     *in = (struct plan_input){.state = w->state, .wall = w->wall};
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+    for (uint8_t c = 0; c < fsm_places_end(w->state); c++) {
         struct plan_input its = {0};
         const char *next = NULL;
         if (!w->state->clusters[c].used || !w->plan_input(w->ctx, c, &its, &next)) continue;
@@ -76,7 +76,7 @@ enum answer_kind answer_channel_list(const struct answer_world *w, const struct 
     json_t *clusters = json_array(), *channels = json_array();
     (void)r;
     take_views(w, &in);
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+    for (uint8_t c = 0; c < fsm_places_end(w->state); c++) {
         const struct fsm_cluster *cluster = &w->state->clusters[c];
         if (!cluster->used) continue;
         if (cluster->ring.absence == fsm_absence_none && !fsm_cluster_is_linked(w->state, cluster)) continue;
@@ -136,13 +136,11 @@ static enum fsm_code try_declaration(struct trial *t, const struct client_reques
     enum fsm_code code = try_command(t, command);
     if (code != FSM_OK) return code;
     for (uint8_t i = 0; i < c->specs_n; i++)
-        t->concerned |= ring_around(t->after, ring_place(t->after, c->specs[i].to));
-    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
-        if (c->specs_n == 0 && t->after->clusters[i].channels_n > 0) t->concerned |= ring_around(t->after, i);
+        t->concerned = ring_union(t->concerned, ring_around(t->after, ring_place(t->after, c->specs[i].to)));
+    for (uint8_t i = 0; c->specs_n == 0 && i < fsm_places_end(t->after); i++) {
+        if (t->after->clusters[i].channels_n > 0) t->concerned = ring_union(t->concerned, ring_around(t->after, i));
     }
-    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
-        if (ring_has(t->concerned, i)) ring_check(turn_to(&t->in, i), add_finding, t);
-    }
+    RING_EACH(i, t->concerned) ring_check(turn_to(&t->in, i), add_finding, t);
     if (!has_new || t->worst < (r->anyway ? RING_REFUSAL : RING_DOUBT)) return FSM_OK;
     text_add(&steps, "the servers are not ready for these channels; nothing was changed");
     return FSM_UNSAFE;
@@ -152,7 +150,7 @@ static enum fsm_code try_removal(struct trial *t, const struct client_request *r
 {
     const struct fsm_cluster *to = NULL;
     if (fsm_channel_find(t->in.state, r->server, &to) != NULL)
-        t->concerned = RING_BIT(fsm_cluster_index(t->in.state, to));
+        t->concerned = ring_one(fsm_cluster_index(t->in.state, to));
     command->kind = CMD_RING;
     command->u.ring.act = RING_ACT_REMOVE;
     (void)TEXT_COPY(command->u.ring.name, r->server);
@@ -197,9 +195,7 @@ static void add_verb(void *arg, const struct verb *verb, const struct view_facts
 static json_t *list_statements(struct trial *t)
 {
     t->sql = json_array();
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
-        if (ring_has(t->concerned, c)) ring_preview(turn_to(&t->in, c), add_verb, t);
-    }
+    RING_EACH(c, t->concerned) ring_preview(turn_to(&t->in, c), add_verb, t);
     return t->sql;
 }
 
@@ -207,8 +203,8 @@ static json_t *list_statements(struct trial *t)
 static bool is_read(struct trial *t, const struct client_request *r)
 {
     int64_t since_ms = r->number < INT32_MAX ? (int64_t)r->number : INT32_MAX;
-    for (uint8_t c = 0; since_ms != 0 && c < FSM_RING_PLACES; c++) {
-        if (!ring_has(t->concerned, c)) continue;
+    if (since_ms == 0) return true;
+    RING_EACH(c, t->concerned) {
         if (turn_to(&t->in, c)->view == NULL) return false;
         if (!servers_are_read(&t->in, t->after->clusters[c].master, since_ms)) return false;
     }

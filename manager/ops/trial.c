@@ -39,6 +39,7 @@ static struct fsm_state *copy_state(const struct fsm_state *state)
     copy->version_since = state->version_since;
     copy->generation = state->generation;
     copy->last_block = state->last_block;
+    copy->graph = state->graph;
     memcpy(copy->limits, state->limits, sizeof copy->limits);
     for (unsigned i = 0; i < fsm_places_end(state); i++) {
         if (state->clusters[i].used) copy_written(&copy->clusters[i], &state->clusters[i], sizeof copy->clusters[i]);

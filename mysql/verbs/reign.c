@@ -213,7 +213,7 @@ static enum verb_next insert_reign(struct script *s)
     text_addf(&s->sql,
               "SET SESSION sql_log_bin = 1, %swait_timeout = 30, auto_increment_increment = %d,"
               " auto_increment_offset = %u;\n",
-              s->dialect->reign_format, FSM_RING_PLACES, verb->cluster % (unsigned)FSM_RING_PLACES + 1u);
+              s->dialect->reign_format, FSM_BLOCKS_MAX * FSM_BLOCK_PLACES, verb->cluster + 1u);
     script_block(s);
     s->dialect->make_reign(s);
     if (s->dialect->before_write[0] != '\0') { /* Not taken back: that would hang behind a row that waits. */

@@ -132,7 +132,7 @@ static void find_base(const struct work *w, struct returning *r)
         (void)TEXT_COPY(r->base, r->saved->tail.after);
         return;
     }
-    ring_set others = ring_around(state, w->in->cluster) & ~RING_BIT(w->in->cluster);
+    ring_set others = ring_others(state, w->in->cluster);
     if (!ring_rest(state, others, target, own) || !position_contains(flavour, binlog, own)) return;
     if (!ring_rest(state, others, binlog, own)) return;
     if (position_contains(flavour, target, own)) (void)TEXT_COPY(r->base, binlog);
@@ -142,9 +142,9 @@ static void find_base(const struct work *w, struct returning *r)
 /* It could become the acker, and would acknowledge what it has never received from the master (A6). */
 static bool is_ahead_in_ring(const struct work *w, const struct returning *r)
 {
-    ring_set others = ring_around(w->in->state, w->in->cluster) & ~RING_BIT(w->in->cluster);
+    ring_set others = ring_others(w->in->state, w->in->cluster);
     char theirs[FSM_GTID_SIZE], masters[FSM_GTID_SIZE];
-    if (others == 0 || !ring_part(w->in->state, others, r->facts->binlog, theirs)) return false;
+    if (ring_is_empty(others) || !ring_part(w->in->state, others, r->facts->binlog, theirs)) return false;
     ring_executed(w->cluster, facts_of(w, w->cluster->master), masters);
     return !position_contains(w->cluster->flavour, masters, theirs);
 }

@@ -36,7 +36,7 @@ struct reader {
 static bool has_more(const struct work *w, const struct fsm_channel *channel)
 {
     char own[FSM_GTID_SIZE];
-    if (w->plan->from == w->plan->to || !ring_part(w->in->state, RING_BIT(w->in->cluster), channel->received, own))
+    if (w->plan->from == w->plan->to || !ring_part(w->in->state, ring_one(w->in->cluster), channel->received, own))
         return false;
     return !position_contains(w->cluster->flavour, w->plan->target, own);
 }
@@ -44,11 +44,11 @@ static bool has_more(const struct work *w, const struct fsm_channel *channel)
 static bool find_reader(const struct work *w, struct reader *r)
 {
     const struct fsm_state *state = w->in->state;
-    ring_set ring = ring_around(state, w->in->cluster) & ~RING_BIT(w->in->cluster);
+    ring_set ring = ring_others(state, w->in->cluster);
     r->channel = NULL;
-    for (uint8_t c = 0; ring != 0 && c < FSM_RING_PLACES; c++) {
+    RING_EACH(c, ring) {
         const struct fsm_cluster *to = &state->clusters[c];
-        if (!ring_has(ring, c) || !fsm_cluster_reads(to)) continue;
+        if (!fsm_cluster_reads(to)) continue;
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             bool is_awaited = collect_awaits(state, w->cluster, ch);
             if (is_awaited || (r->channel == NULL && has_more(w, ch))) *r = (struct reader){c, ch, !is_awaited};

@@ -33,8 +33,8 @@ static uint8_t find_donor(const struct aiming *a, uint8_t lost, ring_set among)
 {
     uint8_t best = RING_NONE;
     uint64_t most = ndb_channel_from(a->state, a->w->in->cluster, lost)->route.has;
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
-        if (!ring_has(among, c) || remains(a, c, lost) <= most) continue;
+    RING_EACH(c, among) {
+        if (remains(a, c, lost) <= most) continue;
         most = remains(a, c, lost);
         best = c;
     }
@@ -45,13 +45,14 @@ static uint8_t find_donor(const struct aiming *a, uint8_t lost, ring_set among)
 static bool fetches(const struct aiming *a, uint8_t lost, bool is_its_channel, struct ndb_aim *aim)
 {
     uint8_t sink = a->w->in->cluster, feeder = a->routes.feeders[sink][a->at];
-    uint8_t near = find_donor(a, lost, a->routes.reads[sink]), best = find_donor(a, lost, ~(ring_set)0);
+    uint8_t near = find_donor(a, lost, a->routes.reads[sink]);
+    uint8_t best = find_donor(a, lost, ring_readers(a->state, lost));
     if (best == RING_NONE) return false;
     aim->due = remains(a, near != RING_NONE ? near : best, lost);
     if (near != RING_NONE) return near == feeder;
     if (!is_its_channel || ring_has(ring_reaching(&a->routes, sink), best)) return false;
     aim->cluster = best;
-    aim->carries = RING_BIT(best);
+    aim->carries = ring_one(best);
     aim->only_fetches = true;
     return true;
 }
@@ -59,22 +60,21 @@ static bool fetches(const struct aiming *a, uint8_t lost, bool is_its_channel, s
 struct ndb_aim ndb_aim(const struct work *w, const struct fsm_channel *channel)
 {
     struct aiming a = {.w = w, .state = w->in->state, .at = (uint8_t)(channel - w->cluster->channels)};
-    ring_route(a.state, &a.routes);
+    ring_route(a.state, w->in->cluster, &a.routes);
     ndb_carries(&a.routes, w->in->cluster, a.live);
     ndb_carries_declared(a.state, w->in->cluster, a.declared);
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
-        if (!fsm_cluster_feeds(&a.state->clusters[c])) a.absent |= RING_BIT(c);
-    }
+    a.absent = ring_absent(a.state, w->in->cluster);
     struct ndb_aim usual = {.cluster = a.routes.feeders[w->in->cluster][a.at], .carries = a.live[a.at]};
     /* What a lost cluster has sent may still be on its way. */
-    if (usual.cluster == ring_place(a.state, channel->spec.from)) usual.carries |= a.declared[a.at] & a.absent;
+    if (usual.cluster == ring_place(a.state, channel->spec.from))
+        usual.carries = ring_union(usual.carries, ring_common(a.declared[a.at], a.absent));
     for (uint8_t i = 0; i < w->cluster->channels_n; i++) {
         const struct fsm_channel *orphan = &w->cluster->channels[i];
         uint8_t lost = ring_place(a.state, orphan->spec.from);
         struct ndb_aim aim = usual;
         if (!ring_has(a.absent, lost) || orphan->route.has == 0 || !fetches(&a, lost, i == a.at, &aim)) continue;
-        aim.fetches = RING_BIT(lost);
-        aim.carries |= aim.fetches | (a.declared[i] & a.absent);
+        aim.fetches = ring_one(lost);
+        aim.carries = ring_union(ring_union(aim.carries, aim.fetches), ring_common(a.declared[i], a.absent));
         return aim;
     }
     return usual;

@@ -59,7 +59,8 @@ static void check_status(struct checking *c)
 static void check_logging(struct checking *c)
 {
     const struct view_facts *f = c->facts;
-    bool is_pair = c->shape.clusters_n <= 2, is_read = ring_downstream(c->w->in->state, c->w->in->cluster) != 0;
+    bool is_pair = c->shape.clusters_n <= 2;
+    bool is_read = !ring_is_empty(ring_downstream(c->w->in->state, c->w->in->cluster));
     if (is_pair && !is_read) return;
     if (!f->ndb.logs) refuse(c, "ndb_log_bin", "ON", false, "it logs no changes of NDB tables, so it can send none");
     if (!is_pair && !f->log_replica_updates) {
@@ -151,7 +152,7 @@ static void check_position(struct checking *c, const struct fsm_channel *channel
     uint8_t from = ring_place(c->w->in->state, channel->spec.from);
     const struct view_facts *source = ndb_newest(c->w, from, 0), *sink = ndb_newest(c->w, c->w->in->cluster, 0);
     const char *name = c->w->cluster->name;
-    if (source == NULL || sink == NULL || channel->route.carried != 0) return;
+    if (source == NULL || sink == NULL || !ring_is_empty(channel->route.carried)) return;
     uint64_t has = ndb_has(c->w, sink, from);
     enum { READ_APART = 2 }; /* Global checkpoints between the two readings. */
     if (source->ndb.logs && has >> 32 > (ndb_epoch(c->w, from) >> 32) + READ_APART) {
@@ -169,7 +170,7 @@ static void check_position(struct checking *c, const struct fsm_channel *channel
 static void check_shape(struct checking *c)
 {
     ring_set ring = ring_around(c->w->in->state, c->w->in->cluster);
-    if ((ring & (RING_BIT(c->w->in->cluster) - 1)) != 0) return;
+    if (ring_first(ring) != c->w->in->cluster) return;
     if (c->shape.clusters_n > VERB_ORIGINS_MAX || c->shape.servers_n >= VIEW_NDB_IDS_MAX) {
         REPORT(c, RING_REFUSAL, "size", "its ring has %u clusters with %u SQL nodes; the limits are %d and %d",
                c->shape.clusters_n, c->shape.servers_n, VERB_ORIGINS_MAX, VIEW_NDB_IDS_MAX - 1);

@@ -48,7 +48,7 @@ bool ndb_is_retry(const char *verdict)
 static bool can_send(const struct choosing *c, uint8_t server)
 {
     const struct view_facts *f = ndb_facts(c->w, c->aim.cluster, server);
-    bool forwards = c->aim.carries != RING_BIT(c->aim.cluster);
+    bool forwards = !ring_equal(c->aim.carries, ring_one(c->aim.cluster));
     if (f == NULL || f->ndb.has_gtid) return false;
     if (!f->ndb.logs || f->ndb.logged == 0) return false; /* Its binary log has no epoch to begin at. */
     if (!f->log_replica_updates) return !forwards && !f->ndb.logs_status; /* Else it sends epochs without their rows. */
@@ -76,9 +76,9 @@ static bool was_read_by_others(const struct choosing *c, uint8_t source)
 {
     uint32_t id = cluster_at(c, c->aim.cluster)->servers[source].server_id;
     bool is_usual = ring_has(c->channel->route.carried_from, c->aim.cluster) && fsm_cluster_feeds(c->w->cluster);
-    for (uint8_t place = 0; !is_usual && place < FSM_RING_PLACES; place++) {
-        bool is_carried = place != c->aim.cluster && ring_has(c->aim.carries, place);
-        const struct view_facts *f = is_carried ? ndb_newest(c->w, place, 0) : NULL;
+    if (is_usual) return false;
+    RING_EACH(place, c->aim.carries) {
+        const struct view_facts *f = place != c->aim.cluster ? ndb_newest(c->w, place, 0) : NULL;
         uint64_t read = f != NULL ? view_ndb_applied(&f->ndb, &id, 1) : 0;
         if (read != 0 && read >= c->choice->link.route.has) return true;
     }
@@ -158,7 +158,8 @@ static void explain_ends(struct choosing *c)
 static bool has_route(const struct choosing *c)
 {
     const struct fsm_route *route = &c->channel->route;
-    return c->cluster == c->aim.cluster && route->carries == c->aim.carries && route->fetches == c->aim.fetches &&
+    return c->cluster == c->aim.cluster && ring_equal(route->carries, c->aim.carries) &&
+           ring_equal(route->fetches, c->aim.fetches) &&
            route->due == c->aim.due && route->ids_mark == c->choice->link.route.ids_mark;
 }
 
@@ -183,9 +184,9 @@ static bool reads_its_source(const struct choosing *c)
 /* NULL: it is as it should be, or an operator's matter. */
 static const char *find_verdict(struct choosing *c)
 {
-    if (c->sink == FSM_SERVER_NONE) return c->aim.fetches != 0 ? "catch-up" : "no-link";
+    if (c->sink == FSM_SERVER_NONE) return !ring_is_empty(c->aim.fetches) ? "catch-up" : "no-link";
     if (c->facts == NULL) return "sink-gone";
-    if (!has_route(c)) return c->aim.fetches != 0 ? "catch-up" : "route-changed";
+    if (!has_route(c)) return !ring_is_empty(c->aim.fetches) ? "catch-up" : "route-changed";
     if (c->channel->linked_s != 0 && c->channel->linked_s != c->facts->ndb.incarnation) return "sink-restarted";
     if (c->channel->linked_s == 0) return "retry";
     if (!reads_its_source(c)) return "link-changed";
@@ -241,8 +242,9 @@ static void stop_at_gap(struct choosing *c)
 /* With it a source logs the epochs of other clusters, also where this channel ignores their rows. */
 static bool is_misled(struct choosing *c)
 {
-    for (uint8_t place = 0; c->shape.is_mesh && place < FSM_RING_PLACES; place++) {
-        for (uint8_t i = 0; ring_has(c->shape.relays, place) && i < FSM_SERVERS_MAX; i++) {
+    if (!c->shape.is_mesh) return false;
+    RING_EACH(place, c->shape.relays) {
+        for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
             const struct view_facts *f = ndb_facts(c->w, place, i);
             if (f == NULL || !f->ndb.logs_status) continue;
             text_addf(&c->problem, "%s has ndb_log_apply_status on, so positions may be ahead of the rows, and the "
@@ -258,12 +260,12 @@ static bool is_misled(struct choosing *c)
 static bool yields(struct choosing *c)
 {
     const struct fsm_cluster *to = c->w->cluster;
-    ring_set held = 0;
+    ring_set held = RING_EMPTY;
     for (const struct fsm_channel *other = to->channels; other < to->channels + to->channels_n; other++) {
-        held |= other != c->channel ? other->route.carries : 0;
+        if (other != c->channel) held = ring_union(held, other->route.carries);
     }
-    if (c->aim.cluster != RING_NONE && (held & c->aim.carries) == 0) return false;
-    if ((c->channel->route.carries & ~c->aim.carries) != 0) c->choice->verdict = "no-route";
+    if (c->aim.cluster != RING_NONE && !ring_overlap(held, c->aim.carries)) return false;
+    if (!ring_contains(c->aim.carries, c->channel->route.carries)) c->choice->verdict = "no-route";
     return true;
 }
 
@@ -306,7 +308,7 @@ static bool settles(struct choosing *c)
 static bool has_caught_up(const struct choosing *c)
 {
     const struct fsm_route *route = &c->channel->route;
-    return route->fetches != 0 && c->facts != NULL && c->channel->linked_s == c->facts->ndb.incarnation &&
+    return !ring_is_empty(route->fetches) && c->facts != NULL && c->channel->linked_s == c->facts->ndb.incarnation &&
            ndb_has(c->w, c->facts, c->cluster) >= route->until;
 }
 

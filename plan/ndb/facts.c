@@ -82,8 +82,9 @@ uint8_t ndb_sink(const struct fsm_cluster *to, const struct fsm_channel *channel
 
 uint8_t ndb_link_source(const struct fsm_state *state, const struct view_channel *link, ring_set among)
 {
-    for (uint8_t c = 0; link != NULL && c < FSM_RING_PLACES; c++) {
-        for (uint8_t i = 0; ring_has(among, c) && i < state->clusters[c].servers_n; i++) {
+    if (link == NULL) return RING_NONE;
+    RING_EACH(c, among) {
+        for (uint8_t i = 0; i < state->clusters[c].servers_n; i++) {
             const struct fsm_server *s = &state->clusters[c].servers[i];
             char host[FSM_ADDRESS_SIZE];
             uint16_t port;

@@ -6,37 +6,35 @@
 
 #include "plan/ndb/ndb.h"
 
-static void declare(const struct fsm_state *state, struct ring_routes *routes)
+static void declare(const struct fsm_state *state, ring_set ring, struct ring_routes *routes)
 {
     memset(routes->feeders, RING_NONE, sizeof(routes->feeders));
     memset(routes->reads, 0, sizeof(routes->reads));
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+    RING_EACH(c, ring) {
         for (uint8_t i = 0; i < state->clusters[c].channels_n; i++) {
             if (state->clusters[c].channels[i].is_leaving) continue;
-            routes->feeders[c][i] = ring_place(state, state->clusters[c].channels[i].spec.from);
-            routes->reads[c] |= RING_BIT(routes->feeders[c][i]);
+            routes->feeders[c][i] = state->graph.from[c][i];
+            ring_add(&routes->reads[c], routes->feeders[c][i]);
         }
     }
 }
 
 static ring_set read_by(const struct ring_routes *routes, ring_set readers)
 {
-    ring_set read = 0;
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) read |= ring_has(readers, c) ? routes->reads[c] : 0;
+    ring_set read = RING_EMPTY;
+    RING_EACH(c, readers) read = ring_union(read, routes->reads[c]);
     return read;
 }
 
 void ndb_carries(const struct ring_routes *routes, uint8_t sink, ring_set carries[FSM_CHANNELS_MAX])
 {
-    ring_set claimed = RING_BIT(sink) | routes->reads[sink];
-    for (uint8_t i = 0; i < FSM_CHANNELS_MAX; i++) {
-        carries[i] = routes->feeders[sink][i] != RING_NONE ? RING_BIT(routes->feeders[sink][i]) : 0;
-    }
-    for (ring_set before = 0; claimed != before;) {
+    ring_set claimed = ring_union(ring_one(sink), routes->reads[sink]);
+    for (uint8_t i = 0; i < FSM_CHANNELS_MAX; i++) carries[i] = ring_one(routes->feeders[sink][i]);
+    for (ring_set before = RING_EMPTY; !ring_equal(claimed, before);) {
         before = claimed;
         for (uint8_t i = 0; i < FSM_CHANNELS_MAX; i++) {
-            carries[i] |= read_by(routes, carries[i]) & ~claimed;
-            claimed |= carries[i];
+            carries[i] = ring_union(carries[i], ring_minus(read_by(routes, carries[i]), claimed));
+            claimed = ring_union(claimed, carries[i]);
         }
     }
 }
@@ -44,7 +42,7 @@ void ndb_carries(const struct ring_routes *routes, uint8_t sink, ring_set carrie
 void ndb_carries_declared(const struct fsm_state *state, uint8_t sink, ring_set carries[FSM_CHANNELS_MAX])
 {
     struct ring_routes routes;
-    declare(state, &routes);
+    declare(state, ring_around(state, sink), &routes);
     ndb_carries(&routes, sink, carries);
 }
 
@@ -53,17 +51,16 @@ struct ndb_shape ndb_shape(const struct fsm_state *state, uint8_t cluster)
     ring_set ring = ring_around(state, cluster);
     struct ndb_shape shape = {0};
     struct ring_routes routes;
-    declare(state, &routes);
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+    declare(state, ring, &routes);
+    RING_EACH(c, ring) {
         ring_set carries[FSM_CHANNELS_MAX];
-        if (!ring_has(ring, c)) continue;
         shape.clusters_n++;
         shape.servers_n += state->clusters[c].servers_n;
-        if (routes.reads[c] != 0 && ring_has(read_by(&routes, ring), c)) shape.relays |= RING_BIT(c);
+        if (!ring_is_empty(routes.reads[c]) && ring_has(read_by(&routes, ring), c)) ring_add(&shape.relays, c);
         ndb_carries(&routes, c, carries);
         for (uint8_t i = 0; i < FSM_CHANNELS_MAX; i++) {
-            shape.is_mesh |= (read_by(&routes, carries[i]) & ~carries[i] & ~RING_BIT(c)) != 0;
-            shape.has_indirect |= (carries[i] & ~routes.reads[c]) != 0;
+            shape.is_mesh |= !ring_contains(carries[i], ring_without(read_by(&routes, carries[i]), c));
+            shape.has_indirect |= !ring_contains(routes.reads[c], carries[i]);
             shape.has_echo |= ring_has(read_by(&routes, carries[i]), routes.feeders[c][i]);
         }
     }
@@ -74,8 +71,8 @@ uint32_t ndb_ids_mark(const struct fsm_state *state, uint8_t cluster)
 {
     ring_set ring = ring_around(state, cluster);
     uint64_t hash = 2166136261u; /* FNV-1a */
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
-        for (uint8_t i = 0; ring_has(ring, c) && i < state->clusters[c].servers_n; i++) {
+    RING_EACH(c, ring) {
+        for (uint8_t i = 0; i < state->clusters[c].servers_n; i++) {
             uint32_t id = state->clusters[c].servers[i].server_id;
             if (id != 0) hash = (hash ^ id) * 16777619u & UINT32_MAX;
         }

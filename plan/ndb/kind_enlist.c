@@ -46,7 +46,8 @@ bool enlist_begin(struct work *w)
 /* True when a cluster is set up to get its updates, and has no epoch of it, by which it could find them elsewhere. */
 static bool is_unknown_downstream(const struct work *w)
 {
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+    ring_set ring = ring_around(w->in->state, w->in->cluster);
+    RING_EACH(c, ring) {
         const struct fsm_cluster *to = &w->in->state->clusters[c];
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (ch->linked_s == 0 || !ring_has(ch->route.carries, w->in->cluster)) continue;

@@ -31,8 +31,8 @@ static bool is_retry(const struct fsm_plan *p)
 /* An operator's decision counts at once. */
 static bool is_allowed_now(const struct work *w, const struct fsm_plan *failed)
 {
-    for (uint8_t c = 0; c < FSM_RING_PLACES && phrase_has(failed->reason, PHRASE_would_mix); c++) {
-        if (ring_has(failed->link.route.fetches, c) && w->in->state->clusters[c].ring.may_mix) return true;
+    RING_EACH(c, failed->link.route.fetches) {
+        if (phrase_has(failed->reason, PHRASE_would_mix) && w->in->state->clusters[c].ring.may_mix) return true;
     }
     return false;
 }
@@ -42,7 +42,7 @@ static bool pauses(struct work *w, const struct ndb_choice *choice)
     const struct fsm_plan *newest = ndb_plan_before(w, choice->link.channel, UINT64_MAX);
     unsigned n = 0;
     if (newest == NULL || (!ndb_is_retry(choice->verdict) && newest->state == PLAN_STATE_FINISHED)) return false;
-    if (newest->link.route.carries != choice->link.route.carries || is_allowed_now(w, newest)) return false;
+    if (!ring_equal(newest->link.route.carries, choice->link.route.carries) || is_allowed_now(w, newest)) return false;
     for (const struct fsm_plan *p = newest; p != NULL && n < FREE_TRIES + DOUBLINGS_MAX; n++) {
         if (!is_retry(p) || work_since_ms(w, p) >= LATELY_MS) break;
         p = ndb_plan_before(w, choice->link.channel, p->token);
@@ -105,7 +105,8 @@ bool route_begin(struct work *w)
         struct ndb_choice choice;
         ndb_choose(w, &w->cluster->channels[i], &choice);
         if (choice.verdict != NULL && propose(w, &choice)) return true;
-        w->update->diagnosis.suspicious |= w->cluster->channels[i].route.fetches != 0; /* Its end is awaited. */
+        /* The end of a catch-up is awaited. */
+        w->update->diagnosis.suspicious |= !ring_is_empty(w->cluster->channels[i].route.fetches);
     }
     drop.from = find_leftover(w, false);
     return drop.from != FSM_SERVER_NONE && propose(w, &drop);
@@ -154,8 +155,8 @@ void ndb_fill_route(const struct work *w, const struct fsm_channel *channel, con
     route->source_server = fsm_server_with_id(&state->clusters[from], link->source.server_id);
     route->source_id = link->source.server_id;
     ring_source(w, verb, from, route->source_server);
-    for (uint8_t c = 0; c < FSM_RING_PLACES && route->origins_n < VERB_ORIGINS_MAX; c++) {
-        if (!ring_has(ring, c)) continue;
+    RING_EACH(c, ring) {
+        if (route->origins_n == VERB_ORIGINS_MAX) break;
         if (c == from) route->source = route->origins_n;
         fill_origin(w, channel, link, c, &route->origins[route->origins_n++]);
         if (!ring_has(link->route.fetches, c)) continue;
@@ -164,8 +165,8 @@ void ndb_fill_route(const struct work *w, const struct fsm_channel *channel, con
         route->may_mix = state->clusters[c].ring.may_mix;
     }
     route->due = link->route.due;
-    route->only_fetches = link->route.fetches != 0 && !ring_has(ring_upstream(state, w->in->cluster), from);
-    route->may_be_fresh = channel->route.carried == 0 && text_equal(channel->spec.from, link->source.cluster);
+    route->only_fetches = !ring_is_empty(link->route.fetches) && !ring_has(ring_upstream(state, w->in->cluster), from);
+    route->may_be_fresh = ring_is_empty(channel->route.carried) && text_equal(channel->spec.from, link->source.cluster);
     route->seeded_at = source != NULL ? view_ndb_applied(&source->ndb, &seed_id, 1) : 0;
 }
 

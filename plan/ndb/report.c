@@ -21,10 +21,7 @@ static const char *judge_link(const struct work *w, const struct fsm_channel *ch
 
 static const char *lost_name(const struct work *w, ring_set fetches)
 {
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
-        if (ring_has(fetches, c)) return w->in->state->clusters[c].name;
-    }
-    return "";
+    return ring_is_empty(fetches) ? "" : w->in->state->clusters[ring_first(fetches)].name;
 }
 
 static const char *judge_change(const struct work *w, const struct fsm_channel *channel,
@@ -32,7 +29,8 @@ static const char *judge_change(const struct work *w, const struct fsm_channel *
 {
     const struct fsm_plan *last = ndb_plan_before(w, channel->spec.name, UINT64_MAX);
     if (last != NULL && last->state == PLAN_STATE_RUNNING) last = ndb_plan_before(w, channel->spec.name, last->token);
-    if (last == NULL || last->state != PLAN_STATE_FAILED || last->link.route.carries != choice->link.route.carries) {
+    if (last == NULL || last->state != PLAN_STATE_FAILED ||
+        !ring_equal(last->link.route.carries, choice->link.route.carries)) {
         text_addf(t, "it is about to be changed (%s)%s", words_cause(choice->verdict),
                   w->cluster->paused ? " once its cluster is resumed" : "");
         return "waiting";
@@ -64,8 +62,8 @@ static const char *judge_cut(const struct work *w, const struct fsm_channel *cha
 static const char *judge_positions(const struct work *w, const struct fsm_channel *channel,
                                    const struct view_facts *sink, struct text *t)
 {
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
-        if (!ring_has(channel->route.carries, c) || ndb_has(w, sink, c) != 0) continue;
+    RING_EACH(c, channel->route.carries) {
+        if (ndb_has(w, sink, c) != 0) continue;
         if (!fsm_cluster_feeds(&w->in->state->clusters[c])) continue;
         text_addf(t, "it has brought no epoch of %s yet", w->in->state->clusters[c].name);
         return "waiting";
@@ -93,7 +91,7 @@ static const char *judge(const struct work *w, const struct fsm_channel *channel
     if (link == NULL) return "unknown";
     const char *trouble = judge_link(w, channel, link, t);
     if (trouble != NULL) return trouble;
-    if (channel->route.fetches != 0) {
+    if (!ring_is_empty(channel->route.fetches)) {
         text_addf(t, "it fetches the last updates of %s from %s", lost_name(w, channel->route.fetches),
                   channel->source.cluster);
         return "catching-up";

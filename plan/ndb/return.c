@@ -17,7 +17,7 @@ uint64_t ndb_return_due(const struct fsm_cluster *cluster)
 static uint64_t find_sent(const struct work *w)
 {
     uint64_t sent = 0;
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+    RING_EACH(c, ring_readers(w->in->state, w->in->cluster)) {
         const struct fsm_channel *channel = ndb_channel_from(w->in->state, c, w->in->cluster);
         uint64_t has = channel == NULL ? 0 : channel->route.has != 0 ? channel->route.has
                                            : ndb_has(w, ndb_newest(w, c, 0), w->in->cluster);
@@ -43,7 +43,7 @@ static const struct fsm_channel *find_behind(const struct work *w)
  * awaited. */
 static const struct fsm_channel *find_away(const struct work *w)
 {
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+    RING_EACH(c, ring_readers(w->in->state, w->in->cluster)) {
         const struct fsm_channel *ch = ndb_channel_from(w->in->state, c, w->in->cluster);
         const struct view_observation *first = ndb_observed(w, c, 0);
         if (ch == NULL || ch->is_leaving || !fsm_cluster_reads(&w->in->state->clusters[c])) continue;

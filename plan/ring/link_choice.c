@@ -23,19 +23,18 @@ struct choosing {
 static uint8_t find_donor(const struct choosing *c, uint8_t lost, ring_set reaching)
 {
     const struct fsm_state *state = c->w->in->state;
-    ring_set ring = ring_around(state, lost) & ~RING_BIT(c->w->in->cluster);
+    ring_set ring = ring_without(ring_around(state, lost), c->w->in->cluster);
     char has[FSM_GTID_SIZE], its[FSM_GTID_SIZE], part[FSM_GTID_SIZE];
     uint8_t donor = RING_NONE;
     uint64_t most = 0;
     ring_received(c->w->cluster, c->master, has);
     for (unsigned pass = 0; pass < 2; pass++) {
-        for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
-            bool is_due =
-                ring_has(ring, i) && fsm_cluster_feeds(&state->clusters[i]) && ring_has(reaching, i) == (pass == 0);
+        RING_EACH(i, ring) {
+            bool is_due = fsm_cluster_feeds(&state->clusters[i]) && ring_has(reaching, i) == (pass == 0);
             const struct view_facts *f = is_due ? ring_master(c->w, i) : NULL;
             if (f == NULL) continue;
             ring_executed(&state->clusters[i], f, its);
-            if (!ring_part(state, RING_BIT(lost), its, part)) continue;
+            if (!ring_part(state, ring_one(lost), its, part)) continue;
             if (pass == 0) (void)position_add(c->w->cluster->flavour, has, part); /* That comes by itself. */
             uint64_t n = position_lacks(c->w->cluster->flavour, has, part);
             donor = n > most ? i : donor;
@@ -64,7 +63,7 @@ static uint8_t choose_cluster(struct choosing *c)
     const struct fsm_state *state = c->w->in->state;
     uint8_t own = c->w->in->cluster, from = ring_place(state, c->channel->spec.from);
     struct ring_routes routes;
-    ring_route(state, &routes);
+    ring_route(state, c->w->in->cluster, &routes);
     uint8_t routed = routes.feeders[own][c->channel - c->w->cluster->channels];
     if (routed == from || c->channel->is_leaving || !fsm_cluster_reads(c->w->cluster)) return routed;
     uint8_t donor = find_donor(c, from, ring_reaching(&routes, own));
@@ -168,17 +167,17 @@ static void choose_source(struct choosing *c)
 static bool may_refetch(const struct choosing *c)
 {
     const struct fsm_state *state = c->w->in->state;
-    ring_set ring = ring_around(state, c->w->in->cluster), lost = 0;
+    ring_set ring = ring_around(state, c->w->in->cluster), lost = RING_EMPTY;
     char known[FSM_GTID_SIZE] = "", its[FSM_GTID_SIZE];
-    for (uint8_t i = 0; c->link != NULL && i < FSM_RING_PLACES; i++) {
+    if (c->link == NULL) return true;
+    RING_EACH(i, ring) {
         const struct fsm_cluster *cluster = &state->clusters[i];
-        if (!ring_has(ring, i)) continue;
-        if (!fsm_cluster_feeds(cluster) && !cluster->ring.may_drop && i != c->w->in->cluster) lost |= RING_BIT(i);
+        if (!fsm_cluster_feeds(cluster) && !cluster->ring.may_drop && i != c->w->in->cluster) ring_add(&lost, i);
         const struct view_facts *f = ring_has(lost, i) ? NULL : ring_master(c->w, i);
         if (f != NULL) ring_executed(cluster, f, its);
         if (f != NULL) (void)position_add(cluster->flavour, known, its);
     }
-    return lost == 0 ||
+    return ring_is_empty(lost) ||
            (ring_part(state, lost, c->link->received, its) && position_contains(c->w->cluster->flavour, known, its));
 }
 
@@ -194,8 +193,8 @@ static const char *find_lost(const struct choosing *c)
     const struct fsm_state *state = c->w->in->state;
     ring_set upstream = ring_upstream(state, c->w->in->cluster);
     const struct fsm_cluster *from = fsm_cluster_find(state, c->channel->spec.from);
-    for (uint8_t i = 0; fsm_cluster_feeds(from) && i < FSM_RING_PLACES; i++) {
-        if (ring_has(upstream, i)) from = &state->clusters[i];
+    RING_EACH(i, upstream) {
+        if (fsm_cluster_feeds(from)) from = &state->clusters[i];
     }
     return from->name;
 }

@@ -69,7 +69,7 @@ static unsigned rank_of(const struct checking *c, uint8_t place)
 static uint32_t free_id(const struct checking *c)
 {
     uint32_t most = 0;
-    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
+    for (uint8_t i = 0; i < fsm_places_end(c->w->in->state); i++) {
         for (uint8_t s = 0; s < cluster_at(c, i)->servers_n; s++) {
             if (cluster_at(c, i)->servers[s].server_id > most) most = cluster_at(c, i)->servers[s].server_id;
         }
@@ -101,8 +101,8 @@ static uint32_t due_domain(const struct checking *c, const struct fsm_cluster **
     const struct view_facts *master = ring_master(c->w, c->w->in->cluster);
     uint32_t most = 0, domain = (master != NULL ? master : c->facts)->ring.domain;
     *twin = NULL;
-    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
-        const struct view_facts *its = ring_has(c->others, i) ? ring_master(c->w, i) : NULL;
+    RING_EACH(i, c->others) {
+        const struct view_facts *its = ring_master(c->w, i);
         if (its != NULL && its->ring.domain > most) most = its->ring.domain;
         if (its != NULL && its->ring.domain == domain && is_earlier(c, i)) *twin = cluster_at(c, i);
     }
@@ -169,9 +169,9 @@ static bool do_keys_meet(const struct view_ring *a, const struct view_ring *b)
 
 static void check_keys(struct checking *c)
 {
-    unsigned step = rank_of(c, FSM_RING_PLACES) - 1, offset = rank_of(c, c->w->in->cluster);
-    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
-        const struct view_facts *its = ring_has(c->others, i) ? ring_master(c->w, i) : NULL;
+    unsigned step = ring_count(c->others) + 1, offset = rank_of(c, c->w->in->cluster);
+    RING_EACH(i, c->others) {
+        const struct view_facts *its = ring_master(c->w, i);
         bool is_as_advised = c->facts->ring.increment == step && c->facts->ring.offset == offset;
         if (its == NULL || is_as_advised || !do_keys_meet(&c->facts->ring, &its->ring)) continue;
         FIX(c, sql, "SET GLOBAL auto_increment_increment = %u, GLOBAL auto_increment_offset = %u", step, offset);
@@ -194,9 +194,9 @@ static void check_by_hand(struct checking *c)
         char name[2 * FSM_NAME_SIZE + 2];
         struct text quoted = TEXT_ON(name);
         text_add_sql(&quoted, channel->name);
-        n += !view_is_link(channel);
-        for (uint8_t i = 0; !view_is_link(channel) && i < FSM_RING_PLACES; i++) {
-            if (!ring_has(c->others, i)) continue;
+        if (view_is_link(channel)) continue;
+        n++;
+        RING_EACH(i, c->others) {
             if (fsm_server_with_id(cluster_at(c, i), channel->source_server_id) == FSM_SERVER_NONE) continue;
             struct text sql = TEXT_ON(c->finding.sql);
             text_addf(&sql, "STOP %s%s %s; RESET %s%s%s %s%s", word, on, name, word, on[0] != '\0' ? " ALL" : "", on,
@@ -260,7 +260,7 @@ static void check_server(struct checking *c)
         REPORT(c, is_master ? RING_REFUSAL : RING_ADVICE, "unread", "it cannot be read, so it is not checked");
         return;
     }
-    for (uint8_t i = 0; i < FSM_RING_PLACES; i++) {
+    RING_EACH(i, c->others) {
         if (is_earlier(c, i)) check_identity(c, i);
     }
     if (traits_of(c->w->cluster)->has_gtid_domains) check_domain(c);
@@ -275,7 +275,7 @@ void ring_check(const struct plan_input *in, void (*each)(void *arg, const struc
 {
     const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
     struct checking c = {.w = &w, .each = each, .arg = arg};
-    c.others = ring_around(in->state, in->cluster) & ~RING_BIT(in->cluster);
+    c.others = ring_others(in->state, in->cluster);
     /* Channels can be declared around a cluster that is lost. */
     if (w.cluster->ring.absence == ABSENCE_LOST && ring_master(&w, in->cluster) == NULL) return;
     if (traits_of(w.cluster)->has_sql_nodes) {

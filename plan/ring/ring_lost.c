@@ -57,16 +57,16 @@ static bool has_lost_source(const struct work *w, uint8_t reader, const struct f
 bool ring_is_lost(const struct work *w, uint32_t timeout_ms, struct text *t)
 {
     const struct fsm_state *state = w->in->state;
-    ring_set others = ring_around(state, w->in->cluster) & ~RING_BIT(w->in->cluster);
+    ring_set others = ring_others(state, w->in->cluster);
     bool has_survivor = false, is_lost = true;
     if (!is_unreached(w, timeout_ms)) {
         text_addf(t, "a server of %s answers a manager, or too few managers report\n", w->cluster->name);
         return false;
     }
     text_addf(t, "%s: no server answers any manager\n", w->cluster->name);
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+    RING_EACH(c, others) {
         const struct fsm_cluster *to = &state->clusters[c];
-        if (!ring_has(others, c) || !fsm_cluster_reads(to)) continue;
+        if (!fsm_cluster_reads(to)) continue;
         has_survivor |= read_any(w, c) != NULL;
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (text_equal(ch->source.cluster, w->cluster->name)) is_lost &= has_lost_source(w, c, ch, t);
@@ -83,7 +83,8 @@ bool ring_has_timed_out(const struct work *w, bool *asks, struct text *t)
     uint32_t timeout_ms = 0;
     *asks = false;
     if (!fsm_cluster_is_managed(w->cluster) || !is_unreached(w, FSM_LOST_MIN_MS)) return false;
-    for (const struct fsm_cluster *to = state->clusters; to < state->clusters + FSM_RING_PLACES; to++) {
+    RING_EACH(c, ring_readers(state, w->in->cluster)) {
+        const struct fsm_cluster *to = &state->clusters[c];
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (ch->is_leaving || !text_equal(ch->spec.from, w->cluster->name)) continue;
             timeout_ms = ch->spec.timeout_ms > timeout_ms ? ch->spec.timeout_ms : timeout_ms;

@@ -84,11 +84,11 @@ static enum fsm_code judge_master(const struct work *w, const struct view_facts 
 static void find_due(const struct work *w, char due[FSM_GTID_SIZE])
 {
     ring_set upstream = ring_upstream(w->in->state, w->in->cluster);
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
-        bool is_due = ring_has(upstream, c) && fsm_cluster_feeds(&w->in->state->clusters[c]);
+    RING_EACH(c, upstream) {
+        bool is_due = fsm_cluster_feeds(&w->in->state->clusters[c]);
         const struct view_facts *master = is_due ? ring_master(w, c) : NULL;
         char part[FSM_GTID_SIZE];
-        if (master != NULL && ring_part(w->in->state, RING_BIT(c), master->binlog, part)) {
+        if (master != NULL && ring_part(w->in->state, ring_one(c), master->binlog, part)) {
             (void)position_add(w->cluster->flavour, due, part);
         }
     }
@@ -116,11 +116,11 @@ enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy 
     enum fsm_code code = judge_master(&w, master, kept, t);
     if (code != FSM_OK) return code;
     ring_set readers = ring_downstream(in->state, in->cluster);
-    uint64_t unsent_n = readers != 0 ? position_lacks(w.cluster->flavour, kept, master->binlog) : 0;
+    uint64_t unsent_n = !ring_is_empty(readers) ? position_lacks(w.cluster->flavour, kept, master->binlog) : 0;
     if (unsent_n > 0 && policy == POLICY_HOLD) return hold(&w, unsent_n, master->binlog, kept, t);
     bool discards = unsent_n > 0 && policy == POLICY_DISCARD;
-    for (uint8_t c = 0; discards && c < FSM_RING_PLACES; c++) {
-        if (!ring_has(readers, c) || fsm_cluster_reads(&in->state->clusters[c])) continue;
+    RING_EACH(c, readers) {
+        if (!discards || fsm_cluster_reads(&in->state->clusters[c])) continue;
         return REFUSE(t, FSM_UNSAFE, "%s is out of the ring too, and may have those transactions: return it first. "
                                      "Only --policy merge, which keeps them, need not wait for it",
                       in->state->clusters[c].name);

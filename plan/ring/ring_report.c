@@ -53,7 +53,7 @@ static const char *judge_cut(const struct work *w, const struct fsm_channel *cha
 {
     const struct fsm_state *state = w->in->state;
     struct ring_routes routes;
-    ring_route(state, &routes);
+    ring_route(state, w->in->cluster, &routes);
     if (routes.feeders[w->in->cluster][channel - w->cluster->channels] != RING_NONE) {
         text_add(t, "it has no source at the moment");
         return "waiting";
@@ -131,7 +131,7 @@ bool ring_report(const struct plan_input *in, struct text *t)
 static bool expect_source(const struct work *w, uint8_t channel, struct link_choice *choice)
 {
     struct ring_routes routes;
-    ring_route(w->in->state, &routes);
+    ring_route(w->in->state, w->in->cluster, &routes);
     choice->cluster = routes.feeders[w->in->cluster][channel];
     if (choice->cluster == RING_NONE) return false;
     const struct fsm_cluster *from = &w->in->state->clusters[choice->cluster];

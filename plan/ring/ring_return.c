@@ -13,12 +13,12 @@ enum { LAG_MS = 1000 };
 const char *ring_sent(const struct work *w, const char *binlog, char kept[FSM_GTID_SIZE])
 {
     const struct fsm_state *state = w->in->state;
-    ring_set own = RING_BIT(w->in->cluster), readers = ring_downstream(state, w->in->cluster);
+    ring_set own = ring_one(w->in->cluster), readers = ring_downstream(state, w->in->cluster);
     char has[FSM_GTID_SIZE], part[FSM_GTID_SIZE];
     bool is_read = ring_rest(state, own, binlog, kept);
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+    RING_EACH(c, readers) {
         const struct fsm_cluster *to = &state->clusters[c];
-        if (!ring_has(readers, c) || !fsm_cluster_reads(to)) continue;
+        if (!fsm_cluster_reads(to)) continue;
         const struct view_facts *master = ring_master(w, c);
         if (master == NULL) return "the master of a cluster that gets its updates cannot be read";
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
@@ -55,7 +55,7 @@ static const struct fsm_channel *find_lagging(const struct work *w)
 {
     const struct view_facts *master = ring_master(w, w->in->cluster);
     struct ring_routes routes;
-    ring_route(w->in->state, &routes);
+    ring_route(w->in->state, w->in->cluster, &routes);
     for (uint8_t i = 0; i < w->cluster->channels_n; i++) {
         const struct fsm_channel *channel = &w->cluster->channels[i];
         if (routes.feeders[w->in->cluster][i] == RING_NONE) continue;
@@ -67,7 +67,8 @@ static const struct fsm_channel *find_lagging(const struct work *w)
 static const struct fsm_channel *find_away(const struct work *w)
 {
     const struct fsm_state *state = w->in->state;
-    for (const struct fsm_cluster *to = state->clusters; to < state->clusters + FSM_RING_PLACES; to++) {
+    RING_EACH(c, ring_readers(state, w->in->cluster)) {
+        const struct fsm_cluster *to = &state->clusters[c];
         for (const struct fsm_channel *ch = to->channels; fsm_cluster_reads(to) && ch < to->channels + to->channels_n;
              ch++) {
             if (ch->is_leaving || !text_equal(ch->spec.from, w->cluster->name)) continue;

@@ -98,7 +98,7 @@ static void explain_by_ring(const struct work *w, struct gtid_set *rest, const c
 {
     char theirs[FSM_GTID_SIZE];
     ring_set others = ring_upstream(w->in->state, w->in->cluster);
-    if (others != 0 && ring_part(w->in->state, others, position, theirs)) explain(rest, theirs);
+    if (!ring_is_empty(others) && ring_part(w->in->state, others, position, theirs)) explain(rest, theirs);
 }
 
 /* No manager has ever read the master: what two replicas have is taken as its work. False: there are no two. */

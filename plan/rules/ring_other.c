@@ -70,7 +70,7 @@ bool collect_is_possible(const struct work *w, struct text *t)
 {
     const struct fsm_state *state = w->in->state;
     uint32_t master_id = w->cluster->servers[w->cluster->master].server_id;
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
+    RING_EACH(c, ring_readers(state, w->in->cluster)) {
         const struct fsm_cluster *to = &state->clusters[c];
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (ch->source.server_id != master_id || !text_equal(ch->source.cluster, w->cluster->name)) continue;

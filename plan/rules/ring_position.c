@@ -4,16 +4,13 @@
 
 static enum fsm_flavour flavour_of(const struct fsm_state *state, ring_set clusters)
 {
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
-        if (ring_has(clusters, c)) return state->clusters[c].flavour;
-    }
-    return fsm_flavour_none;
+    return state->clusters[ring_first(clusters)].flavour;
 }
 
 static bool is_author(const struct fsm_state *state, ring_set clusters, uint32_t server_id)
 {
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
-        if (ring_has(clusters, c) && fsm_server_with_id(&state->clusters[c], server_id) != FSM_SERVER_NONE) return true;
+    RING_EACH(c, clusters) {
+        if (fsm_server_with_id(&state->clusters[c], server_id) != FSM_SERVER_NONE) return true;
     }
     return false;
 }
@@ -36,8 +33,8 @@ static bool divide_set(const struct fsm_state *state, ring_set clusters, bool ke
 {
     struct gtid_set rest, other;
     if (gtid_set_parse(&rest, position) != 0) return false;
-    for (uint8_t c = 0; c < FSM_RING_PLACES; c++) {
-        for (uint8_t i = 0; ring_has(clusters, c) && i < state->clusters[c].servers_n; i++) {
+    RING_EACH(c, clusters) {
+        for (uint8_t i = 0; i < state->clusters[c].servers_n; i++) {
             gtid_set_first_of(&other, state->clusters[c].servers[i].uuid);
             gtid_set_drop_uuids(&rest, &other);
         }
@@ -51,7 +48,7 @@ static bool divide_set(const struct fsm_state *state, ring_set clusters, bool ke
 bool ring_part(const struct fsm_state *state, ring_set clusters, const char *position, char part[FSM_GTID_SIZE])
 {
     part[0] = '\0';
-    if (clusters == 0) return true;
+    if (ring_is_empty(clusters)) return true;
     bool has_domains = traits_of_flavour(flavour_of(state, clusters))->has_gtid_domains;
     return has_domains ? divide_pos(state, clusters, true, position, part)
                        : divide_set(state, clusters, true, position, part);
@@ -60,7 +57,7 @@ bool ring_part(const struct fsm_state *state, ring_set clusters, const char *pos
 bool ring_rest(const struct fsm_state *state, ring_set clusters, const char *position, char rest[FSM_GTID_SIZE])
 {
     rest[0] = '\0';
-    if (clusters == 0) return text_copy(rest, FSM_GTID_SIZE, position);
+    if (ring_is_empty(clusters)) return text_copy(rest, FSM_GTID_SIZE, position);
     bool has_domains = traits_of_flavour(flavour_of(state, clusters))->has_gtid_domains;
     return has_domains ? divide_pos(state, clusters, false, position, rest)
                        : divide_set(state, clusters, false, position, rest);
@@ -99,7 +96,7 @@ static bool drop_reached(const char *has, char position[FSM_GTID_SIZE])
 bool ring_want(const struct fsm_state *state, uint8_t sink, const char *has, char offered[FSM_GTID_SIZE])
 {
     enum fsm_flavour flavour = state->clusters[sink].flavour;
-    ring_set strangers = ring_around(state, sink) & ~ring_upstream(state, sink) & ~RING_BIT(sink);
+    ring_set strangers = ring_minus(ring_others(state, sink), ring_upstream(state, sink));
     char unwanted[FSM_GTID_SIZE], wanted[FSM_GTID_SIZE];
     if (!ring_part(state, strangers, offered, unwanted) || !ring_rest(state, strangers, offered, wanted)) return false;
     (void)text_copy(offered, FSM_GTID_SIZE, wanted);

@@ -452,10 +452,14 @@ static void in_a_large_group_a_commit_is_news_for_its_cluster(void **state)
     assert_false(driver_take_news(d, 1));
     driver_note_applied(d);
     assert_false(driver_take_news(d, 0));
-    f->state->clusters[1].channels_n = 1; /* Then it may be news for each that can have a channel. */
-    driver_note_applied(d);
-    assert_true(driver_take_news(d, 0));
-    assert_false(driver_take_news(d, FSM_RING_PLACES));
+    struct fsm_cluster *reader = &f->state->clusters[FSM_BLOCK_PLACES];
+    (void)TEXT_COPY(reader->channels[reader->channels_n++].spec.from, f->state->clusters[0].name);
+    fsm_graph_update(f->state);
+    f->state->events[f->state->events_n] = f->state->events[f->state->events_n - 1];
+    f->state->events_n++;
+    driver_note_applied(d); /* An event is news for the whole ring, and for no other cluster. */
+    assert_true(driver_take_news(d, FSM_BLOCK_PLACES));
+    assert_false(driver_take_news(d, 1));
 }
 
 int main(void)

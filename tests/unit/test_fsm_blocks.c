@@ -1,4 +1,7 @@
 /* A group with more clusters than one block has places. */
+#include "config/config.h"
+#include "fsm/version.h"
+#include "plan/ring_graph.h"
 #include "proto/convert.h"
 #include "tests/unit/fsm_fixture.h"
 
@@ -72,14 +75,68 @@ static void block_ends_with_its_last_cluster(void **arg)
     assert_snapshot_is_whole(x);
 }
 
-static void later_cluster_gets_no_channel(void **arg)
+static void later_cluster_gets_no_channel_at_version_2(void **arg)
 {
-    struct fixture *x = declare(arg, FSM_RING_PLACES + 1);
+    struct fixture *x = declare(arg, FSM_BLOCK_PLACES + 1);
     struct fsm_cmd_channels *c = &x->command.u.channels;
     x->command.kind = CMD_CHANNELS;
     *c = (struct fsm_cmd_channels){.create = true, .specs_n = 1, .specs = {{.name = "late", .to = "c0"}}};
-    name_cluster(c->specs[0].from, FSM_RING_PLACES);
+    name_cluster(c->specs[0].from, FSM_BLOCK_PLACES);
     fixture_refused(x, FSM_FULL, "only the first 64 clusters of a group can have channels");
+}
+
+static void declare_ndb(struct fixture *x, unsigned place)
+{
+    x->command.kind = CMD_CLUSTER_REMOVE;
+    name_cluster(x->command.u.cluster_remove.cluster, place);
+    apply(x);
+    char file[256];
+    struct err e = {0};
+    TEXT_FORMAT(file, "cluster: c%u\nflavour: ndb\ncredentials: {defaults_file: /f}\n"
+                "nodes: [{name: d, role: data, id: 2}]\n"
+                "servers: [{name: s1, address: 'h:%u1'}, {name: s2, address: 'h:%u2'}]\n", place, place, place);
+    x->command.kind = CMD_CLUSTER_SET;
+    x->command.u.cluster_set.create = true;
+    if (config_parse_cluster(&x->command.u.cluster_set.spec, file, &e) != 0) fail_msg("%s", e.text);
+    apply(x);
+}
+
+static void ring_spans_all_blocks(void **arg)
+{
+    static const uint8_t places[] = {63, 64, 191, 254};
+    struct fixture *x = declare(arg, FSM_CLUSTERS_MAX);
+    struct ring_routes routes;
+    ring_set ring = RING_EMPTY;
+    x->command.kind = CMD_VERSION;
+    x->command.u.version = (struct fsm_cmd_version){2, FSM_VERSION_ANY_PLACE};
+    apply(x);
+    for (size_t i = 0; i < ARRAY_LEN(places); i++) declare_ndb(x, places[i]);
+    for (size_t i = 0; i < ARRAY_LEN(places); i++) {
+        struct fsm_channel_spec *s = &x->command.u.channels.specs[x->command.u.channels.specs_n++];
+        *s = (struct fsm_channel_spec){
+            .position = POSITIONING_EPOCH, .source = FSM_END_ANY, .sink = FSM_END_ANY, .timeout_ms = 2000};
+        name_cluster(s->name, places[i]);
+        name_cluster(s->from, places[i]);
+        name_cluster(s->to, places[(i + 1) % ARRAY_LEN(places)]);
+        ring_add(&ring, places[i]);
+    }
+    x->command.kind = CMD_CHANNELS;
+    apply(x);
+    assert_int_equal(ring_count(ring), ARRAY_LEN(places));
+    assert_true(ring_equal(ring_around(x->state, 254), ring));
+    assert_true(ring_is_empty(ring_others(x->state, 0)));
+    x->state->clusters[63].channels[0].route.carried = ring;
+    assert_snapshot_is_whole(x);
+
+    x->state->clusters[254].ring.absence = ABSENCE_LOST;
+    ring_route(x->state, 63, &routes);
+    assert_int_equal(routes.feeders[63][0], 191);
+
+    x->command.kind = CMD_PLAN_STEP;
+    x->command.u.plan_step.route.carries = ring_one(63);
+    assert_int_equal(fsm_command_needs(&x->command), 2);
+    x->command.u.plan_step.route.carries = ring_one(64);
+    assert_int_equal(fsm_command_needs(&x->command), FSM_VERSION_ANY_PLACE);
 }
 
 int main(void)
@@ -87,7 +144,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         FSM_TEST(each_cluster_can_run_a_plan),
         FSM_TEST(block_ends_with_its_last_cluster),
-        FSM_TEST(later_cluster_gets_no_channel),
+        FSM_TEST(later_cluster_gets_no_channel_at_version_2),
+        FSM_TEST(ring_spans_all_blocks),
     };
     return cmocka_run_group_tests_name("fsm blocks", tests, NULL, NULL);
 }

@@ -201,13 +201,13 @@ static void a_ring_passes_on_what_a_lost_cluster_has_sent_and_lets_nothing_circu
 {
     (void)state;
     set_up_ring("ab bc cd da", true);
-    assert_int_equal(route("ab", "no-link", 0).link.route.carries, 0xd);
-    assert_int_equal(route("bc", "no-link", 0).link.route.carries, 0xb);
+    assert_int_equal(route("ab", "no-link", 0).link.route.carries.words[0], 0xd);
+    assert_int_equal(route("bc", "no-link", 0).link.route.carries.words[0], 0xb);
     lose("a");
     route("ab", NDB_SOURCE_LOST, 100);
     struct ndb_choice detour = route("ab", "no-link", 0);
     assert_string_equal(detour.link.source.cluster, "d");
-    assert_int_equal(detour.link.route.carries, 0xc);
+    assert_int_equal(detour.link.route.carries.words[0], 0xc);
     assert_null(choose("bc").verdict);
 }
 
@@ -216,20 +216,20 @@ static void the_reader_that_is_behind_fetches_once(void **state)
     (void)state;
     set_up_ring("ab ac bc", false);
     route("ab", "no-link", 0);
-    assert_int_equal(route("ac", "no-link", 0).link.route.carries, 0x1);
-    assert_int_equal(route("bc", "no-link", 0).link.route.carries, 0x2);
+    assert_int_equal(route("ac", "no-link", 0).link.route.carries.words[0], 0x1);
+    assert_int_equal(route("bc", "no-link", 0).link.route.carries.words[0], 0x2);
     lose("a");
     route("ac", NDB_SOURCE_LOST, 60);
     assert_null(choose("bc").verdict); /* b has not counted yet. */
     route("ab", NDB_SOURCE_LOST, 100);
     struct fsm_route fetch = route("bc", "catch-up", 0).link.route;
-    assert_true(fetch.carries == 0x3 && fetch.fetches == 0x1 && fetch.due == 100);
+    assert_true(fetch.carries.words[0] == 0x3 && fetch.fetches.words[0] == 0x1 && fetch.due == 100);
     applied(2, 22, 69);
     assert_null(choose("bc").verdict);
     applied(2, 21, 70);
     route("bc", FSM_CAUGHT_UP, 1);
     assert_int_equal(fsm_channel_find(x->state, "ac", NULL)->route.has, 100);
-    assert_int_equal(route("bc", "no-link", 0).link.route.carries, 0x2);
+    assert_int_equal(route("bc", "no-link", 0).link.route.carries.words[0], 0x2);
     assert_true(choose("ab").verdict == NULL && choose("ac").verdict == NULL && choose("bc").verdict == NULL);
 }
 
@@ -238,7 +238,7 @@ static void the_state_refuses_a_second_route_and_other_plans(void **state)
     (void)state;
     set_up_ring("ab ac bc", false);
     struct ndb_choice first = route("ac", "no-link", 0), second = choose("bc");
-    second.link.route.carries |= first.link.route.carries;
+    second.link.route.carries = ring_union(second.link.route.carries, first.link.route.carries);
     begin(&second);
     assert_int_equal(step(STEP_REVOKE, STEP_REPOINT, 0), FSM_UNSAFE);
     for (enum fsm_plan_kind kind = PLAN_ENROL; kind < PLAN_ENLIST; kind++) {
