@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/verify.h"
 #include "fsm/version.h"
 #include "fsm/site.h"
 
@@ -115,6 +116,7 @@ static enum fsm_code check_spec(const struct fsm_state *state, const struct fsm_
     }
     if (s->merges && from->flavour == FLAVOUR_NDB)
         return REFUSE(why, FSM_INVALID, "an NDB cluster returns only on command: leave on_cluster_back out");
+    if (s->verify_every_ms != 0 && from->flavour == FLAVOUR_NDB) return REFUSE(why, FSM_INVALID, FSM_VERIFY_NO_NDB);
     code = check_servers(from, to, s, why);
     if (code != FSM_OK) return code;
     if (s->timeout_ms >= FSM_LOST_MIN_MS && s->timeout_ms <= FSM_LOST_MAX_MS) return FSM_OK;
@@ -204,13 +206,14 @@ static bool declare(struct fsm_apply *a, const struct fsm_channel_spec *s)
     struct fsm_channel_spec *kept = &channel->spec;
     bool has_same_ends = text_equal(kept->source, s->source) && text_equal(kept->sink, s->sink);
     bool has_same_rules = kept->timeout_ms == s->timeout_ms && kept->asks == s->asks && kept->merges == s->merges;
-    if (has_same_ends && has_same_rules) return false;
+    if (has_same_ends && has_same_rules && kept->verify_every_ms == s->verify_every_ms) return false;
     if (!has_same_ends) channel->route.ids_mark = 0; /* A channel of NDB moves only when it is set up again. */
     FSM_TEXT_SET(kept->sink, s->sink);
     FSM_TEXT_SET(kept->name, s->name);
     FSM_TEXT_SET(kept->from, s->from);
     FSM_TEXT_SET(kept->to, s->to);
     FSM_TEXT_SET(kept->source, s->source);
+    kept->verify_every_ms = s->verify_every_ms;
     kept->position = s->position;
     kept->timeout_ms = s->timeout_ms;
     kept->asks = s->asks;

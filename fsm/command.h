@@ -184,6 +184,7 @@ FSM_ENUM(fsm_verify_act, FSM_VERIFY_ACTS);
 /* The fields mean what they do in struct fsm_verify. Result value: its id. */
 struct fsm_cmd_verify {
     char cluster[FSM_NAME_SIZE];
+    char channel[FSM_NAME_SIZE]; /* That leads to it; empty: its replicas are compared. Since version 3. */
     enum fsm_verify_act act;
     bool is_scheduled, repairs; /* BEGIN */
     char table[FSM_TEXT_SIZE];  /* BEGIN */

@@ -272,6 +272,7 @@ PHRASE(master_differs, "doubt.differs", "{server} differs from a replica, which 
 PHRASE(not_compared, "doubt.not_compared", "{server} was not compared with the master", server)
 PHRASE(verify_asked, "verify.begin", "a verification")
 PHRASE(verify_scheduled, "verify.begin", "the scheduled verification")
+PHRASE(across_channel, "verify.begin", " of channel {channel}", channel)
 PHRASE(with_repair, "verify.begin", " with repair")
 PHRASE(of_all_tables, "verify.begin", " begins: all tables")
 PHRASE(of_table, "verify.begin", " begins: {table}", table)

@@ -291,7 +291,7 @@ FSM_ENUM(fsm_verify_state, FSM_VERIFY_STATES);
 
 enum { FSM_REPORT_SIZE = 8192 };
 
-/* The running or the last verification of a cluster; all zero: it has had none. */
+/* The running or the last verification of a cluster or a channel; all zero: it has had none. */
 struct fsm_verify {
     uint64_t id; /* fsm_token_at() of its beginning. */
     enum fsm_verify_state state;
@@ -446,6 +446,7 @@ struct fsm_channel_spec {
     enum fsm_positioning position;
     char source[FSM_NAME_SIZE]; /* "acker", "master", or a server of 'from'. NDB: "any", or the preferred one. */
     char sink[FSM_NAME_SIZE];   /* NDB: "any", or the preferred server of 'to'. Empty: the master. */
+    uint32_t verify_every_ms;   /* Between comparisons of its clusters; 0: on command only. Since version 3. */
     uint32_t timeout_ms;        /* 'from' is lost after so long. */
     bool asks;                  /* Only an operator declares 'from' lost. */
     bool merges;                /* A lost cluster returns by itself. Since version 3. */
@@ -484,6 +485,8 @@ struct fsm_channel {
      * receive. Since version 3. */
     char at_most[FSM_GTID_SIZE];
     struct fsm_route route;
+    struct fsm_verify verify;         /* Of its two clusters. This and the next: since version 3. */
+    struct fsm_difference difference; /* Between them. It always has 'first'. */
 };
 
 /* A cluster's part in its ring; all zero: it takes part. */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fsm/internal.h"
+#include "fsm/site.h"
 
 static const char *const remedies[] = {FSM_REMEDY_NAMES};
 
@@ -22,16 +23,45 @@ enum fsm_remedy fsm_remedy_parse(const char *name)
     return REMEDY_REPORT;
 }
 
-static enum fsm_code begin(struct fsm_apply *a, struct fsm_cluster *cluster)
+/* Each part only rises, and the channel of a site leads from another cluster only in another epoch of the sites. */
+uint64_t fsm_verify_epoch(const struct fsm_state *state, const struct fsm_cluster *cluster,
+                          const struct fsm_channel *channel)
+{
+    if (channel == NULL) return cluster->epoch;
+    return (cluster->site.epoch << 32) + cluster->epoch + fsm_cluster_find(state, channel->spec.from)->epoch;
+}
+
+/* No file declares the channel of a standby site, so it has the schedule of that cluster. */
+uint32_t fsm_verify_every_ms(const struct fsm_cluster *cluster, const struct fsm_channel *channel)
+{
+    if (channel == NULL || channel == fsm_site_channel(cluster)) return cluster->verify_spec.every_ms;
+    return channel->spec.verify_every_ms;
+}
+
+/* What a command is about. */
+struct subject {
+    struct fsm_cluster *cluster;
+    struct fsm_channel *channel; /* NULL: the replicas of the cluster. */
+    struct fsm_verify *verify;
+    const char *name;
+};
+
+static enum fsm_code begin(struct fsm_apply *a, const struct subject *s)
 {
     const struct fsm_cmd_verify *c = &a->command->u.verify;
-    struct fsm_verify *v = &cluster->verify;
+    const struct fsm_cluster *cluster = s->cluster;
+    struct fsm_verify *v = s->verify;
     struct wall all_ended = v->all_ended;
 
+    if (s->channel != NULL && cluster->flavour == FLAVOUR_NDB) return FSM_REFUSE(a, FSM_INVALID, FSM_VERIFY_NO_NDB);
+    if (s->channel != NULL && c->repairs) {
+        return FSM_REFUSE(a, FSM_INVALID, "Regent repairs nothing between clusters, since either may be right: see "
+                          "\"Conflicts\" in docs/operate/channels.md");
+    }
     if (cluster->epoch == 0) return FSM_REFUSE(a, FSM_INVALID, "%s is not registered yet", cluster->name);
     if (v->state == VERIFY_RUNNING) {
-        return FSM_REFUSE(a, FSM_STALE, "a verification of %s runs already: wait, or regent verification cancel %s",
-                          cluster->name, cluster->name);
+        return FSM_REFUSE(a, FSM_STALE, "a verification of %s runs already: wait, or regent verification cancel %s%s",
+                          s->name, s->channel != NULL ? "--channel " : "", s->name);
     }
     memset(v, 0, sizeof(*v));
     a->result->value = v->id = fsm_token_at(a->state, a->index);
@@ -42,14 +72,15 @@ static enum fsm_code begin(struct fsm_apply *a, struct fsm_cluster *cluster)
     v->all_ended = all_ended;
     FSM_TEXT_SET(v->table, c->table);
     fsm_record(a, cluster, c->is_scheduled ? PHRASE_OF(verify_scheduled) : PHRASE_OF(verify_asked));
+    if (s->channel != NULL) FSM_SAY(a, across_channel, s->name);
     if (c->repairs) FSM_SAY(a, with_repair);
     fsm_say(a, c->table[0] != '\0' ? PHRASE_OF(of_table, c->table) : PHRASE_OF(of_all_tables));
     return FSM_OK;
 }
 
-static void end(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_verify_state state, const char *why)
+static void end(struct fsm_apply *a, const struct subject *s, enum fsm_verify_state state, const char *why)
 {
-    struct fsm_verify *v = &cluster->verify;
+    struct fsm_verify *v = s->verify;
     char kind[FSM_NAME_SIZE];
 
     v->state = state;
@@ -57,7 +88,7 @@ static void end(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_verif
     if (v->table[0] == '\0') v->all_ended = v->ended;
     FSM_TEXT_SET(v->text, why);
     TEXT_FORMAT(kind, "verify.%s", fsm_verify_state_name(state));
-    fsm_event_add(a, cluster, kind);
+    fsm_event_add(a, s->cluster, kind);
     text_add(&a->event, why);
 }
 
@@ -73,25 +104,37 @@ static void mark(struct fsm_cluster *cluster, const char *name, const struct fsm
     FSM_TEXT_SET(known->first, known->needs_rebuild ? news->first : "");
 }
 
-static enum fsm_code take_result(struct fsm_apply *a, struct fsm_cluster *cluster)
+static void mark_channel(struct fsm_channel *channel, const struct fsm_difference *news)
 {
+    channel->difference.is_found = news->is_found;
+    FSM_TEXT_SET(channel->difference.table, news->is_found ? news->table : "");
+    FSM_TEXT_SET(channel->difference.first, news->is_found ? news->first : "");
+}
+
+static enum fsm_code take_result(struct fsm_apply *a, const struct subject *s)
+{
+    struct fsm_cluster *cluster = s->cluster;
     const struct fsm_cmd_verify *c = &a->command->u.verify;
     bool is_end = c->act == VERIFY_ACT_END;
 
-    if (c->id != cluster->verify.id || c->epoch != cluster->epoch) {
-        return FSM_REFUSE(a, FSM_STALE, "%s has another verification, or another master", cluster->name);
+    if (c->id != s->verify->id || c->epoch != fsm_verify_epoch(a->state, cluster, s->channel)) {
+        return FSM_REFUSE(a, FSM_STALE, "%s has another verification, or another master", s->name);
     }
     if (is_end && (c->state == fsm_verify_state_none || c->state == VERIFY_RUNNING)) {
         return FSM_REFUSE(a, FSM_INVALID, "the end of a verification needs a result");
     }
-    for (uint8_t i = 0; i < c->servers_n; i++) mark(cluster, c->servers[i].name, &c->servers[i].difference);
-    FSM_TEXT_SET(cluster->verify.report, c->report);
-    if (is_end && c->state == VERIFY_SAME && cluster->verify.table[0] == '\0') fsm_doubt_note_verified(cluster);
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (s->channel != NULL) mark_channel(s->channel, &c->servers[i].difference);
+        else mark(cluster, c->servers[i].name, &c->servers[i].difference);
+    }
+    FSM_TEXT_SET(s->verify->report, c->report);
+    bool is_all_same = is_end && c->state == VERIFY_SAME && s->verify->table[0] == '\0';
+    if (is_all_same && s->channel == NULL) fsm_doubt_note_verified(cluster);
     char buffer[FSM_TEXT_SIZE];
     struct text result = TEXT_ON(buffer);
     phrase_add_detail(&result, a->state->version, c->text);
     if (is_end) {
-        end(a, cluster, c->state, buffer);
+        end(a, s, c->state, buffer);
     } else {
         fsm_event_add(a, cluster, "verify.found");
         text_add(&a->event, buffer);
@@ -105,17 +148,24 @@ enum fsm_code fsm_apply_verify(struct fsm_apply *a)
     struct fsm_cluster *cluster = fsm_apply_cluster(a, c->cluster);
 
     if (cluster == NULL) return FSM_NOT_FOUND;
-    if (c->act == fsm_verify_act_none) return FSM_REFUSE(a, FSM_INVALID, "no such change");
-    if (c->act == VERIFY_ACT_BEGIN) return begin(a, cluster);
-    if (cluster->verify.state != VERIFY_RUNNING) {
-        return FSM_REFUSE(a, FSM_NOT_FOUND, "no verification of %s runs", cluster->name);
+    struct subject s = {cluster, NULL, &cluster->verify, cluster->name};
+    for (struct fsm_channel *ch = cluster->channels; ch < cluster->channels + cluster->channels_n; ch++) {
+        if (text_equal(ch->spec.name, c->channel)) s = (struct subject){cluster, ch, &ch->verify, ch->spec.name};
     }
-    if (c->act != VERIFY_ACT_CANCEL) return take_result(a, cluster);
-    a->result->value = cluster->verify.id;
+    if (c->channel[0] != '\0' && s.channel == NULL) {
+        return FSM_REFUSE(a, FSM_NOT_FOUND, "no channel \"%s\" leads to %s", c->channel, cluster->name);
+    }
+    if (c->act == fsm_verify_act_none) return FSM_REFUSE(a, FSM_INVALID, "no such change");
+    if (c->act == VERIFY_ACT_BEGIN) return begin(a, &s);
+    if (s.verify->state != VERIFY_RUNNING) {
+        return FSM_REFUSE(a, FSM_NOT_FOUND, "no verification of %s runs", s.name);
+    }
+    if (c->act != VERIFY_ACT_CANCEL) return take_result(a, &s);
+    a->result->value = s.verify->id;
     char buffer[FSM_TEXT_SIZE];
     struct text why = TEXT_ON(buffer);
     PHRASE_ADD(&why, a->state->version, verify_cancelled);
-    end(a, cluster, VERIFY_CANCELLED, buffer);
+    end(a, &s, VERIFY_CANCELLED, buffer);
     return FSM_OK;
 }
 
