@@ -81,6 +81,7 @@ enum fsm_code fsm_server_release(struct fsm_apply *a, struct fsm_cluster *cluste
     if (code == FSM_OK) code = fsm_job_check_release(a, s);
     if (code != FSM_OK) return code;
     s->state = s->identity[0] != '\0' ? SERVER_MEMBER : SERVER_NEW;
+    memset(&s->fork, 0, sizeof(s->fork));
     FSM_TEXT_SET(s->reason, "");
     if (a->state->version >= 2) fsm_reigns_clear(cluster, server);
     if (s->state == SERVER_MEMBER) FSM_RECORD(a, cluster, member_again, s->name);

@@ -1,6 +1,7 @@
 /* PLAN_BEGIN, PLAN_STEP, PLAN_END: the life of a plan, whatever its kind (fsm/kind.h). PURE. */
 #include <string.h>
 
+#include "fsm/fork.h"
 #include "fsm/internal.h"
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
@@ -42,6 +43,7 @@ static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *
                           cluster->name);
     }
     if (fsm_brake_check(a, cluster) != FSM_OK || fsm_ring_check(a, cluster) != FSM_OK) return FSM_UNSAFE;
+    if (fsm_fork_check_plan(a, cluster) != FSM_OK) return FSM_UNSAFE;
     kind = fsm_kind_find(c->kind);
     if (kind == NULL) return FSM_REFUSE(a, FSM_INVALID, "no such kind of plan");
     if (kind->is_for_ndb == (cluster->flavour == FLAVOUR_NDB)) return check_kind(a, cluster, kind);

@@ -172,6 +172,7 @@ struct fsm_cmd_job {
     enum fsm_plan_state state; /* END */
     uint32_t flags, server_id, delay_s;
     char peer[FSM_NAME_SIZE];
+    char peer_site[FSM_NAME_SIZE];
     char backup[FSM_NAME_SIZE];
     char text[FSM_TEXT_SIZE];
 };
@@ -248,10 +249,11 @@ struct fsm_cmd_channels { /* The content of a channel file. */
 
 /* MOVE: the cluster's absence changes from 'was' to 'absence'. IDENTIFY: server 'name' has 'uuid'. REMOVE: channel
  * 'name' is to go. Since version 3, BOUND: channel 'name' has got at most 'position'. OPEN, SILENT: the lost cluster
- * takes writes; it no longer does. EVENTS: it has these 'foreign_events'. */
+ * takes writes; it no longer does. EVENTS: it has these 'foreign_events'. FORK: it, or its server 'name', is to be
+ * checked against 'due'. DIVERGE: it has failed that check. */
 #define FSM_RING_ACTS(X)                                                                                              \
     X(MOVE, move) X(IDENTIFY, identify) X(REMOVE, remove) X(BOUND, bound) X(OPEN, open) X(SILENT, silent)             \
-    X(EVENTS, events)
+    X(EVENTS, events) X(FORK, fork) X(DIVERGE, diverge)
 #define FSM_ENUM_ITEM_fsm_ring_act(id, text) RING_ACT_##id,
 FSM_ENUM(fsm_ring_act, FSM_RING_ACTS);
 

@@ -102,6 +102,8 @@ bool fsm_plan_switches_back(const struct fsm_plan *plan);
 #define FSM_STAYS_CLOSED "stays-closed"
 /* The verdict of a plan LINK or ROUTE that drops the link of a channel, and deletes the channel. */
 #define FSM_CHANNEL_REMOVED "channel-removed"
+/* The verdict of a plan DISCARD that checks a standby site, or one of its servers, against a fork. */
+#define FSM_FORKED "forked"
 /* The verdict of a plan ROUTE that cuts a channel which has fetched what was due of a lost cluster. */
 #define FSM_CAUGHT_UP "caught-up"
 /* True while it is quarantined for errant transactions. */

@@ -38,6 +38,7 @@ PHRASE(aim_neutralise, "plan.begin", ": examining transactions on {server} that 
 PHRASE(aim_rejoin, "plan.begin", ": making {server}, a former master, a replica of {master}", server, master)
 PHRASE(aim_rejoin_replica, "plan.begin", ": making {server} a replica of {master}", server, master)
 PHRASE(aim_discard, "plan.begin", ": saving and undoing the transactions that {cluster} had not sent", cluster)
+PHRASE(aim_check_fork, "plan.begin", ": checking {server} for transactions that the primary site lacks", server)
 PHRASE(aim_link, "plan.begin", ": connecting channel {channel} from {from} to {sink}", channel, from, sink)
 PHRASE(aim_cut, "plan.begin", ": stopping channel {channel}", channel)
 PHRASE(aim_cut_on, "plan.begin", ": stopping channel {channel} on {sink}", channel, sink)
@@ -222,6 +223,7 @@ PHRASE(relay_log_unsaved, OF_QUARANTINE,
        "its relay log may hold acknowledged transactions that no other server has, and could not be executed")
 PHRASE(not_accepted, OF_QUARANTINE, "could not be registered; nothing was written to it. ")
 PHRASE(has_discarded, OF_QUARANTINE, "it may have transactions that were discarded when its cluster returned")
+PHRASE(not_checked, OF_QUARANTINE, "it may have transactions that the primary site lacks")
 PHRASE(data_differs, OF_QUARANTINE, "its data differs from the master's")
 PHRASE(may_lack_rows, OF_QUARANTINE, "it may have lost rows")
 PHRASE(leaves_data_out, OF_QUARANTINE, "leaves out data that the master has ({settings})", cluster, server, settings)
@@ -305,6 +307,8 @@ PHRASE(salvage_saved, "salvage.saved", "the transactions that only {server} has 
        "regent salvage show {salvage}", server, count, bytes, salvage)
 PHRASE(salvage_undone, "salvage.undone",
        "the transactions that only {server} had are undone: regent salvage show {salvage}", server, salvage)
+PHRASE(forked_undone, "salvage.undone", "the transactions of {subject} that the primary site lacks are undone: regent "
+       "salvage show {salvage}", subject, salvage)
 PHRASE(unsent_undone, "salvage.undone",
        "the transactions that {cluster} had not sent are undone: regent salvage show {salvage}", cluster, salvage)
 PHRASE(salvage_dropped, "salvage.dropped",
@@ -369,6 +373,13 @@ PHRASE(brake_released, "brake.released", "the brake is released: earlier failove
 PHRASE(site_joined, "site.standby", "{cluster} is a standby site of {primary}", cluster, primary)
 PHRASE(site_primary, "site.primary",
        "{cluster} is the primary site in place of {replaced}, in site epoch {epoch}", cluster, replaced, epoch)
+PHRASE(site_forked, "site.forked",
+       "{cluster} may have transactions that {primary} lacks: it is checked before it replicates again", cluster,
+       primary)
+PHRASE(site_checked, "site.checked", "{subject} has no transaction that the primary site lacks", subject)
+PHRASE(site_diverged, "site.diverged", "{subject} cannot follow the primary site, and needs a rebuild", subject)
+PHRASE(site_rebuilt, "site.rebuild",
+       "all servers of {cluster} get the data of {primary}, and are then registered again", cluster, primary)
 PHRASE(site_opened, "site.writable", "{cluster}, the new primary site, is writable", cluster)
 
 /* Channels and rings. */

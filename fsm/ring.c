@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "fsm/channel.h"
+#include "fsm/fork.h"
 #include "fsm/kinds/kind_parts.h"
 
 void fsm_ring_set(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_absence absence, const char *evidence)
@@ -107,6 +108,7 @@ enum fsm_code fsm_apply_ring(struct fsm_apply *a)
     struct fsm_cluster *cluster = fsm_apply_cluster(a, c->cluster);
     if (cluster == NULL) return FSM_NOT_FOUND;
     if (c->act == RING_ACT_MOVE) return move(a, cluster);
+    if (c->act == RING_ACT_FORK || c->act == RING_ACT_DIVERGE) return fsm_fork_apply(a, cluster);
     if (c->act == RING_ACT_BOUND) return bound(a, cluster);
     if (c->act == RING_ACT_OPEN || c->act == RING_ACT_SILENT) return note_open(a, cluster, c->act == RING_ACT_OPEN);
     if (c->act == RING_ACT_EVENTS) {

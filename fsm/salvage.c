@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "fsm/fork.h"
 #include "fsm/kinds/kind_parts.h"
 
 bool fsm_server_has_overrun(const struct fsm_server *server)
@@ -34,11 +35,14 @@ const struct fsm_salvage *fsm_salvage_newest(const struct fsm_state *state, cons
     return NULL;
 }
 
-const struct fsm_salvage *fsm_salvage_of_discard(const struct fsm_state *state, const struct fsm_cluster *cluster)
+const struct fsm_salvage *fsm_salvage_of_discard(const struct fsm_state *state, const struct fsm_cluster *cluster,
+                                                 uint8_t server)
 {
-    if (cluster->ring.absence != ABSENCE_DISCARDING) return NULL;
-    const struct fsm_salvage *s = fsm_salvage_newest(state, cluster, cluster->master);
-    return s != NULL && s->id > cluster->ring.since ? s : NULL;
+    bool is_returning = cluster->ring.absence == ABSENCE_DISCARDING && server == cluster->master;
+    uint64_t since = is_returning ? cluster->ring.since : fsm_fork_of(cluster, server)->since;
+    const struct fsm_salvage *s = fsm_salvage_newest(state, cluster, server);
+
+    return since != 0 && s != NULL && s->id > since ? s : NULL;
 }
 
 /* --- room --- */
@@ -48,7 +52,7 @@ static bool is_needed(const struct fsm_state *state, const struct fsm_salvage *s
     const struct fsm_cluster *cluster = fsm_cluster_find(state, s->cluster);
     uint8_t server = cluster != NULL ? fsm_server_find(cluster, s->server) : FSM_SERVER_NONE;
 
-    if (cluster != NULL && fsm_salvage_of_discard(state, cluster) == s) return true;
+    if (server != FSM_SERVER_NONE && fsm_salvage_of_discard(state, cluster, server) == s) return true;
     return server != FSM_SERVER_NONE && fsm_server_is_replaced(&cluster->servers[server]) &&
            fsm_salvage_newest(state, cluster, server) == s;
 }

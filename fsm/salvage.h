@@ -28,8 +28,9 @@ bool fsm_rejoin_is_listed(const struct fsm_cluster *cluster, uint8_t server, boo
 const struct fsm_salvage *fsm_salvage_find(const struct fsm_state *state, uint64_t id);
 const struct fsm_salvage *fsm_salvage_newest(const struct fsm_state *state, const struct fsm_cluster *cluster,
                                              uint8_t server);
-/* The salvage of what a returning cluster had not sent; NULL: there is none yet, or it discards nothing. */
-const struct fsm_salvage *fsm_salvage_of_discard(const struct fsm_state *state, const struct fsm_cluster *cluster);
+/* The salvage that a plan DISCARD is to undo on that server; NULL: there is none yet, or nothing is discarded. */
+const struct fsm_salvage *fsm_salvage_of_discard(const struct fsm_state *state, const struct fsm_cluster *cluster,
+                                                 uint8_t server);
 /* True when room can be made for a tail of 'size' bytes. */
 bool fsm_salvage_fits(const struct fsm_state *state, uint32_t size);
 /* Returns NULL, or the broken rule. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "fsm/channel.h"
+#include "fsm/fork.h"
 #include "fsm/kinds/kind_parts.h"
 
 const struct fsm_cluster *fsm_site_primary(const struct fsm_state *state, const struct fsm_cluster *cluster)
@@ -211,6 +212,7 @@ void fsm_site_note_caught_up(struct fsm_apply *a, struct fsm_cluster *cluster, c
     fsm_channel_delete(a, cluster, &cluster->channels[0]);
     cluster->site.stage = SITE_OPENING;
     FSM_TEXT_SET(cluster->site.due, position);
+    fsm_fork_note(a, cluster, position);
 }
 
 void fsm_site_note_opened(struct fsm_apply *a, struct fsm_cluster *cluster)

@@ -269,6 +269,7 @@ struct fsm_job {
     struct wall changed;
     struct wall rebuilt;        /* When a rebuild last replaced the server's data, or failed for good. */
     char peer[FSM_NAME_SIZE];   /* REBUILD: the donor; from FOLLOW on, the master. DONATE: the receiver. */
+    char peer_site[FSM_NAME_SIZE]; /* The cluster of that server, if it is another one. Since version 3. */
     char backup[FSM_NAME_SIZE]; /* The one that is taken, or restored. */
     char text[FSM_TEXT_SIZE];   /* Why it began; after its end, the result. */
 };
@@ -346,6 +347,20 @@ struct fsm_doubt {
     char text[FSM_TEXT_SIZE]; /* What differs, or why the last check did not finish. */
 };
 
+/* UNDOING: rows may be undone already, so there is no way back. DIVERGED: only new data helps. */
+#define FSM_FORK_STAGES(X) X(UNCHECKED, unchecked) X(UNDOING, undoing) X(DIVERGED, diverged)
+#define FSM_ENUM_ITEM_fsm_fork_stage(id, text) FORK_##id,
+FSM_ENUM(fsm_fork_stage, FSM_FORK_STAGES);
+
+/* Where the history of a site or a server may leave the primary's (fsm/fork.h); all zero: nowhere. Since version 3. */
+struct fsm_fork {
+    enum fsm_fork_stage stage;
+    bool was_primary;        /* Its site was, and has lost that role in a site failover. */
+    uint64_t since;          /* fsm_token_at() of the command that has asked for the check. */
+    char at[FSM_GTID_SIZE];  /* Empty: the new primary is still catching up. */
+    char why[FSM_TEXT_SIZE]; /* DIVERGED */
+};
+
 /* The threads of a replica. APPLIER also stands for both. */
 #define FSM_THREADS(X) X(RECEIVER, receiver) X(APPLIER, applier)
 #define FSM_ENUM_ITEM_fsm_thread(id, text) THREAD_##id,
@@ -379,6 +394,7 @@ struct fsm_server {
     struct fsm_job job;
     struct fsm_difference difference;
     struct fsm_doubt doubt;
+    struct fsm_fork fork;
     uint64_t started_s; /* Its newest incarnation that the leader has recorded; 0: none. Since version 3. */
     uint64_t relaxed_s; /* An incarnation that was not durable, until its commits are on disk. Since version 3. */
 };
@@ -610,6 +626,9 @@ struct fsm_cluster {
     struct fsm_ring ring;
     char foreign_events[FSM_EVENT_KEYS_SIZE]; /* Scheduled events that belong to other clusters. Since version 3. */
     struct fsm_site site;
+    struct fsm_fork fork;
+    char last_fork[FSM_GTID_SIZE]; /* Where the primary's master began after its last failover, */
+    uint64_t last_forked;          /* and fsm_token_at() of that commit. Both since version 3. */
     struct fsm_fence_policy fence;
     struct fsm_lease lease;
     struct fsm_verify_spec verify_spec;
@@ -670,6 +689,15 @@ static inline bool fsm_fences_by_acks(const struct fsm_cluster *cluster, uint8_t
 static inline bool fsm_has_unfinished_move(const struct fsm_cluster *cluster)
 {
     return cluster->epoch_used > cluster->epoch && cluster->epoch_used != cluster->epoch_undone;
+}
+
+/* True when no other reign than the current one is listed, but for those that were given up. */
+static inline bool fsm_has_one_reign(const struct fsm_cluster *cluster)
+{
+    unsigned n = 0;
+
+    for (uint8_t i = 0; i < cluster->reigns_n; i++) n += !cluster->reigns[i].loss_accepted;
+    return n == 1;
 }
 
 /* True while the master is in maintenance, and stays master. */

@@ -76,6 +76,7 @@ static const struct meaning causes[] = {
     {"not-enrolled", ""},
     {"new-server", ""},
     {"policy-discard", ""},
+    {"forked", ""},
 
     /* The master. */
     {"gone", "the master's process is gone"},

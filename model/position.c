@@ -28,6 +28,17 @@ bool position_contains(enum fsm_flavour flavour, const char *a, const char *b)
     return has_sets(flavour) ? set_contains(a, b) : pos_contains(a, b);
 }
 
+bool position_conflicts(enum fsm_flavour flavour, const char *a, const char *b)
+{
+    struct gtid_pos pa, pb;
+    if (has_sets(flavour) || gtid_pos_parse(&pa, a) != 0 || gtid_pos_parse(&pb, b) != 0) return false;
+    for (unsigned i = 0; i < pa.n; i++) {
+        const struct gtid_domain *last = gtid_pos_last(&pb, pa.d[i].domain);
+        if (last != NULL && last->seq == pa.d[i].seq && last->server != pa.d[i].server) return true;
+    }
+    return false;
+}
+
 static bool is_author(const struct position_authors *authors, uint32_t server_id)
 {
     for (unsigned i = 0; i < authors->n; i++) {

@@ -8,6 +8,9 @@
 /* True when 'a' contains all of 'b'. False when one of them cannot be read. */
 bool position_contains(enum fsm_flavour flavour, const char *a, const char *b);
 
+/* True when both end, in some domain, with the same number by different servers. Always false for sets. */
+bool position_conflicts(enum fsm_flavour flavour, const char *a, const char *b);
+
 /* Server ids of the possible writers. */
 struct position_authors {
     unsigned n;

@@ -9,6 +9,7 @@
 #include "plan/broken.h"
 #include "plan/doubt.h"
 #include "plan/due/brake.h"
+#include "plan/due/fork.h"
 #include "plan/due/neutralise.h"
 #include "plan/errant.h"
 #include "plan/maintenance.h"
@@ -172,13 +173,16 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
     if (!input->may_act) {
         MARK(clock_in_doubt);
         WORK_WHY(&w, "the clock has jumped or stalled: this manager observes and does not act");
+    } else if (fork_move_back(&w)) {
+        return;
     } else if (w.plan != NULL) {
         carry_on(&w);
     } else if (traits_of(cluster)->has_sql_nodes) {
         begin_ndb(&w);
-    } else if (!doubt_note_relaxed(&w)) {
+    } else if (!doubt_note_relaxed(&w) && !fork_begin(&w)) {
         if (!promoted_holds(&w)) begin(&w);
         restarted_begin_anyway(&w);
+        if (!update->propose) fork_begin_latecomer(&w);
         if (!update->propose) stopped_step(&w);
         if (!update->propose && !brake_report(&w)) maintenance_step(&w);
         /* Last, and not while the master may fail: no decision waits for it. */

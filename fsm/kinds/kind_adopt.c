@@ -3,6 +3,7 @@
  * It is open already, so the end of REVOKE does it all: it ends the listed reigns by the rules of a failover
  * (fsm/revoke.c), and lists the new one, without an acker (A7). The target is what the server had replicated: the old
  * master rejoins from there. REPOINT drops its old channel. */
+#include "fsm/fork.h"
 #include "fsm/kinds/kind_parts.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
@@ -69,6 +70,7 @@ static void enact_revoke(const struct fsm_step_context *s)
     }
     if (!fsm_set_has(plan->revoked, plan->from)) quarantine_replaced(s);
     fsm_roles_set(cluster);
+    fsm_fork_note_adopted(s->a, cluster, plan);
 }
 
 static void describe_revoke(const struct fsm_step_context *s)

@@ -5,6 +5,7 @@
  * lets clients write (S1); REPOINT lets the other replicas follow. Clients wait for each commit, so where the candidate
  * has all, the end of REVOKE lists its reign at once: the short cut. */
 #include "fsm/channel.h"
+#include "fsm/fork.h"
 #include "fsm/kinds/kind_parts.h"
 #include "lib/base/mutant.h"
 
@@ -94,6 +95,7 @@ static void list_reign(const struct fsm_step_context *s)
     s->plan->partners = s->c->partners;
     fsm_reign_begin(s, s->c->acker);
     fsm_strays_list(s->cluster, s->plan);
+    if (s->plan->from != s->plan->to) fsm_fork_note(s->a, s->cluster, s->plan->target);
 }
 
 static void enact_revoke(const struct fsm_step_context *s)

@@ -3,6 +3,7 @@
  * REVOKE stops its receiver on the master; its end records what was received, and commits the next source. REPOINT sets
  * the link up there. Without a channel the plan drops the links of a server that is not the master. */
 #include "fsm/channel.h"
+#include "fsm/fork.h"
 #include "fsm/kinds/kind_parts.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
@@ -48,6 +49,9 @@ static enum fsm_code check_revoke(const struct fsm_step_context *s)
     if (s->c->next != STEP_REPOINT) return FSM_OK;
     if (channel == NULL || channel->is_leaving || from == NULL || from == s->cluster || from->epoch == 0) {
         return FSM_REFUSE(s->a, FSM_STALE, "link: the channel or its source is gone");
+    }
+    if (fsm_is_forked(s->cluster)) {
+        return FSM_REFUSE(s->a, FSM_UNSAFE, "link: %s may have transactions that its primary lacks", s->cluster->name);
     }
     const struct fsm_plan *there = fsm_plan_find(s->a->state, from->plan);
     bool is_member = fsm_server_is(from, fsm_server_with_id(from, source->server_id), SERVER_MEMBER);

@@ -5,14 +5,19 @@
  * So each such reader is cut first, by a plan of its own cluster, and commits what it has received.
  *
  * Happy path: every channel reads an acker, and there is nothing to do. Failure modes: a reader is not cut, or cannot
- * send: the failover fails, unless an operator accepts the loss. */
+ * send: the failover fails, unless an operator accepts the loss. A standby site is waited for only briefly: it has no
+ * writes of its own, so the fork is committed, and what it has beyond is undone there (G5). */
 #include "fsm/kind.h"
 #include "model/position.h"
+#include "plan/due/fork.h"
 #include "plan/evidence.h"
 #include "plan/failover/failover.h"
 #include "plan/rules/ring.h"
 
-enum { ACCEPT_MS = 3000 }; /* Before an operator's --accept-loss is used. */
+enum {
+    ACCEPT_MS = 3000,  /* Before an operator's --accept-loss is used. */
+    STANDBY_MS = 3000, /* For a standby site that answers. */
+};
 
 bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *from, const struct fsm_channel *channel)
 {
@@ -41,6 +46,35 @@ static bool has_more(const struct work *w, const struct fsm_channel *channel)
     return !position_contains(w->cluster->flavour, w->plan->target, own);
 }
 
+static bool is_standby_passed_over(const struct work *w, uint8_t cluster)
+{
+    const struct fsm_cluster *to = &w->in->state->clusters[cluster];
+    if (!fsm_site_is_same_set(to, w->cluster)) return false;
+    if (fsm_is_forked(to) || fsm_site_stays_closed(w->cluster)) return true; /* It must not supply transactions. */
+    return to->paused || ring_master(w, cluster) == NULL || work_step_ms(w) >= STANDBY_MS;
+}
+
+/* True unless all that the standby has is known to be in the target. */
+static bool may_be_beyond(const struct work *w, const struct fsm_cluster *standby)
+{
+    const struct fsm_channel *channel = fsm_site_channel(standby);
+    if (channel->epoch == 0) return true; /* It is a copy, of any server. */
+    if (channel->source.server_id != 0 && !text_equal(channel->source.cluster, w->cluster->name)) return true;
+    return collect_awaits(w->in->state, w->cluster, channel) || has_more(w, channel);
+}
+
+/* Last, when the target is final. True when it proposed. */
+static bool commit_fork(struct work *w)
+{
+    if (w->plan->from == w->plan->to || fsm_site_stays_closed(w->cluster)) return false;
+    FOR_EACH_STANDBY(w->in->state, w->cluster, standby) {
+        if (standby->epoch == 0 || fsm_is_forked(standby) || !may_be_beyond(w, standby)) continue;
+        fork_propose(w, standby, w->plan->target);
+        return true;
+    }
+    return false;
+}
+
 static bool find_reader(const struct work *w, struct reader *r)
 {
     const struct fsm_state *state = w->in->state;
@@ -49,6 +83,7 @@ static bool find_reader(const struct work *w, struct reader *r)
     RING_EACH(c, ring) {
         const struct fsm_cluster *to = &state->clusters[c];
         if (!fsm_cluster_reads(to)) continue;
+        if (is_standby_passed_over(w, c)) continue;
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             bool is_awaited = collect_awaits(state, w->cluster, ch);
             if (is_awaited || (r->channel == NULL && has_more(w, ch))) *r = (struct reader){c, ch, !is_awaited};
@@ -122,7 +157,7 @@ bool collect_step(struct work *w)
 {
     struct reader r;
     uint8_t to = w->plan->to;
-    if (!find_reader(w, &r) || is_accepted(w)) return finish(w);
+    if (!find_reader(w, &r) || is_accepted(w)) return finish(w) || commit_fork(w);
     if (work_is_done(w, to, VERB_UNLINK) && finish(w)) return true;
     const char *name = w->in->state->clusters[r.cluster].name;
     const char *why = r.is_cut ? fetch(w, &r) : "it is not cut yet";

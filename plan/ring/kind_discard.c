@@ -1,11 +1,17 @@
-/* DISCARD: the transactions that a lost cluster had not sent are saved, and undone on all its servers. PURE. R4, S5.
+/* DISCARD: the transactions that a lost cluster had not sent, or that a standby site has beyond a fork, are saved and
+ * undone on all its servers. PURE. R4, G5, S5.
  *
  * Happy path: SHUT closes the master and drops its links; PREPARE saves the transactions; CATCH_UP lets the replicas
  * execute all that the master has, and drops their channels, so that all servers have the same tail; APPLY undoes its
- * rows, on the master first; REPOINT removes it from the binary logs, and the replicas follow again.
- * Failure modes: the tail cannot be undone: the plan fails before anything is changed; a replica does not keep up with
- * a step: it is quarantined; the master is lost after APPLY has begun: the next plan continues there. */
+ * rows, on the master first; REPOINT removes it from the binary logs, and the replicas follow again. A latecomer
+ * takes the master's part in these steps, alone, and then follows its head.
+ * Failure modes: the tail cannot be undone: the plan fails before anything is changed, and a standby is rebuilt; a
+ * replica does not keep up with a step: it is quarantined; the master is lost after APPLY has begun: the next plan
+ * continues there. */
+#include "fsm/kind.h"
 #include "fsm/salvage.h"
+#include "model/position.h"
+#include "plan/due/fork.h"
 #include "plan/due/repair.h"
 #include "plan/due/saving.h"
 #include "plan/evidence.h"
@@ -13,7 +19,13 @@
 #include "plan/rules/ring.h"
 #include "plan/rules/stopped.h"
 
-enum { GIVE_UP_MS = 30000, DRAIN_MS = 2000, RETRY_MS = 2000 };
+enum {
+    GIVE_UP_MS = 30000,
+    BOOT_MS = 10000, /* The servers of a site do not come back at the same moment. */
+    DRAIN_MS = 2000,
+    RETRY_MS = 2000,
+    ATTEMPTS_MAX = 3,
+};
 
 void discard_begin(struct work *w)
 {
@@ -21,73 +33,176 @@ void discard_begin(struct work *w)
     (void)work_begin(w, PLAN_DISCARD, w->cluster->master, FSM_SERVER_NONE, "policy-discard");
 }
 
+static bool is_for_fork(const struct work *w)
+{
+    return text_equal(w->plan->verdict, FSM_FORKED);
+}
+
+static bool is_latecomer(const struct work *w)
+{
+    return w->plan->from != w->cluster->master;
+}
+
+static const struct fsm_fork *fork_of(const struct work *w)
+{
+    return fsm_fork_of(w->cluster, w->plan->from);
+}
+
+static bool is_undoing(const struct work *w)
+{
+    return w->cluster->ring.is_undoing || fork_of(w)->stage == FORK_UNDOING;
+}
+
+/* True in the step REPOINT of a plan that has found nothing to undo. */
+static bool has_no_tail(const struct work *w)
+{
+    return w->plan->step == STEP_REPOINT && !is_undoing(w);
+}
+
 static const struct fsm_salvage *saved_of(const struct work *w)
 {
-    return fsm_salvage_of_discard(w->in->state, w->cluster);
+    return fsm_salvage_of_discard(w->in->state, w->cluster, w->plan->from);
 }
 
 static void give_up(struct work *w, const char *why)
 {
-    if (w->cluster->ring.is_undoing) WORK_FAIL(w, discard_unfinished, why);
+    if (is_undoing(w)) WORK_FAIL(w, discard_unfinished, why);
     else WORK_FAIL(w, not_discarded, why);
+}
+
+/* Another attempt would end the same way. */
+static void give_up_for_good(struct work *w, const char *why)
+{
+    if (is_for_fork(w)) fork_propose_diverged(w, w->plan->from, why);
+    else give_up(w, why);
 }
 
 static void fill(const struct work *w, struct verb *v)
 {
     const struct fsm_salvage *saved = saved_of(w);
-    v->is_mixed = v->may_refetch = true;
+    v->is_mixed = !is_for_fork(w);
+    v->may_refetch = true;
     v->is_async = v->kind == VERB_UNLINK;
     v->patience_ms = DRAIN_MS;
-    if (v->server != w->plan->from) work_source(w, v, w->plan->from);
-    if (saved == NULL || v->kind == VERB_FOLLOW) return;
+    if (v->server != w->cluster->master) work_source(w, v, w->cluster->master);
+    if (has_no_tail(w)) work_target(v, w->plan->target);
+    if (has_no_tail(w) || saved == NULL || v->kind == VERB_FOLLOW) return;
     work_target(v, v->kind == VERB_DRAIN ? saved->tail.until : saved->tail.after);
     (void)TEXT_COPY(v->until, saved->tail.until);
 }
 
 #define PERFORM(w, server, ...) work_perform((w), (server), (const enum verb_kind[]){__VA_ARGS__, VERB_none}, fill)
 
+static bool is_hopeless(const struct work *w, const struct verb_outcome *o)
+{
+    if (!work_has_failed(w, w->plan->from, o->kind)) return false;
+    if (o->diverged) return true;
+    if (!is_for_fork(w)) return false; /* There an operator decides. */
+    if (o->kind == VERB_REJOIN) return o->refused; /* The head lacks the binary logs that it needs. */
+    if (o->kind == VERB_SALVAGE) return o->stuck;
+    if (o->kind != VERB_FETCH_TAIL && o->kind != VERB_UNDO) return false;
+    /* Its binary log lacks the fork, or a row is not as it was logged. A refusal names a missing grant. */
+    return !o->refused && o->attempts >= ATTEMPTS_MAX && work_step_ms(w) >= WORK_GIVE_UP_MS &&
+           work_reads(w, w->plan->from);
+}
+
 /* The master holds the step up: the plan waits for it, or ends. */
 static void await_master(struct work *w)
 {
     const struct verb_outcome *o = &w->in->outcomes[w->plan->from];
     const char *error = repair_error(w, w->plan->from, o->kind);
-    bool is_refused = work_outcome(w, w->plan->from, o->kind) != NULL && o->state == VERB_STATE_FAILED && o->diverged;
+    bool is_lost = is_for_fork(w) && work_is_lost(w, w->plan->from, w->cluster->timeout_ms);
     WORK_WHY(w, "%s: waiting for %s (%s)", work_doing(w), work_name(w, w->plan->from), error);
-    if (is_refused || work_step_ms(w) >= GIVE_UP_MS) give_up(w, error);
+    if (is_hopeless(w, o)) give_up_for_good(w, error);
+    else if (is_lost || work_step_ms(w) >= GIVE_UP_MS) give_up(w, error);
+}
+
+/* --- SHUT, PREPARE --- */
+
+static bool is_delayed(const struct work *w, uint8_t server)
+{
+    return facts_of(w, server)->channels_n > 0 && facts_of(w, server)->channels[0].delay_s > 0;
+}
+
+/* S5: the relay log of a latecomer may have the last copy of a write, so it is executed, to be saved with the rest. */
+static bool is_shut(struct work *w, uint8_t server)
+{
+    if (!is_for_fork(w) || is_undoing(w)) return PERFORM(w, server, VERB_CLOSE, VERB_UNLINK);
+    if (!is_latecomer(w)) return PERFORM(w, server, VERB_CLOSE, VERB_UNLINK, VERB_CLEAR);
+    bool has_restarted = work_has_failed(w, server, VERB_REVOKE) && w->in->outcomes[server].forgotten;
+    if (has_restarted) return PERFORM(w, server, VERB_SALVAGE);
+    return PERFORM(w, server, VERB_CLOSE, VERB_UNLINK, VERB_REVOKE, VERB_SALVAGE, VERB_CLEAR);
 }
 
 static void shut(struct work *w)
 {
-    if (!PERFORM(w, w->plan->from, VERB_CLOSE, VERB_UNLINK)) await_master(w);
-    else (void)work_advance(w, w->cluster->ring.is_undoing ? STEP_APPLY : STEP_PREPARE);
-}
-
-static void save(struct work *w)
-{
-    uint8_t master = w->plan->from;
-    const struct fsm_salvage *saved = saved_of(w);
-    const struct view_observation *seen = evidence_self(w->in->view, master);
-    const char *problem = "the master is not read";
-    char kept[FSM_GTID_SIZE];
-    if (work_is_read_after(w, master, work_step_ms(w)))
-        problem = ring_sent(w, seen->facts.binlog, kept);
-    if (problem != NULL) {
-        WORK_WHY(w, "prepare: %s", problem);
-        if (work_step_ms(w) >= GIVE_UP_MS) give_up(w, problem);
-    } else if (saved != NULL && fsm_salvage_is_whole(saved) && text_equal(saved->tail.until, seen->facts.binlog)) {
-        if (saved->tail.obstacle[0] != '\0') give_up(w, saved->tail.obstacle);
-        else (void)work_advance(w, STEP_CATCH_UP);
-    } else if (work_is_done(w, master, VERB_FETCH_TAIL)) {
-        problem = saving_propose(w, saved, work_outcome(w, master, VERB_FETCH_TAIL));
-        if (problem != NULL) give_up(w, problem);
-        else (void)TEXT_COPY(w->update->command.u.salvage.tail.doubt, "its cluster was lost before it had sent them");
+    if (is_latecomer(w) && is_delayed(w, w->plan->from)) {
+        give_up_for_good(w, "it is a delayed replica, whose relay log cannot be checked");
+    } else if (is_shut(w, w->plan->from)) {
+        (void)work_advance(w, is_undoing(w) ? STEP_APPLY : STEP_PREPARE);
     } else {
-        struct verb *v = work_ask(w, master, VERB_FETCH_TAIL);
-        work_target(v, kept);
-        if (v != NULL) v->is_mixed = true;
         await_master(w);
     }
 }
+
+static const char *doubt_of(const struct work *w)
+{
+    if (is_for_fork(w) && !fork_of(w)->was_primary) return "the primary site has lost them in a failover";
+    return "its cluster was lost before it had sent them";
+}
+
+static bool is_saved(const struct work *w, const struct fsm_salvage *saved)
+{
+    if (saved == NULL || !fsm_salvage_is_whole(saved)) return false;
+    return text_equal(saved->tail.until, facts_of(w, w->plan->from)->binlog);
+}
+
+static void refuse_tail(struct work *w, const char *obstacle)
+{
+    char why[FSM_TEXT_SIZE];
+    TEXT_FORMAT(why, "it has transactions that the primary site lacks, and they cannot be undone: %s", obstacle);
+    give_up_for_good(w, is_for_fork(w) ? why : obstacle);
+}
+
+static void save(struct work *w, const char *kept)
+{
+    uint8_t master = w->plan->from;
+    const struct fsm_salvage *saved = saved_of(w);
+    if (is_saved(w, saved)) {
+        if (saved->tail.obstacle[0] != '\0') refuse_tail(w, saved->tail.obstacle);
+        else (void)work_advance(w, STEP_CATCH_UP);
+    } else if (work_is_done(w, master, VERB_FETCH_TAIL)) {
+        const char *problem = saving_propose(w, saved, work_outcome(w, master, VERB_FETCH_TAIL));
+        if (problem != NULL) give_up(w, problem);
+        else (void)TEXT_COPY(w->update->command.u.salvage.tail.doubt, doubt_of(w));
+    } else {
+        struct verb *v = work_ask(w, master, VERB_FETCH_TAIL);
+        work_target(v, kept);
+        if (v != NULL) v->is_mixed = !is_for_fork(w);
+        await_master(w);
+    }
+}
+
+static void prepare(struct work *w)
+{
+    struct fork_verdict verdict = {.has_tail = true};
+    const char *problem = NULL;
+    if (!work_is_read_after(w, w->plan->from, work_step_ms(w))) problem = "the master is not read";
+    else if (is_for_fork(w)) fork_judge(w, w->plan->from, &verdict);
+    else problem = ring_sent(w, facts_of(w, w->plan->from)->binlog, verdict.kept);
+    if (problem != NULL) {
+        WORK_WHY(w, "prepare: %s", problem);
+        if (work_step_ms(w) >= GIVE_UP_MS) give_up(w, problem);
+    } else if (verdict.obstacle != NULL) {
+        give_up_for_good(w, verdict.obstacle);
+    } else if (verdict.has_tail) {
+        save(w, verdict.kept);
+    } else {
+        (void)TEXT_COPY(work_advance(w, STEP_REPOINT)->target, verdict.kept);
+    }
+}
+
+/* --- CATCH_UP, APPLY, REPOINT --- */
 
 /* A server that an earlier plan has taken back already must not be undone again. */
 static bool is_undone(struct work *w, uint8_t server)
@@ -100,10 +215,49 @@ static bool is_undone(struct work *w, uint8_t server)
 
 static bool is_through(struct work *w, uint8_t server)
 {
+    if (has_no_tail(w) && !is_latecomer(w)) return work_is_read_after(w, server, work_step_ms(w));
     if (w->plan->step == STEP_APPLY) return is_undone(w, server);
     if (w->plan->step == STEP_REPOINT) return PERFORM(w, server, VERB_REJOIN);
     if (server == w->plan->from) return true;
     return PERFORM(w, server, VERB_FOLLOW, VERB_DRAIN, VERB_REVOKE, VERB_CLEAR);
+}
+
+/* True when a replica may have more than a head that is at 'position'. */
+static bool may_have_more(const struct work *w, uint8_t server, const char *position)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *feed = evidence_feed(w->cluster, f);
+    enum fsm_flavour flavour = w->cluster->flavour;
+    if (!position_contains(flavour, position, f->binlog)) return true;
+    if (position_conflicts(flavour, position, f->binlog)) return true;
+    if (feed == NULL) return f->channels_n > 0; /* Its relay log is from a former head, and a restart hides its end. */
+    return !position_contains(flavour, position, feed->received);
+}
+
+static bool is_left_behind(const struct work *w, uint8_t server)
+{
+    bool is_first_look = is_for_fork(w) && !is_undoing(w);
+    if (repair_is_lost(w, server)) return !is_first_look || work_step_ms(w) >= BOOT_MS;
+    if (is_first_look && work_is_read_after(w, server, work_step_ms(w))) {
+        if (has_no_tail(w)) return may_have_more(w, server, facts_of(w, w->plan->from)->executed);
+        if (is_delayed(w, server) || may_have_more(w, server, saved_of(w)->tail.until)) return true;
+    }
+    return !has_no_tail(w) && (w->cluster->servers[server].maintenance || stopped_is_spared(w, server));
+}
+
+static void advance(struct work *w, enum fsm_step next, fsm_set left_behind)
+{
+    struct fsm_cmd_plan_step *step = work_advance(w, next);
+    struct text reason = TEXT_ON(step->reason);
+    step->set_aside = left_behind;
+    if (!is_for_fork(w)) {
+        WORK_SAY(w, &reason, has_discarded);
+        return;
+    }
+    WORK_SAY(w, &reason, not_checked);
+    /* If the fork has moved back meanwhile, another plan follows. */
+    bool has_passed = next == STEP_DONE && fork_admits(w, w->plan->from, w->plan->target);
+    if (has_passed) (void)TEXT_COPY(step->target, fork_of(w)->at);
 }
 
 /* The master first, then all replicas side by side. */
@@ -114,26 +268,39 @@ static void walk(struct work *w, enum fsm_step next)
         await_master(w);
         return;
     }
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+    for (uint8_t i = 0; i < w->cluster->servers_n && !is_latecomer(w); i++) {
         if (i == w->plan->from || w->cluster->servers[i].state != SERVER_MEMBER) continue;
-        if (w->cluster->servers[i].maintenance || repair_is_lost(w, i) || stopped_is_spared(w, i)) lost |= FSM_BIT(i);
-        else if (!is_through(w, i)) late |= FSM_BIT(i);
+        /* FOLLOW would discard a relay log that has not been judged yet. */
+        bool is_unread = is_for_fork(w) && !work_is_read_after(w, i, work_step_ms(w));
+        if (is_left_behind(w, i)) lost |= FSM_BIT(i);
+        else if (is_unread || !is_through(w, i)) late |= FSM_BIT(i);
     }
     struct text why = work_why(w);
     text_addf(&why, "%s: waiting for ", work_doing(w));
     work_names(&why, w->cluster, late);
-    if (late != 0 && work_step_ms(w) < GIVE_UP_MS) return;
-    struct fsm_cmd_plan_step *step = work_advance(w, next);
-    struct text reason = TEXT_ON(step->reason);
-    step->set_aside = late | lost;
-    WORK_SAY(w, &reason, has_discarded);
+    if (late == 0 || work_step_ms(w) >= GIVE_UP_MS) advance(w, next, late | lost);
+}
+
+/* True when it has ended the plan. A head that is only closed may wait for this very latecomer, as its acker. */
+static bool ends_early(struct work *w)
+{
+    if (fork_of(w)->stage == FORK_DIVERGED) give_up(w, fork_of(w)->why);
+    else if (fork_of(w)->stage == fsm_fork_stage_none) give_up(w, "it needs no check any more");
+    else if (is_latecomer(w) && w->update->diagnosis.row != DIAGNOSIS_RESTARTED) return repair_yields(w);
+    return w->update->propose;
 }
 
 static void step(struct work *w)
 {
+    bool has_saved = w->plan->step != STEP_SHUT && w->plan->step != STEP_PREPARE && !has_no_tail(w);
+    if (is_for_fork(w) && ends_early(w)) return;
+    if (has_saved && saved_of(w) == NULL) {
+        give_up_for_good(w, "it was renamed after its transactions were saved");
+        return;
+    }
     switch ((int)w->plan->step) {
     case STEP_SHUT: shut(w); return;
-    case STEP_PREPARE: save(w); return;
+    case STEP_PREPARE: prepare(w); return;
     case STEP_CATCH_UP: walk(w, STEP_APPLY); return;
     case STEP_APPLY: walk(w, STEP_REPOINT); return;
     default: walk(w, STEP_DONE);

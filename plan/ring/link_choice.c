@@ -2,6 +2,7 @@
  *
  * First the cluster: the declared one; while that is lost, a survivor that has more of its updates and would not send
  * them otherwise; then the detour. Then the server of that cluster. A source that still fits is kept. */
+#include "fsm/fork.h"
 #include "fsm/kind.h"
 #include "model/position.h"
 #include "plan/due/repair.h"
@@ -143,6 +144,11 @@ static void choose_source(struct choosing *c)
     struct ring_other room;
     uint8_t cluster = choose_cluster(c);
     const struct work *f = ring_other(c->w, cluster, &room);
+    if (fsm_is_forked(c->w->cluster)) {
+        text_addf(&c->problem, "%s may have transactions that the primary site lacks: see regent status",
+                  c->w->cluster->name);
+        return;
+    }
     if (cluster == RING_NONE) return;
     const struct fsm_cluster *from = &c->w->in->state->clusters[cluster];
     const struct fsm_plan *plan = fsm_plan_find(c->w->in->state, from->plan);

@@ -1,4 +1,5 @@
 /* The other clusters of a ring, as the leader sees them: ring.h. PURE. */
+#include "fsm/site.h"
 #include "plan/evidence.h"
 #include "plan/rules/ring.h"
 
@@ -72,6 +73,7 @@ bool collect_is_possible(const struct work *w, struct text *t)
     uint32_t master_id = w->cluster->servers[w->cluster->master].server_id;
     RING_EACH(c, ring_readers(state, w->in->cluster)) {
         const struct fsm_cluster *to = &state->clusters[c];
+        if (fsm_site_is_same_set(to, w->cluster)) continue; /* G5 */
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (ch->source.server_id != master_id || !text_equal(ch->source.cluster, w->cluster->name)) continue;
             if (ring_master(w, c) != NULL && !to->paused) continue;

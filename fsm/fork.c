@@ -1,0 +1,175 @@
+/* Which standby sites and servers have to be checked against a fork: fork.h. PURE. G5. */
+#include "fsm/fork.h"
+
+#include <string.h>
+
+#include "fsm/channel.h"
+#include "fsm/kinds/kind_parts.h"
+#include "fsm/salvage.h"
+
+static struct fsm_cluster *writable(const struct fsm_apply *a, const struct fsm_cluster *cluster)
+{
+    return &a->state->clusters[fsm_cluster_index(a->state, cluster)];
+}
+
+struct fsm_fork *fsm_fork_change(struct fsm_cluster *cluster, uint8_t server)
+{
+    return server == cluster->master ? &cluster->fork : &cluster->servers[server].fork;
+}
+
+bool fsm_fork_is_settled(const struct fsm_state *state, const struct fsm_cluster *cluster)
+{
+    const struct fsm_cluster *primary = fsm_site_primary(state, cluster);
+
+    if (primary == NULL) return true;
+    return primary->site.stage != SITE_CATCHING_UP && !fsm_plan_holds_reigns(fsm_plan_find(state, primary->plan));
+}
+
+/* --- marking --- */
+
+/* The first fork stays: on MariaDB a later one has greater numbers, which would hide what lies beyond the first. */
+static bool mark(const struct fsm_apply *a, struct fsm_fork *fork, const char *position)
+{
+    if (fork->stage != fsm_fork_stage_none) return false;
+    fork->stage = FORK_UNCHECKED;
+    fork->since = fsm_token_at(a->state, a->index);
+    FSM_TEXT_SET(fork->at, position);
+    return true;
+}
+
+static void mark_site(struct fsm_apply *a, struct fsm_cluster *standby, const char *position)
+{
+    if (mark(a, &standby->fork, position)) FSM_RECORD(a, standby, site_forked, standby->name, standby->site.primary);
+}
+
+static void mark_server(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *position)
+{
+    struct fsm_server *s = &cluster->servers[server];
+    char reason[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(reason);
+
+    if (!mark(a, &s->fork, position)) return;
+    s->fork.was_primary = cluster->fork.was_primary;
+    PHRASE_ADD(&text, a->state->version, not_checked);
+    if (!text_equal(s->reason, reason)) fsm_quarantine(a, cluster, server, reason);
+}
+
+/* It may have received more than its successor. A former master is left to plan REJOIN, which knows where its own
+ * history ends. */
+static bool is_former_head(const struct fsm_state *state, const struct fsm_cluster *cluster, uint8_t server)
+{
+    uint8_t place = fsm_cluster_index(state, cluster);
+    const struct fsm_plan *plans = fsm_plans_of(state, place), *end = NULL;
+
+    if (!fsm_server_is_replaced(&cluster->servers[server])) return false;
+    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
+        if (p->token == 0 || p->cluster != place || p->from != server) continue;
+        if (p->kind == PLAN_REJOIN && p->state == PLAN_STATE_RUNNING) return false; /* Its successor has caught up. */
+        if (fsm_plan_moves_master(p) && (end == NULL || p->token > end->token)) end = p;
+    }
+    return end != NULL && end->kind == PLAN_FAILOVER && end->step_at[STEP_OPEN].us == 0;
+}
+
+void fsm_fork_leave_behind(struct fsm_apply *a, struct fsm_cluster *cluster, fsm_set servers)
+{
+    const char *position = fsm_is_forked(cluster) ? cluster->fork.at : cluster->last_fork;
+
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (fsm_set_has(servers, i) || is_former_head(a->state, cluster, i)) mark_server(a, cluster, i, position);
+    }
+}
+
+static void diverge(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *why)
+{
+    struct fsm_fork *fork = fsm_fork_change(cluster, server);
+
+    fork->stage = FORK_DIVERGED;
+    FSM_TEXT_SET(fork->why, why);
+    FSM_RECORD(a, cluster, site_diverged, server == cluster->master ? cluster->name : cluster->servers[server].name);
+    fsm_say_why(a, why);
+}
+
+/* --- failovers --- */
+
+void fsm_fork_site(struct fsm_apply *a, const struct fsm_cluster *old, struct fsm_cluster *primary)
+{
+    /* Then the other sites are on another branch, and no position of the new primary says where that begins. */
+    bool has_other_history = primary->fork.at[0] != '\0';
+
+    memset(&primary->fork, 0, sizeof(primary->fork));
+    FOR_EACH_STANDBY(a->state, primary, each) {
+        struct fsm_cluster *standby = writable(a, each);
+
+        mark_site(a, standby, "");
+        standby->fork.was_primary |= standby == old;
+        if (has_other_history) diverge(a, standby, standby->master, "the primary site continues another history");
+    }
+}
+
+static void note_last(const struct fsm_apply *a, struct fsm_cluster *cluster, const char *position)
+{
+    FSM_TEXT_SET(cluster->last_fork, position);
+    cluster->last_forked = fsm_token_at(a->state, a->index);
+}
+
+void fsm_fork_note(struct fsm_apply *a, const struct fsm_cluster *primary, const char *position)
+{
+    if (!fsm_site_is_in_set(primary) || fsm_site_stays_closed(primary)) return;
+    note_last(a, writable(a, primary), position); /* It may have servers that are away since it was a standby. */
+    FOR_EACH_STANDBY(a->state, primary, each) {
+        struct fsm_cluster *standby = writable(a, each);
+
+        note_last(a, standby, position);
+        if (standby->epoch == 0) mark_site(a, standby, position); /* It is a copy, of any server. */
+        if (fsm_is_forked(standby) && standby->fork.at[0] == '\0') FSM_TEXT_SET(standby->fork.at, position);
+        fsm_fork_leave_behind(a, standby, 0);
+    }
+}
+
+void fsm_fork_note_adopted(struct fsm_apply *a, const struct fsm_cluster *primary, const struct fsm_plan *plan)
+{
+    if (fsm_site_stays_closed(primary)) return;
+    FOR_EACH_STANDBY(a->state, primary, standby) {
+        const struct fsm_channel *channel = fsm_site_channel(standby);
+        bool reads_it = channel != NULL && channel->source.server_id == primary->servers[plan->to].server_id;
+
+        if (!reads_it) mark_site(a, writable(a, standby), plan->target);
+    }
+    fsm_fork_note(a, primary, plan->target);
+}
+
+/* --- commands --- */
+
+/* The state cannot compare positions, so the leader says who is concerned, and when a fork moves back. */
+enum fsm_code fsm_fork_apply(struct fsm_apply *a, struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_ring *c = &a->command->u.ring;
+    bool is_site = c->name[0] == '\0';
+    uint8_t server = is_site ? cluster->master : fsm_server_find(cluster, c->name);
+
+    if (!is_site && server == FSM_SERVER_NONE) {
+        return FSM_REFUSE(a, FSM_NOT_FOUND, "%s has no server \"%s\"", cluster->name, c->name);
+    }
+    struct fsm_fork *fork = fsm_fork_change(cluster, server);
+    if (fork->stage == fsm_fork_stage_none) {
+        if (!is_site || c->act != RING_ACT_FORK || !fsm_site_is_standby(cluster)) {
+            return FSM_REFUSE(a, FSM_STALE, "nothing of %s waits for that check", cluster->name);
+        }
+        mark_site(a, cluster, c->due);
+        note_last(a, cluster, c->due);
+    } else if (c->act == RING_ACT_FORK) {
+        FSM_TEXT_SET(fork->at, c->due);
+    } else {
+        diverge(a, cluster, server, c->evidence);
+    }
+    return FSM_OK;
+}
+
+enum fsm_code fsm_fork_check_plan(struct fsm_apply *a, const struct fsm_cluster *cluster)
+{
+    enum fsm_plan_kind kind = a->command->u.plan_begin.kind;
+
+    if (cluster->fork.stage != FORK_UNDOING || kind == PLAN_DISCARD || kind == PLAN_CLOSE) return FSM_OK;
+    return FSM_REFUSE(a, FSM_UNSAFE, "transactions are being undone on %s, so its positions do not show its data: see "
+                      "regent status", cluster->name);
+}

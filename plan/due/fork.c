@@ -1,0 +1,174 @@
+/* What a server has beyond a fork, and when plan DISCARD checks it: fork.h. PURE. G5. */
+#include "plan/due/fork.h"
+
+#include "fsm/job.h"
+#include "fsm/kind.h"
+#include "model/position.h"
+#include "plan/doubt.h"
+#include "plan/due/repair.h"
+#include "plan/due/returning.h"
+#include "plan/rules/ring.h"
+
+enum { RETRY_MS = 2000 };
+
+/* --- positions --- */
+
+/* A cluster that became a standby later has transactions of its own from before, which no failover has lost. */
+static void find_limit(const struct work *w, const struct fsm_fork *fork, const char *position,
+                       char limit[FSM_GTID_SIZE])
+{
+    char own[FSM_GTID_SIZE], shared[FSM_GTID_SIZE];
+    (void)text_copy(limit, FSM_GTID_SIZE, fork->at);
+    if (fork->was_primary || !ring_part(w->in->state, ring_one(w->in->cluster), position, own)) return;
+    (void)TEXT_COPY(shared, own);
+    if (!position_intersect(w->cluster->flavour, shared, fork->at)) return;
+    if (traits_of(w->cluster)->has_gtid_domains && shared[0] != '\0') return; /* They would hide the primary's. */
+    (void)position_add(w->cluster->flavour, limit, own);
+}
+
+bool fork_admits(const struct work *w, uint8_t server, const char *position)
+{
+    const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
+    const struct view_facts *master = primary != NULL ? ring_master(w, fsm_cluster_index(w->in->state, primary)) : NULL;
+    char limit[FSM_GTID_SIZE];
+    find_limit(w, fsm_fork_of(w->cluster, server), position, limit);
+    /* A receiver that the managers could not reach may have continued in the new history. Only sets can show that. */
+    if (traits_of(w->cluster)->has_gtid_sets && master != NULL) {
+        (void)position_add(w->cluster->flavour, limit, master->binlog);
+    }
+    return position_contains(w->cluster->flavour, limit, position) &&
+           !position_conflicts(w->cluster->flavour, limit, position);
+}
+
+static const char *find_obstacle(const struct work *w, uint8_t server, const char *has, bool is_rewound)
+{
+    const struct fsm_fork *fork = fsm_fork_of(w->cluster, server);
+    const struct view_facts *f = facts_of(w, server);
+    enum fsm_flavour flavour = w->cluster->flavour;
+    if (fork->at[0] == '\0') return "the position of the failover is not known";
+    if (position_conflicts(flavour, fork->at, has)) return "it has another transaction under a number of the primary";
+    if (position_has_own(flavour, fork->at, has, f)) {
+        return "it has lost transactions that it wrote as master, and a replica skips those with its own server_id";
+    }
+    bool is_logged = f->binlog[0] != '\0' && position_contains(flavour, f->binlog, has);
+    return is_rewound && !is_logged ? "its binary log lacks transactions that it has executed" : NULL;
+}
+
+void fork_judge(const struct work *w, uint8_t server, struct fork_verdict *verdict)
+{
+    const struct view_facts *f = facts_of(w, server);
+    char has[FSM_GTID_SIZE];
+    (void)TEXT_COPY(has, f->binlog);
+    bool is_read = position_add(w->cluster->flavour, has, f->executed);
+    verdict->has_tail = !fork_admits(w, server, has);
+    (void)TEXT_COPY(verdict->kept, f->binlog);
+    if (verdict->has_tail) {
+        find_limit(w, fsm_fork_of(w->cluster, server), has, verdict->kept);
+        is_read &= position_intersect(w->cluster->flavour, verdict->kept, f->binlog);
+    }
+    bool is_rewound = verdict->has_tail || server != w->cluster->master;
+    verdict->obstacle = is_read ? find_obstacle(w, server, has, is_rewound) : "its position cannot be read";
+}
+
+/* --- commands --- */
+
+static struct fsm_cmd_ring *propose(struct work *w, enum fsm_ring_act act, const struct fsm_cluster *cluster,
+                                    uint8_t server)
+{
+    struct fsm_cmd_ring *c = &work_propose(w, CMD_RING)->u.ring;
+    c->act = act;
+    (void)TEXT_COPY(c->cluster, cluster->name);
+    if (server != cluster->master) (void)TEXT_COPY(c->name, cluster->servers[server].name);
+    WORK_WHY(w, "recording that %s may have transactions which the primary site lacks", cluster->name);
+    return c;
+}
+
+void fork_propose(struct work *w, const struct fsm_cluster *standby, const char *position)
+{
+    struct fsm_cmd_ring *c = propose(w, RING_ACT_FORK, standby, standby->master);
+    (void)TEXT_COPY(c->due, position);
+}
+
+void fork_propose_diverged(struct work *w, uint8_t server, const char *why)
+{
+    struct fsm_cmd_ring *c = propose(w, RING_ACT_DIVERGE, w->cluster, server);
+    (void)TEXT_COPY(c->evidence, why);
+}
+
+static bool move_back(struct work *w, uint8_t server)
+{
+    const struct fsm_fork *fork = fsm_fork_of(w->cluster, server);
+    if (fork->at[0] == '\0' || fork->stage == FORK_DIVERGED) return false;
+    if (position_contains(w->cluster->flavour, w->cluster->last_fork, fork->at)) return false;
+    struct fsm_cmd_ring *c = propose(w, RING_ACT_FORK, w->cluster, server);
+    (void)TEXT_COPY(c->due, fork->at);
+    if (position_intersect(w->cluster->flavour, c->due, w->cluster->last_fork) && c->due[0] != '\0') return true;
+    fork_propose_diverged(w, server, "it has no history in common with the primary site");
+    return true;
+}
+
+bool fork_move_back(struct work *w)
+{
+    if (w->cluster->last_forked == 0) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i != w->cluster->master && move_back(w, i)) return true;
+    }
+    return move_back(w, w->cluster->master);
+}
+
+/* --- beginning --- */
+
+static bool awaits_check(const struct fsm_fork *fork)
+{
+    return fork->stage == FORK_UNCHECKED || fork->stage == FORK_UNDOING;
+}
+
+static void begin(struct work *w, uint8_t server)
+{
+    work_look_again(w);
+    if (!fsm_fork_is_settled(w->in->state, w->cluster) || !work_is_read_since(w, server)) return;
+    if (repair_pauses(w, PLAN_DISCARD, server, RETRY_MS, true)) return;
+    (void)work_begin(w, PLAN_DISCARD, server, FSM_SERVER_NONE, FSM_FORKED);
+}
+
+/* Else a failover comes first. It executes the relay logs, so the next head has all that is to be saved. */
+static bool has_head(const struct work *w)
+{
+    uint8_t head = w->cluster->master;
+    return work_reads(w, head) && fsm_has_one_reign(w->cluster) && doubt_has_all_commits(w, head);
+}
+
+bool fork_begin(struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (!awaits_check(&c->fork) || c->epoch == 0 || c->paused || fsm_is_in_place(c)) return false;
+    bool is_undoing = c->fork.stage == FORK_UNDOING;
+    if (!is_undoing && (!has_head(w) || !fsm_fork_is_settled(w->in->state, c))) return false;
+    WORK_WHY(w, "%s is to be checked for transactions that the primary site lacks", work_name(w, c->master));
+    if (work_reads(w, c->master)) begin(w, c->master);
+    if (!w->update->propose) (void)close_begin(w);
+    return true;
+}
+
+static bool is_ready(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    char kept[FSM_GTID_SIZE];
+    if (!awaits_check(&s->fork) || !work_reads(w, server)) return false;
+    if (s->maintenance || s->stopped != fsm_thread_none) return false; /* An operator wants it as it is. */
+    if (fsm_job_holds(&s->job) || returning_is_being_rebuilt(s)) return false;
+    if (doubt_follow_problem(w, server) != NULL) return false;
+    /* A replica that is ahead of its head would acknowledge what it has never received from there (A6). */
+    (void)TEXT_COPY(kept, s->fork.at);
+    return position_intersect(w->cluster->flavour, kept, facts_of(w, server)->binlog) &&
+           position_contains(w->cluster->flavour, facts_of(w, w->cluster->master)->binlog, kept);
+}
+
+void fork_begin_latecomer(struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (c->last_forked == 0 || c->epoch == 0 || c->paused || fsm_is_forked(c) || !work_reads(w, c->master)) return;
+    for (uint8_t i = 0; i < c->servers_n && !w->update->propose; i++) {
+        if (is_ready(w, i)) begin(w, i);
+    }
+}

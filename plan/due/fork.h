@@ -1,0 +1,31 @@
+/* Judges standby sites and their servers against a fork (fsm/fork.h). PURE. Private to plan/. G5. */
+#ifndef REGENT_PLAN_DUE_FORK_H
+#define REGENT_PLAN_DUE_FORK_H
+
+#include "fsm/fork.h"
+#include "plan/rules/work.h"
+
+struct fork_verdict {
+    bool has_tail;
+    const char *obstacle;     /* Why only new data helps: a static text, or NULL. */
+    char kept[FSM_GTID_SIZE]; /* The part of its binary log that is the primary's history too. */
+};
+
+/* For the head, or for a server with a fork of its own, which was read after its replication had stopped. */
+void fork_judge(const struct work *w, uint8_t server, struct fork_verdict *verdict);
+/* True when 'position' has nothing beyond the fork of that server. */
+bool fork_admits(const struct work *w, uint8_t server, const char *position);
+
+/* Proposes that the standby is to be checked against 'position'. */
+void fork_propose(struct work *w, const struct fsm_cluster *standby, const char *position);
+/* Proposes that the server needs new data; for the head: that its site does. */
+void fork_propose_diverged(struct work *w, uint8_t server, const char *why);
+/* Moves a fork back when a later failover has lost transactions from before it. True when it proposed. */
+bool fork_move_back(struct work *w);
+
+/* Begins the check of w's cluster. True while no other plan may begin. */
+bool fork_begin(struct work *w);
+/* Begins that of a server which has missed it. */
+void fork_begin_latecomer(struct work *w);
+
+#endif
