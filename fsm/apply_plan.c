@@ -44,6 +44,9 @@ static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *
     }
     if (fsm_brake_check(a, cluster) != FSM_OK || fsm_ring_check(a, cluster) != FSM_OK) return FSM_UNSAFE;
     if (fsm_fork_check_plan(a, cluster) != FSM_OK) return FSM_UNSAFE;
+    if (c->kind == PLAN_ADOPT && fsm_site_stays_closed(cluster)) {
+        return FSM_REFUSE(a, FSM_UNSAFE, "%s is a standby site: regent site failover makes it writable", cluster->name);
+    }
     kind = fsm_kind_find(c->kind);
     if (kind == NULL) return FSM_REFUSE(a, FSM_INVALID, "no such kind of plan");
     if (kind->is_for_ndb == (cluster->flavour == FLAVOUR_NDB)) return check_kind(a, cluster, kind);
@@ -189,7 +192,8 @@ static enum fsm_code check_step(const struct fsm_step_context *s, const struct f
         return FSM_REFUSE(s->a, FSM_INVALID, "step %s cannot follow %s", fsm_step_name(s->c->next),
                           fsm_step_name(s->plan->step));
     }
-    code = check_set_aside(s, row);
+    code = fsm_site_check_step(s->a, s->cluster, s->plan, s->c->next);
+    if (code == FSM_OK) code = check_set_aside(s, row);
     return code == FSM_OK && row->check != NULL ? row->check(s) : code;
 }
 
@@ -265,7 +269,7 @@ enum fsm_code fsm_apply_plan_step(struct fsm_apply *a)
     s.plan->step_at[c->next] = a->command->time;
     if (c->next == STEP_DONE) finish(a, &s);
     note_step(a, &s, row);
-    if (s.plan->kind == PLAN_ENROL) fsm_site_connect(a, s.cluster);
+    if (c->next == STEP_DONE) fsm_site_note_finished(a, s.cluster, s.plan);
     bool has_replaced = fsm_plan_moves_master(s.plan) && s.cluster->master != master;
     if (has_replaced && !s.plan->by_operator) fsm_brake_count(a, s.cluster);
     return FSM_OK;

@@ -157,6 +157,8 @@ PHRASE(not_halted, "plan.", "{replica} still replicates; Regent retries later: {
 PHRASE(not_rejoined, "plan.", "{subject} cannot rejoin: {error}", subject, error)
 PHRASE(not_tuned, "plan.", "a setting of {subject} is not corrected; Regent retries later: {error}", subject, error)
 PHRASE(keeps_links, "plan.", "{sink} keeps its links; Regent retries: {error}", sink, error)
+PHRASE(lacks_due, "plan.",
+       "{server} lacks transactions of the former primary site, so it stays read-only: see regent status", server)
 PHRASE(not_linked, "plan.", "channel {channel} is not changed; Regent retries: {error}", channel, error)
 PHRASE(lags, "plan.", "{subject} does not keep up with the master", subject)
 PHRASE(too_far, "plan.", "{subject} is {distance_ms} ms from the leader, too far for a switchover: `regent member "
@@ -380,6 +382,8 @@ PHRASE(site_checked, "site.checked", "{subject} has no transaction that the prim
 PHRASE(site_diverged, "site.diverged", "{subject} cannot follow the primary site, and needs a rebuild", subject)
 PHRASE(site_rebuilt, "site.rebuild",
        "all servers of {cluster} get the data of {primary}, and are then registered again", cluster, primary)
+PHRASE(head_closed, "site.head_was_writable",
+       "{server}, the head of a standby site, was writable, and is read-only again", server)
 PHRASE(site_opened, "site.writable", "{cluster}, the new primary site, is writable", cluster)
 
 /* Channels and rings. */

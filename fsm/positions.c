@@ -21,6 +21,7 @@ void fsm_cluster_positions(const struct fsm_cluster *cluster, fsm_position_fn *e
     each(arg, cluster->last_fork);
     each(arg, cluster->fork.at);
     for (unsigned i = 0; i < cluster->servers_n; i++) each(arg, cluster->servers[i].fork.at);
+    each(arg, cluster->site.brought);
 }
 
 void fsm_plan_positions(const struct fsm_plan *plan, fsm_position_fn *each, void *arg)

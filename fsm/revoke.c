@@ -1,6 +1,7 @@
 /* The end of REVOKE: checks that every listed reign is fenced, and the choice of the candidate. PURE.
  *
  * This check makes a failover safe, or refuses it. A3, A4, A8, F1, F2: docs/internals/design.md. */
+#include "fsm/site.h"
 #include "lib/base/mutant.h"
 #include "fsm/fencing.h"
 #include "fsm/kinds/kind_parts.h"
@@ -20,6 +21,7 @@ bool fsm_revoke_is_proven(const struct fsm_step_context *s, const struct fsm_rei
     fsm_set found = found_set(s->c) & fsm_reign_intact(reign, s->c->started_s);
     unsigned ackers = fsm_set_count(reign->ackers);
 
+    if (fsm_site_stays_closed(s->cluster)) return true; /* G2: it has acknowledged nothing to a client. */
     /* An earlier candidate that is chosen again: it has the writes of its own reign, and is to be opened. */
     if (reign->master == s->c->to) return true;
     if (s->c->fence == FENCE_F2_CLOSED && reign->master == s->plan->from) {
@@ -52,6 +54,8 @@ static enum fsm_code check_fences(const struct fsm_step_context *s)
 {
     fsm_set missing;
 
+    if (fsm_site_stays_closed(s->cluster)) return FSM_OK;
+    if (s->c->fence == FENCE_NOT_NEEDED) return FSM_REFUSE(s->a, FSM_UNSAFE, "only a standby site needs no fence");
     if (s->plan->accept_loss && s->plan->by_operator) return FSM_OK;
     if (s->c->fence == fsm_fence_none && !MUTANT(open_unfenced)) {
         return FSM_REFUSE(s->a, FSM_UNSAFE, "no fence layer is confirmed");

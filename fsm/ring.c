@@ -4,6 +4,7 @@
 #include "fsm/channel.h"
 #include "fsm/fork.h"
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/site.h"
 
 void fsm_ring_set(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_absence absence, const char *evidence)
 {
@@ -44,6 +45,10 @@ static enum fsm_code move(struct fsm_apply *a, struct fsm_cluster *cluster)
 
     if (c->was != cluster->ring.absence) {
         return FSM_REFUSE(a, FSM_STALE, "the part of %s in its ring has changed: see regent ring status",
+                          cluster->name);
+    }
+    if (fsm_site_is_in_set(cluster)) {
+        return FSM_REFUSE(a, FSM_INVALID, "%s is a primary or standby site, not part of a ring: see regent site status",
                           cluster->name);
     }
     if (!may_move(&cluster->ring, c->absence) ||

@@ -150,6 +150,7 @@ void fsm_site_join(struct fsm_apply *a, struct fsm_cluster *cluster)
     cluster->site.epoch = primary->site.epoch;
     FSM_RECORD(a, cluster, site_joined, cluster->name, primary->name);
     fsm_site_connect(a, cluster);
+    cluster->channels[0].linked_s = 0; /* A channel that it had is set up again, which records 'site.brought'. */
 }
 
 /* A channel that is declared from the cluster or still reads it, or NULL. */
@@ -195,6 +196,7 @@ void fsm_site_set_primary(struct fsm_apply *a, struct fsm_cluster *to, const cha
 
     MUST(fsm_site_is_standby(to) && to->epoch != 0 && donor != to);
     FSM_TEXT_SET(to->site.due, due);
+    FSM_TEXT_SET(to->site.former, old->site.stage == fsm_site_stage_none ? old->name : old->site.former);
     for (struct fsm_cluster *c = a->state->clusters; c < a->state->clusters + fsm_places_end(a->state); c++) {
         if (!c->used || !text_equal(c->site.primary, old->name)) continue;
         FSM_TEXT_SET(c->site.primary, to->name);
@@ -215,8 +217,32 @@ void fsm_site_note_caught_up(struct fsm_apply *a, struct fsm_cluster *cluster, c
     fsm_fork_note(a, cluster, position);
 }
 
-void fsm_site_note_opened(struct fsm_apply *a, struct fsm_cluster *cluster)
+/* --- plans --- */
+
+/* Plan DEGRADE has a step OPEN too, which leaves read_only alone. */
+static bool may_open(const struct fsm_plan *plan)
 {
+    return fsm_plan_moves_master(plan) || plan->kind == PLAN_REOPEN;
+}
+
+enum fsm_code fsm_site_check_step(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_plan *plan,
+                                  enum fsm_step next)
+{
+    bool skips_open = next == STEP_REPOINT && (plan->step == STEP_ESTABLISH || plan->step == STEP_PROMOTE);
+
+    if (!may_open(plan)) return FSM_OK;
+    if (fsm_site_stays_closed(cluster) && next == STEP_OPEN) {
+        return FSM_REFUSE(a, FSM_UNSAFE, "%s follows another site, and stays read-only", cluster->name);
+    }
+    if (fsm_site_stays_closed(cluster) || !skips_open) return FSM_OK;
+    return FSM_REFUSE(a, FSM_INVALID, "step repoint cannot follow %s", fsm_step_name(plan->step));
+}
+
+void fsm_site_note_finished(struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    if (plan->kind == PLAN_ENROL) fsm_site_connect(a, cluster);
+    if (!may_open(plan)) return;
+    if (cluster->site.stage == SITE_CATCHING_UP && plan->accept_loss) FSM_TEXT_SET(cluster->site.due, plan->target);
     if (cluster->site.stage != SITE_OPENING) return;
     cluster->site.stage = fsm_site_stage_none;
     FSM_RECORD(a, cluster, site_opened, cluster->name);
@@ -225,12 +251,14 @@ void fsm_site_note_opened(struct fsm_apply *a, struct fsm_cluster *cluster)
 const char *fsm_site_invariant(const struct fsm_state *state, const struct fsm_cluster *cluster)
 {
     const struct fsm_cluster *primary = fsm_site_primary(state, cluster);
+    const struct fsm_plan *plan = fsm_plan_running(state, fsm_cluster_index(state, cluster));
     bool has_head = fsm_site_stays_closed(cluster) && cluster->epoch != 0;
 
     HOLDS(cluster->site.stage == fsm_site_stage_none || primary == cluster, "only a primary site is being opened");
     if (primary == NULL) return NULL;
     HOLDS(fsm_site_is_same_set(cluster, primary), "the sites of a set agree on their primary (G1)");
     HOLDS(cluster->site.epoch == primary->site.epoch, "the sites of a set agree on their epoch (G1)");
+    HOLDS(!has_head || plan == NULL || !may_open(plan) || plan->step != STEP_OPEN, "no plan opens a head (G1)");
     HOLDS(cluster->channels_n == (has_head ? 1 : 0), "a head has one channel, and a primary site has none");
     return NULL;
 }

@@ -33,6 +33,18 @@ static inline bool fsm_site_stays_closed(const struct fsm_cluster *cluster)
     return fsm_site_is_standby(cluster) || cluster->site.stage == SITE_CATCHING_UP;
 }
 
+/* The durability in force. No client waits in a standby, so without an acker it had better keep up with its primary. */
+static inline enum fsm_durability fsm_durability_now(const struct fsm_cluster *cluster)
+{
+    bool is_relaxed = cluster->durability == DURABILITY_LOSSLESS && fsm_site_is_standby(cluster);
+
+    return is_relaxed ? DURABILITY_PREFER_LOSSLESS : cluster->durability;
+}
+
+/* The verdict of the plan REOPEN that opens the head of a new primary, and of a plan CLOSE for a writable head. */
+#define FSM_SITE_PRIMARY "site-primary"
+#define FSM_HEAD_WRITABLE "head-writable"
+
 /* The channel by which its head reads; NULL: it has no head, or is not enrolled. */
 static inline const struct fsm_channel *fsm_site_channel(const struct fsm_cluster *cluster)
 {
@@ -59,8 +71,11 @@ void fsm_site_set_primary(struct fsm_apply *a, struct fsm_cluster *to, const cha
                           const struct fsm_cluster *donor);
 /* The head of a new primary has dropped its link at 'position', which contains 'site.due'. */
 void fsm_site_note_caught_up(struct fsm_apply *a, struct fsm_cluster *cluster, const char *position);
-/* A plan has opened the master of the cluster, which may be in no set. */
-void fsm_site_note_opened(struct fsm_apply *a, struct fsm_cluster *cluster);
+/* Refuses the step 'next' where it would open a head, or leave another master closed (G1). */
+enum fsm_code fsm_site_check_step(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_plan *plan,
+                                  enum fsm_step next);
+/* After a plan of any cluster has finished. */
+void fsm_site_note_finished(struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan);
 
 /* After its key `standby_of` has changed. */
 void fsm_site_join(struct fsm_apply *a, struct fsm_cluster *cluster);

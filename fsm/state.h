@@ -121,7 +121,8 @@ enum {
     X(F2_CLOSED, closed)             /* F2: it is read-only without clients, or its process is gone */                \
     X(UNFENCED, unfenced)            /* none: the cluster file allows that. From here on: since version 2 */          \
     X(F3_LEASE, lease)               /* F3: the lease of its host has run out */                                      \
-    X(F4_DEVICE, device)             /* F4: a device has switched its host off */
+    X(F4_DEVICE, device)             /* F4: a device has switched its host off */                                      \
+    X(NOT_NEEDED, not-needed)        /* none: the head of a standby site has answered no client. Since version 3 */
 
 /* A manager's place in the Raft group. JOINING: admitted, not in the configuration yet. STANDBY: has the log, no vote.
  * GONE: the intended role while it is being removed; then the row is deleted, and its id is never used again. */
@@ -527,7 +528,9 @@ FSM_ENUM(fsm_site_stage, FSM_SITE_STAGES);
 struct fsm_site {
     char primary[FSM_NAME_SIZE]; /* This and the epoch are the same in all clusters of the set. */
     uint64_t epoch;              /* Rises with each change of the primary. */
-    enum fsm_site_stage stage;   /* This and the next: only of the primary. */
+    char brought[FSM_GTID_SIZE]; /* What its head had when it was first linked, writes from before the set included. */
+    enum fsm_site_stage stage;   /* This and the rest: only of the primary. */
+    char former[FSM_NAME_SIZE];  /* The last primary that took writes. */
     char due[FSM_GTID_SIZE];     /* What its master must have before it opens. From OPENING on: all that it got. */
 };
 

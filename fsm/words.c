@@ -142,6 +142,8 @@ static const struct meaning causes[] = {
     {"long-net-timeout", "its replication timeout is too long"},
     {"procedures-missing", "a stored procedure of Regent is missing"},
     {"semi-sync-changed", "its semi-sync settings were changed"},
+    {"head-writable", "the head of a standby site is writable"},
+    {"site-primary", "its site has become primary"},
     {"super-read-only-off", "super_read_only is off"},
 
     /* Channels and rings. */
@@ -184,6 +186,7 @@ static const struct meaning fences[] = {
     {"closed", "old master fenced, it is read-only or not running"},
     {"lease", "old master fenced, its lease has run out"},
     {"device", "old master fenced, its host is powered off"},
+    {"not-needed", "no fence is needed in a standby site"},
     {"unfenced", "old master NOT fenced, as allow_unfenced permits"},
     {"none", "old master NOT known to be fenced"},
 };

@@ -126,6 +126,7 @@ struct verb {
     struct verb_route route;
     bool has_filters;              /* The cluster declares filters, */
     bool has_gaps;                 /* which leave gaps in the binary logs of its replicas (fsm/filters.h). */
+    bool is_in_standby;            /* The master of its cluster is a head, and stays read-only. */
     bool is_mixed;                 /* FETCH_TAIL, UNDO: transactions of other clusters may lie among the tail. */
     bool is_async;                 /* PROMOTE: no semi-sync, no acker. LINK, UNLINK: the closed server has none. */
     bool is_acker;                 /* FOLLOW: replica flag on. FREEZE: it will follow while it is locked. */

@@ -2,6 +2,7 @@
 #ifndef REGENT_PLAN_EVIDENCE_H
 #define REGENT_PLAN_EVIDENCE_H
 
+#include "fsm/site.h"
 #include "model/view.h"
 
 /* How many of the configured managers are a majority. */
@@ -68,5 +69,9 @@ static inline bool evidence_lacks_plugin(const struct fsm_cluster *cluster, cons
     return facts->mysql.lacks_semi_sync && cluster->durability != DURABILITY_ASYNC;
 }
 #define EVIDENCE_NO_PLUGIN "lacks a semi-sync plugin: regent cluster check has the statements"
+
+/* True when a master with these facts is at work: it is open, or it is a head that has not restarted since a plan set
+ * it up. A head is always read-only, so that says nothing about it. */
+bool evidence_is_serving(const struct fsm_cluster *cluster, const struct view_facts *master);
 
 #endif

@@ -108,6 +108,7 @@ static void begin(struct work *w)
 {
     const struct diagnosis *d = &w->update->diagnosis;
     if (!w->cluster->paused && (ring_lose(w) || ring_return(w))) return;
+    if (restarted_open_site(w)) return;
     if (w->cluster->epoch != 0 && filter_set_aside(w)) return;
     if (is_master_open(d->row) && (doubt_set_aside(w) || overrun_keep_out(w))) return;
     if (is_master_open(d->row) && (ahead_set_aside(w) || errant_set_aside(w) || errant_release(w))) return;

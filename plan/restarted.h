@@ -21,6 +21,11 @@ bool restarted_lacks_acker(const struct work *w);
 /* Proposes to attach its ackers and, with 'opens', to open it; or says why not. */
 void restarted_return(struct work *w, bool opens);
 
+/* For the head of a site that has become primary. Why it cannot be opened yet: a static text, or NULL. */
+const char *restarted_site_obstacle(const struct work *w);
+/* True when it proposed to open it. */
+bool restarted_open_site(struct work *w);
+
 /* True when 'position', of 'server', has transactions that the master's binary log lacks. */
 bool restarted_lacks(const struct work *w, uint8_t server, const char *position);
 /* Members and ackers that the leader reads: the master is compared with them. */

@@ -1,11 +1,13 @@
-/* CLOSE: makes a replaced master that came back open read-only. PURE. */
+/* CLOSE: makes a replaced master that came back open read-only, or the head of a standby site. PURE. */
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/site.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
+    bool may_be_open = !fsm_site_is_standby(cluster) && cluster->site.stage == fsm_site_stage_none;
 
-    if (c->from >= cluster->servers_n || c->from == cluster->master) {
+    if (c->from >= cluster->servers_n || (c->from == cluster->master && may_be_open)) {
         return FSM_REFUSE(a, FSM_INVALID, "close: %s is not a replaced master of %s",
                           fsm_server_name(cluster, c->from), cluster->name);
     }
@@ -22,6 +24,9 @@ static fsm_set shut_needs(const struct fsm_step_context *s)
 static void enact_shut(const struct fsm_step_context *s)
 {
     fsm_reigns_drop_given_up(s->cluster, s->plan->from);
+    if (text_equal(s->plan->verdict, FSM_HEAD_WRITABLE)) {
+        FSM_RECORD(s->a, s->cluster, head_closed, FSM_NAME_OF(s, from));
+    }
 }
 
 static const struct fsm_kind_step steps[] = {{STEP_SHUT, shut_needs, NULL, enact_shut, NULL}};

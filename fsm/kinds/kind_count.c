@@ -3,6 +3,7 @@
  * A lower k is committed as the plan begins, a higher one as it ends. So the master never waits for fewer ackers than
  * the state says, and the reign stays proven. The way to 0 and back is that of DEGRADE and PROTECT. */
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/site.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
@@ -13,7 +14,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
         return FSM_REFUSE(a, FSM_INVALID, "count: commits of %s cannot wait for %u semi-sync replicas",
                           cluster->name, k);
     }
-    if (k < reign->k && k < declared && cluster->durability == DURABILITY_LOSSLESS) {
+    if (k < reign->k && k < declared && fsm_durability_now(cluster) == DURABILITY_LOSSLESS) {
         return FSM_REFUSE(a, FSM_UNSAFE, "%s is lossless: its commits wait for %u semi-sync replicas",
                           cluster->name, declared);
     }

@@ -4,6 +4,7 @@
  * strengthens it (PROTECT) as the plan ends, when it is in force. So a leader that dies in between leaves a reign that
  * promises too little, never too much. The proof of the reign is separate (fsm/proof.c). */
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/site.h"
 #include "lib/base/mutant.h"
 
 const char *fsm_protection_invariant(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
@@ -17,7 +18,7 @@ const char *fsm_protection_invariant(const struct fsm_cluster *cluster, const st
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
-    if (cluster->durability == DURABILITY_LOSSLESS) {
+    if (fsm_durability_now(cluster) == DURABILITY_LOSSLESS) {
         return FSM_REFUSE(a, FSM_UNSAFE, "%s is lossless: its commits wait for a semi-sync replica", cluster->name);
     }
     return FSM_OK;

@@ -3,10 +3,11 @@
  * REVOKE ends every listed reign and chooses the candidate (fsm/revoke.c); APPLY and CATCH_UP give the candidate all
  * that was acknowledged (A4); PROMOTE lists its reign (A8); ESTABLISH proves that its acker acknowledges (A5); OPEN
  * lets clients write (S1); REPOINT lets the other replicas follow. Clients wait for each commit, so where the candidate
- * has all, the end of REVOKE lists its reign at once: the short cut. */
+ * has all, the end of REVOKE lists its reign at once: the short cut. A standby site skips OPEN (G1). */
 #include "fsm/channel.h"
 #include "fsm/fork.h"
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/site.h"
 #include "lib/base/mutant.h"
 
 /* --- its beginning --- */
@@ -42,7 +43,7 @@ static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_st
     case STEP_APPLY: return next == (plan->holder == FSM_SERVER_NONE ? STEP_PROMOTE : STEP_CATCH_UP);
     case STEP_CATCH_UP: return next == STEP_PROMOTE;
     case STEP_PROMOTE: return next == STEP_ESTABLISH || (next == STEP_PROMOTE && c->target[0] != '\0');
-    case STEP_ESTABLISH: return next == STEP_OPEN || next == STEP_ESTABLISH;
+    case STEP_ESTABLISH: return next == STEP_OPEN || next == STEP_ESTABLISH || next == STEP_REPOINT;
     case STEP_OPEN: return next == STEP_REPOINT || next == STEP_ESTABLISH;
     case STEP_REPOINT: return next == STEP_DONE || (next == STEP_REPOINT && (c->set_aside | c->revoked) != 0);
     default: return false;
@@ -126,7 +127,7 @@ static void describe_revoke(const struct fsm_step_context *s)
         FSM_SAY(s->a, acker, FSM_NAMES(s->a, s->cluster, fsm_plan_ackers(plan)));
     }
     if (plan->fence == fsm_fence_none) FSM_SAY(s->a, not_proven);
-    else if (may_lose) FSM_SAY(s->a, may_lose);
+    else if (may_lose && !fsm_site_stays_closed(s->cluster)) FSM_SAY(s->a, may_lose);
 }
 
 static fsm_set apply_needs(const struct fsm_step_context *s)
@@ -162,7 +163,7 @@ static enum fsm_code check_establish(const struct fsm_step_context *s)
     enum fsm_code code = fsm_check_acker(s, s->plan->to);
 
     if (code != FSM_OK) return code;
-    if (s->c->acker == FSM_SERVER_NONE && s->cluster->durability == DURABILITY_LOSSLESS) {
+    if (s->c->acker == FSM_SERVER_NONE && fsm_durability_now(s->cluster) == DURABILITY_LOSSLESS) {
         return FSM_REFUSE(s->a, FSM_UNSAFE, "%s is lossless and has no semi-sync replica: bring a replica back",
                           s->cluster->name);
     }
@@ -219,7 +220,8 @@ static enum fsm_code check_open(const struct fsm_step_context *s)
 
 static enum fsm_code check_established(const struct fsm_step_context *s)
 {
-    return s->c->next == STEP_OPEN ? check_open(s) : check_establish(s);
+    if (s->c->next == STEP_ESTABLISH) return check_establish(s);
+    return s->c->next == STEP_OPEN ? check_open(s) : FSM_OK;
 }
 
 static void enact_establish_again(const struct fsm_step_context *s)
@@ -254,21 +256,25 @@ static void trust_candidate(const struct fsm_step_context *s)
     }
 }
 
+static void take_over(const struct fsm_step_context *s);
+
 static void enact_established(const struct fsm_step_context *s)
 {
-    if (s->c->next != STEP_OPEN) {
+    if (s->c->next == STEP_ESTABLISH) {
         enact_establish_again(s);
         return;
     }
     fsm_reign_prove(s);
     fsm_step_reign(s)->opened = true;
     trust_candidate(s);
+    if (s->c->next == STEP_REPOINT) take_over(s);
 }
 
 static void describe_established(const struct fsm_step_context *s)
 {
     FSM_SAY(s->a, acker, FSM_NAMES(s->a, s->cluster, fsm_plan_ackers(s->plan)));
-    fsm_describe_proof(s);
+    if (s->c->next == STEP_REPOINT) fsm_describe_master(s);
+    else fsm_describe_proof(s);
 }
 
 /* --- OPEN, REPOINT --- */
@@ -305,6 +311,7 @@ static void describe_replaced(const struct fsm_step_context *s, struct text *tex
     uint32_t version = s->a->state->version;
 
     PHRASE_ADD(text, version, replaced, to, PHRASE_NUMBER(plan->epoch));
+    if (plan->fence == FENCE_NOT_NEEDED) return;
     if (version < 2 || !plan->found[plan->from].set) {
         PHRASE_ADD(text, version, may_hold_unacknowledged);
         return;
@@ -317,7 +324,7 @@ static void describe_replaced(const struct fsm_step_context *s, struct text *tex
     }
 }
 
-static void enact_open_done(const struct fsm_step_context *s)
+static void take_over(const struct fsm_step_context *s)
 {
     uint64_t epoch_before = s->cluster->epoch;
     char buffer[FSM_TEXT_SIZE];
@@ -335,7 +342,7 @@ static void enact_open_done(const struct fsm_step_context *s)
 
 static void enact_opened(const struct fsm_step_context *s)
 {
-    if (s->c->next == STEP_REPOINT) enact_open_done(s);
+    if (s->c->next == STEP_REPOINT) take_over(s);
     else enact_establish_again(s);
 }
 
@@ -405,7 +412,7 @@ static const char *invariant(const struct fsm_cluster *cluster, const struct fsm
     HOLDS(!is_awaited || (fsm_plan_ackers(plan) & ~cluster->reigns[0].ackers) == 0,
           "the acker is listed before it attaches (A8)");
     HOLDS(plan->step < STEP_OPEN || plan->step == STEP_DONE || plan->acker != FSM_SERVER_NONE ||
-              cluster->durability != DURABILITY_LOSSLESS,
+              cluster->durability != DURABILITY_LOSSLESS || fsm_site_stays_closed(cluster),
           "a lossless cluster opens with an acker (A5)");
     return NULL;
 }

@@ -5,6 +5,7 @@
 #include "fsm/channel.h"
 #include "fsm/fork.h"
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/site.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
@@ -73,6 +74,8 @@ static void enact_revoke(const struct fsm_step_context *s)
     FSM_TEXT_SET(channel->received, s->c->target);
     fsm_channel_cut(channel);
     if (s->c->next != STEP_REPOINT) return;
+    bool is_first = fsm_site_is_standby(s->cluster) && s->cluster->site.brought[0] == '\0';
+    if (is_first) FSM_TEXT_SET(s->cluster->site.brought, s->c->target);
     channel->epoch++;
     FSM_TEXT_SET(channel->source.cluster, s->plan->link.source.cluster);
     channel->source.server_id = s->plan->link.source.server_id;

@@ -1,5 +1,6 @@
 /* Shared by several kinds of plans. PURE. */
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/site.h"
 
 #include <string.h>
 
@@ -35,7 +36,7 @@ enum fsm_code fsm_check_partners(struct fsm_apply *a, const struct fsm_cluster *
     if ((partners & ~possible) != 0 || k > declared) {
         return FSM_REFUSE(a, FSM_INVALID, "these servers cannot all acknowledge for %s", fsm_server_name(cluster, to));
     }
-    if (k == declared || cluster->durability != DURABILITY_LOSSLESS) return FSM_OK;
+    if (k == declared || fsm_durability_now(cluster) != DURABILITY_LOSSLESS) return FSM_OK;
     return FSM_REFUSE(a, FSM_UNSAFE, "%s is lossless and needs %u semi-sync replicas: bring a replica back",
                       cluster->name, declared);
 }
@@ -172,6 +173,10 @@ void fsm_describe_proof(const struct fsm_step_context *s)
 
 void fsm_describe_master(const struct fsm_step_context *s)
 {
+    if (fsm_site_stays_closed(s->cluster)) {
+        FSM_SAY(s->a, is_head, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
+        return;
+    }
     FSM_SAY(s->a, is_master, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
     fsm_describe_proof(s);
 }

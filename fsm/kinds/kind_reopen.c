@@ -2,8 +2,10 @@
  *
  * Its reign never ends, so nothing is fenced and nothing has to be undone. REVOKE compares it with its followers (A4),
  * and its end lists the acker (A1) or commits that there is none (A7); PROMOTE sets semi-sync; ESTABLISH renews the
- * proof (A5); OPEN lets clients write (S1). */
+ * proof (A5); OPEN lets clients write (S1). It also opens the head of a site that has become primary, whose REVOKE
+ * drops the link from the other site (G1). */
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/site.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
@@ -13,7 +15,10 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
         return FSM_REFUSE(a, FSM_UNSAFE, "reopen: only a failover can make %s writable",
                           fsm_server_name(cluster, c->to));
     }
-    if (cluster->durability == (c->acker == FSM_SERVER_NONE ? DURABILITY_LOSSLESS : DURABILITY_ASYNC)) {
+    if (text_equal(c->verdict, FSM_SITE_PRIMARY) && cluster->site.stage != SITE_CATCHING_UP) {
+        return FSM_REFUSE(a, FSM_STALE, "reopen: %s is not becoming the primary site", cluster->name);
+    }
+    if (fsm_durability_now(cluster) == (c->acker == FSM_SERVER_NONE ? DURABILITY_LOSSLESS : DURABILITY_ASYNC)) {
         return FSM_REFUSE(a, FSM_UNSAFE, "reopen: %s is %s, and becomes writable %s a semi-sync replica", cluster->name,
                           fsm_durability_name(cluster->durability), c->acker == FSM_SERVER_NONE ? "with" : "without");
     }
@@ -24,6 +29,7 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
 static void describe(const struct fsm_step_context *s)
 {
     if (text_equal(s->plan->verdict, FSM_STAYS_CLOSED)) FSM_SAY(s->a, aim_stay_closed, FSM_NAME_OF(s, to));
+    else if (text_equal(s->plan->verdict, FSM_SITE_PRIMARY)) FSM_SAY(s->a, aim_open_site, FSM_NAME_OF(s, to));
     else FSM_SAY(s->a, aim_reopen, FSM_NAME_OF(s, to), PHRASE_NUMBER(s->plan->epoch));
 }
 
@@ -48,7 +54,9 @@ static void enact_revoke(const struct fsm_step_context *s)
 {
     struct fsm_reign *reign = &s->cluster->reigns[0];
     fsm_set ackers = fsm_plan_ackers(s->plan);
+    bool has_caught_up = text_equal(s->plan->verdict, FSM_SITE_PRIMARY) && s->cluster->site.stage == SITE_CATCHING_UP;
 
+    if (has_caught_up) fsm_site_note_caught_up(s->a, s->cluster, s->c->target);
     if (ackers == 0) fsm_kind_degrade.begin(s->a, s->cluster, s->plan);
     note_started(s, ackers & ~reign->ackers);
     reign->ackers |= ackers;
@@ -60,10 +68,20 @@ static void enact_revoke(const struct fsm_step_context *s)
 static enum fsm_code check_establish(const struct fsm_step_context *s)
 {
     fsm_set ackers = fsm_plan_ackers(s->plan);
+    bool has_position = s->c->target[0] != '\0' || fsm_site_stays_closed(s->cluster); /* A copy's log begins empty. */
 
-    if (ackers == 0 || (s->c->target[0] != '\0' && (ackers & ~fsm_started_known(s->c->started_s)) == 0)) return FSM_OK;
+    if (ackers == 0 || (has_position && (ackers & ~fsm_started_known(s->c->started_s)) == 0)) return FSM_OK;
     return FSM_REFUSE(s->a, FSM_INVALID, "the acknowledged position, or the start time of the semi-sync replica, is "
                                          "missing");
+}
+
+/* The master's incarnation comes last: after a plan that failed it must not look like one that was closed by hand. */
+static void note_master(const struct fsm_step_context *s)
+{
+    struct fsm_reign *reign = &s->cluster->reigns[0];
+
+    if (s->c->started_s[reign->master] != 0) reign->started_s[reign->master] = s->c->started_s[reign->master];
+    reign->token = s->plan->token;
 }
 
 static void enact_establish(const struct fsm_step_context *s)
@@ -71,23 +89,15 @@ static void enact_establish(const struct fsm_step_context *s)
     struct fsm_reign *reign = &s->cluster->reigns[0];
     uint8_t acker = s->plan->acker;
 
+    if (fsm_site_stays_closed(s->cluster)) note_master(s);
     if (acker == FSM_SERVER_NONE) return;
     reign->k = (uint8_t)fsm_set_count(fsm_plan_ackers(s->plan));
-    reign->lossless = true;
+    reign->lossless = s->c->target[0] != '\0';
     FSM_TEXT_SET(reign->since, s->c->target);
     note_started(s, fsm_plan_ackers(s->plan));
     reign->no_tx = s->c->no_tx;
     s->cluster->backup = acker;
     fsm_roles_set(s->cluster);
-}
-
-/* The master's incarnation comes last: after a plan that failed it must not look like one that was closed by hand. */
-static void enact_open(const struct fsm_step_context *s)
-{
-    struct fsm_reign *reign = &s->cluster->reigns[0];
-
-    if (s->c->started_s[reign->master] != 0) reign->started_s[reign->master] = s->c->started_s[reign->master];
-    reign->token = s->plan->token;
 }
 
 static bool must_go_on(const struct fsm_plan *plan)
@@ -111,7 +121,7 @@ static const struct fsm_kind_step steps[] = {
     {STEP_REVOKE, NULL, NULL, enact_revoke, fsm_describe_choice},
     {STEP_PROMOTE, NULL, NULL, NULL, NULL},
     {STEP_ESTABLISH, NULL, check_establish, enact_establish, fsm_describe_proof},
-    {STEP_OPEN, NULL, NULL, enact_open, fsm_describe_master},
+    {STEP_OPEN, NULL, NULL, note_master, fsm_describe_master},
 };
 
 const struct fsm_kind fsm_kind_reopen = {

@@ -5,7 +5,9 @@
  * and the candidate and its acker have all that it wrote (A4). A failure after that is one of the new master.
  *
  * plan->acker is a replica that follows the candidate from PREPARE on, or the old master itself. Partners are ackers
- * of the old reign, which needs them to its end: they attach at OPEN, with the old master. */
+ * of the old reign, which needs them to its end: they attach at OPEN, with the old master.
+ *
+ * A standby site skips OPEN (G1): there the commit of REPOINT changes the head. */
 #include "fsm/kinds/kind_parts.h"
 #include "fsm/version.h"
 
@@ -38,7 +40,7 @@ static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_st
     case STEP_PREPARE: return c->next == STEP_HOLD || c->next == STEP_FREEZE || c->next == STEP_UNDO;
     case STEP_HOLD: return c->next == STEP_FREEZE || c->next == STEP_UNDO;
     case STEP_FREEZE: return c->next == STEP_PROMOTE || c->next == STEP_UNDO;
-    case STEP_PROMOTE: return c->next == STEP_OPEN || c->next == STEP_UNDO;
+    case STEP_PROMOTE: return c->next == STEP_OPEN || c->next == STEP_REPOINT || c->next == STEP_UNDO;
     case STEP_OPEN: return c->next == STEP_REPOINT;
     case STEP_REPOINT: return c->next == STEP_DONE;
     case STEP_UNDO: return c->next == STEP_UNDO || c->next == STEP_VERIFY;
@@ -48,6 +50,11 @@ static bool may_follow(const struct fsm_plan *plan, const struct fsm_cmd_plan_st
 
 /* --- before the point of no return --- */
 
+static bool changes_master(const struct fsm_cmd_plan_step *c)
+{
+    return c->next == STEP_OPEN || c->next == STEP_REPOINT;
+}
+
 static enum fsm_code check_forward(const struct fsm_step_context *s)
 {
     const struct fsm_cmd_plan_step *c = s->c;
@@ -56,7 +63,7 @@ static enum fsm_code check_forward(const struct fsm_step_context *s)
     if (c->next == STEP_UNDO) {
         return c->reason[0] != '\0' ? FSM_OK : FSM_REFUSE(s->a, FSM_INVALID, "an undo needs a reason");
     }
-    if (c->next != STEP_OPEN) return FSM_OK;
+    if (!changes_master(c)) return FSM_OK;
     if (c->target[0] == '\0' || !text_equal(c->target, s->plan->target) || c->revoked != needed) {
         return FSM_REFUSE(s->a, FSM_UNSAFE, "%s is not confirmed frozen at the target, with all its semi-sync replicas "
                                             "stopped",
@@ -76,11 +83,11 @@ static void begin_prepare(const struct fsm_step_context *s)
     fsm_step_reign(s)->is_prepared = true;
 }
 
-static void begin_open(const struct fsm_step_context *s)
+static void change_master(const struct fsm_step_context *s)
 {
     struct fsm_plan *plan = s->plan;
 
-    plan->fence = FENCE_F2_CLOSED;
+    plan->fence = s->c->next == STEP_OPEN ? FENCE_F2_CLOSED : FENCE_NOT_NEEDED;
     plan->revoked = s->c->revoked;
     FSM_TEXT_SET(plan->reason, "");
     fsm_reigns_drop_prepared(s->cluster, plan->acker);
@@ -99,14 +106,14 @@ static void enact_forward(const struct fsm_step_context *s)
     if (s->c->next == STEP_UNDO) FSM_TEXT_SET(s->plan->reason, s->c->reason);
     if (s->c->next == STEP_PREPARE) begin_prepare(s);
     if (s->c->next == STEP_PROMOTE) FSM_TEXT_SET(s->plan->target, s->c->target);
-    if (s->c->next == STEP_OPEN) begin_open(s);
+    if (changes_master(s->c)) change_master(s);
 }
 
 static void describe_forward(const struct fsm_step_context *s)
 {
     if (s->c->next == STEP_UNDO) text_add(&s->a->event, s->plan->reason);
     if (s->c->next == STEP_PROMOTE) FSM_SAY(s->a, same_position, s->plan->target);
-    if (s->c->next == STEP_OPEN) fsm_describe_master(s);
+    if (changes_master(s->c)) fsm_describe_master(s);
 }
 
 /* UNDO is committed a second time when the old master is open again. 'revoked' has the next acker if it is back. */

@@ -9,6 +9,7 @@
 static const enum alarm_cause cause_of[PROBLEM_CODES_N] = {
 #define PROBLEM(id, code, severity, alarm, ...) [PROBLEM_##id] = ALARM_##alarm,
 #include "manager/ops/problems/codes.h"
+#include "plan/evidence.h"
 };
 
 struct search {
@@ -25,7 +26,8 @@ static bool moves_while_open(const struct report_cluster *c)
     const struct fsm_plan *plan = fsm_plan_find(c->state, c->cluster->plan);
     if (plan == NULL || !fsm_plan_moves_master(plan)) return false;
     const struct view_facts *master = report_facts(c->view, c->cluster->master);
-    return plan->step == STEP_REPOINT || (plan->kind != PLAN_FAILOVER && master != NULL && !master->read_only);
+    bool is_serving = master != NULL && evidence_is_serving(c->cluster, master);
+    return plan->step == STEP_REPOINT || (plan->kind != PLAN_FAILOVER && is_serving);
 }
 
 bool causes_are_judged(const struct report_cluster *c)

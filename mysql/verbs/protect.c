@@ -38,7 +38,9 @@ enum verb_next script_protect(struct script *s)
     bool is_set = script_waits_for_ackers(facts) && facts->source_on && !script_counts_other_acks(s);
     bool has_ackers = facts->source_clients == ackers_n(s);
 
-    if (facts->read_only) return script_fail(s, "not protected: the master is read-only");
+    if (facts->read_only && !s->run->verb.is_in_standby) {
+        return script_fail(s, "not protected: the master is read-only");
+    }
     if (is_set && has_ackers) return script_done(s);
     if (script_must_cut_off(s) && script_once(s, STAGE_CUT_OFF)) return script_cut_off(s);
     if (!has_ackers || is_settling(s)) return script_poll(s, "exactly its semi-sync replica to be attached");

@@ -37,5 +37,6 @@ enum verb_next script_tune(struct script *s)
 {
     if (s->run->verb.is_to_adjust) return s->dialect->adjust(s);
     if (view_is_to_tune(s->facts)) return set_net_timeout(s);
-    return s->facts->mysql.admins_write && s->facts->channels_n > 0 ? stop_admins(s) : script_done(s);
+    bool only_replicates = s->facts->channels_n > 0 || s->run->verb.is_in_standby;
+    return s->facts->mysql.admins_write && only_replicates ? stop_admins(s) : script_done(s);
 }

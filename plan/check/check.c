@@ -276,7 +276,7 @@ static void judge_backup(struct checked *c)
     struct check_finding f = {.server = FSM_SERVER_NONE, .level = CHECK_YOU, .hinders = true, .point = CHECK_BACKUP,
                               .is = "none", .should = "one replica with role: backup in the cluster file",
                               .why = "the backup master acknowledges writes, and is promoted first"};
-    bool is_lossless = c->w->cluster->durability == DURABILITY_LOSSLESS;
+    bool is_lossless = fsm_durability_now(c->w->cluster) == DURABILITY_LOSSLESS;
     uint8_t master;
     if (c->backup != FSM_SERVER_NONE) return;
     if (!is_lossless) check_find_roles(c->w->cluster, c->w->in->view, &master, &c->backup);
@@ -288,7 +288,7 @@ static void judge_backup(struct checked *c)
 static bool has_free_choice(const struct checked *c, bool is_declared)
 {
     const struct view_facts *m = findings_facts(c, c->master);
-    bool is_open = c->w->cluster->durability == DURABILITY_PREFER_LOSSLESS && c->backup != FSM_SERVER_NONE;
+    bool is_open = fsm_durability_now(c->w->cluster) == DURABILITY_PREFER_LOSSLESS && c->backup != FSM_SERVER_NONE;
     return is_open && m != NULL && m->identity[0] == '\0' && (!is_declared || !m->source_enabled);
 }
 

@@ -101,7 +101,7 @@ static const char *judge_unlogged(const struct judged *j)
 
 static const char *judge_open(const struct judged *j)
 {
-    if (!j->f->read_only) return NULL;
+    if (!j->f->read_only || fsm_site_is_standby(j->w->cluster)) return NULL;
     return "it is read-only: is it the master? Make it writable, or correct the declared roles";
 }
 
@@ -115,6 +115,7 @@ static const char *judge_no_source(const struct judged *j)
 static const char *judge_writes(const struct judged *j)
 {
     bool is_own = position_has_own(j->w->cluster->flavour, j->f->binlog, "", j->f);
+    if (fsm_site_is_standby(j->w->cluster)) return NULL;
     if (j->f->outside_n == 0 || j->f->channels_n > 0 || is_own) return NULL;
     return "it replicates from a server outside of this cluster, and has written nothing itself: is it the master?"
            " Correct the declared roles, or declare its source";
@@ -125,7 +126,8 @@ static const char *judge_writes(const struct judged *j)
 static const char *judge_log_updates(const struct judged *j)
 {
     /* A master that replicates nothing has nothing to log, and the setting would cost it a restart. */
-    if (j->f == j->m && j->f->outside_n == 0 && j->w->in->state->version >= 2) return NULL;
+    bool replicates = j->f->outside_n > 0 || fsm_site_is_standby(j->w->cluster);
+    if (j->f == j->m && !replicates && j->w->in->state->version >= 2) return NULL;
     if (j->f->log_replica_updates) return NULL;
     return ADVICE(j->f, "it does not log what it replicates: ", ADVICE_LOG_UPDATES, "");
 }
@@ -351,7 +353,7 @@ const char *admit_problem(const struct work *w, enum admit_point point, uint8_t 
 
 bool admit_may_adjust(const struct work *w, uint8_t server)
 {
-    bool is_waited_for = w->cluster->durability == DURABILITY_LOSSLESS &&
+    bool is_waited_for = fsm_durability_now(w->cluster) == DURABILITY_LOSSLESS &&
                          w->cluster->servers[server].declared == ROLE_BACKUP;
     return !is_waited_for && facts_of(w, server)->outside_n == 0;
 }

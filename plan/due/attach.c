@@ -110,7 +110,7 @@ static bool is_backup_lost(const struct work *w)
 static bool has_had_its_attempt(const struct work *w)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_ATTACH);
-    if (w->cluster->durability != DURABILITY_PREFER_LOSSLESS || last == NULL) return false;
+    if (fsm_durability_now(w->cluster) != DURABILITY_PREFER_LOSSLESS || last == NULL) return false;
     int64_t stalled_ms = facts_of(w, w->cluster->master)->stalled_ms;
     return degrade_is_due(w) && work_since_ms(w, last) < stalled_ms;
 }

@@ -80,7 +80,7 @@ bool degrade_is_hopeless(const struct work *w)
 bool degrade_is_due(const struct work *w)
 {
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
-    if (w->in->state->version < 2 || w->cluster->durability == DURABILITY_LOSSLESS) return false;
+    if (w->in->state->version < 2 || fsm_durability_now(w->cluster) == DURABILITY_LOSSLESS) return false;
     if (w->cluster->paused || reign == NULL || MUTANT(never_degrades)) return false;
     if (w->update->diagnosis.row == DIAGNOSIS_BLOCKED && w->cluster->reigns_n > 1) MARK(degrade_waits_for_candidate);
     /* S1: while the candidate of a failed failover may be open, the wait for an acker is this master's only fence. */

@@ -64,7 +64,7 @@ bool follow_is_master_open(const struct work *w)
     /* Another incarnation was opened by hand, or the clock was set: a durable master still has everything that it
      * had. */
     bool has_all = f->started_s == reign->started_s[master] || (f->durable && doubt_has_all_commits(w, master));
-    return !f->read_only && evidence_self(w->in->view, master)->age_ms <= young_ms && has_all;
+    return evidence_is_serving(w->cluster, f) && evidence_self(w->in->view, master)->age_ms <= young_ms && has_all;
 }
 
 /* No other server may be open, or be opened: what it acknowledged would be missing in the master (A8). */
@@ -233,7 +233,8 @@ static bool is_diverged(const struct work *w, uint8_t server)
 bool follow_is_hopeless(const struct work *w, uint8_t server)
 {
     const struct view_channel *ch = only_channel(facts_of(w, server));
-    if (ch == NULL || (ch->io != VIEW_IO_NO && ch->applier) || facts_of(w, w->cluster->master)->read_only) return false;
+    if (ch == NULL || (ch->io != VIEW_IO_NO && ch->applier)) return false;
+    if (!evidence_is_serving(w->cluster, facts_of(w, w->cluster->master))) return false;
     return has_error(facts_of(w, server), ch) || (was_restarted(w, ch) && is_diverged(w, server));
 }
 

@@ -14,6 +14,7 @@
 #include "plan/evidence.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
+#include "plan/rules/head.h"
 #include "plan/rules/stopped.h"
 
 enum {
@@ -35,6 +36,8 @@ bool restarted_lacks(const struct work *w, uint8_t server, const char *position)
     enum fsm_flavour flavour = w->cluster->flavour;
     /* A closed master that reads other clusters moves on, and may have been read before the replica. */
     bool has_others = facts_of(w, server)->outside_n > 0 || (w->cluster->channels_n > 0 && view_first_link(m) != NULL);
+    bool is_idle = view_first_link(m) == NULL || !view_first_link(m)->applier;
+    if (fsm_site_stays_closed(w->cluster) && is_idle) return !head_has(w, position);
     if (has_others) return position_has_own(flavour, position, m->binlog, m);
     return !position_contains(flavour, m->binlog, position);
 }
@@ -71,14 +74,14 @@ static uint8_t find_acker(const struct work *w)
     if (MUTANT(reopen_behind)) except |= restarted_ahead(w);
     uint8_t acker = choose_acker(w, c->master, except | ~fsm_set_one(c->backup));
     if (acker == FSM_SERVER_NONE) acker = choose_acker(w, c->master, except);
-    return acker == FSM_SERVER_NONE && c->durability == DURABILITY_LOSSLESS ? choose_acker(w, c->master, 0) : acker;
+    return acker == FSM_SERVER_NONE && fsm_durability_now(c) == DURABILITY_LOSSLESS ? choose_acker(w, c->master, 0) : acker;
 }
 
 /* It is not known which acker made the last attempt fail. So where the cluster allows it, one is enough then. */
 static fsm_set find_partners(const struct work *w, uint8_t acker)
 {
     const struct fsm_plan *failed = find_failed(w);
-    if (failed != NULL && w->cluster->durability != DURABILITY_LOSSLESS) return 0;
+    if (failed != NULL && fsm_durability_now(w->cluster) != DURABILITY_LOSSLESS) return 0;
     fsm_set partners = ackers_choose_partners(w, w->cluster->master, acker, failed != NULL ? failed->partners : 0);
     bool are_enough = fsm_set_count(partners) + 1 >= w->cluster->acks_n;
     return are_enough ? partners : ackers_choose_partners(w, w->cluster->master, acker, 0);
@@ -100,7 +103,8 @@ const char *restarted_obstacle(const struct work *w)
     uint64_t started_s = c->reigns[0].started_s[c->master];
     if (is_taken_over(w)) return "a failover did not finish, or an old master is not fenced";
     if (!work_reads(w, c->master)) return "the leader cannot reach it";
-    bool has_run_on = started_s == f->started_s && c->ring.absence == fsm_absence_none;
+    bool has_run_on = started_s == f->started_s && c->ring.absence == fsm_absence_none &&
+                      c->site.stage != SITE_OPENING;
     if (!f->read_only || started_s == 0 || has_run_on) return "the leader has seen no restart";
     if (!f->supported || !f->binlog_on) return "its version is not supported, or its binary log is off";
     if (diagnose_circle(f) != NULL) return "it replicates from another server of the cluster";
@@ -115,7 +119,7 @@ const char *restarted_obstacle(const struct work *w)
     if (c->acks_n > 1 && ackers_are_too_few(w, c->master, 0)) {
         return "too few replicas can acknowledge, and the cluster is lossless: bring one back, or lower `ackers`";
     }
-    bool is_alone = c->durability == DURABILITY_LOSSLESS && find_acker(w) == FSM_SERVER_NONE;
+    bool is_alone = fsm_durability_now(c) == DURABILITY_LOSSLESS && find_acker(w) == FSM_SERVER_NONE;
     return is_alone ? "no replica can acknowledge for it, and the cluster is lossless: bring one back" : NULL;
 }
 
@@ -168,6 +172,7 @@ static void propose(struct work *w)
 {
     struct diagnosis *d = &w->update->diagnosis;
     const char *verdict = is_planned(w) ? planned : diagnosis_name(d->row);
+    if (fsm_site_stays_closed(w->cluster)) verdict = FSM_STAYS_CLOSED;
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_REOPEN, w->cluster->master, w->cluster->master, verdict);
     MARK(restarted_reopens);
     b->acker = find_acker(w);
@@ -175,7 +180,8 @@ static void propose(struct work *w)
     diagnose_describe(w->cluster, w->in->view, d);
     struct text evidence = diagnose_begin_evidence(w->in->state, w->cluster, w->in->view, b->evidence);
     text_add(&evidence, d->evidence);
-    WORK_WHY(w, "%s was restarted, and no other server took over: it is made writable again", work_name(w, b->to));
+    WORK_WHY(w, "%s was restarted, and no other server took over: it %s", work_name(w, b->to),
+             fsm_site_stays_closed(w->cluster) ? "stays the head" : "is made writable again");
 }
 
 /* Records an incarnation that is open without a plan: when an operator closes it later, that is no restart. In a proven
@@ -234,6 +240,33 @@ void restarted_return(struct work *w, bool opens)
     if (repair_pauses(w, PLAN_REOPEN, w->cluster->master, RETRY_MS, true)) return;
     propose(w);
     (void)TEXT_COPY(w->update->command.u.plan_begin.verdict, opens ? returned : FSM_STAYS_CLOSED);
+}
+
+const char *restarted_site_obstacle(const struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_facts *f = facts_of(w, c->master);
+    if (!work_reads(w, c->master)) return "the leader cannot reach it";
+    if (!f->read_only) return "it was made writable by hand, and is made read-only first";
+    if (!evidence_is_serving(c, f) || c->reigns_n != 1) return "it was restarted, or a failover did not finish";
+    if (!head_has(w, c->site.due)) return "it has not executed all transactions of the former primary site";
+    if (!ackers_are_too_few(w, c->master, 0)) return NULL;
+    return "too few replicas can acknowledge for it, and the cluster is lossless: bring one back";
+}
+
+bool restarted_open_site(struct work *w)
+{
+    uint8_t head = w->cluster->master;
+    if (w->cluster->site.stage != SITE_CATCHING_UP || w->cluster->paused) return false;
+    w->update->diagnosis.suspicious = true; /* Clients wait for the next probe. */
+    w->update->wake_ms = WORK_WAKE_MS;
+    if (restarted_site_obstacle(w) != NULL || has_unprobed(w)) return false;
+    if (find_failed(w) != NULL && repair_pauses(w, PLAN_REOPEN, head, RETRY_MS, true)) return false;
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_REOPEN, head, head, FSM_SITE_PRIMARY);
+    b->acker = find_acker(w);
+    b->partners = find_partners(w, b->acker);
+    WORK_WHY(w, "%s has become the primary site: %s is made writable", w->cluster->name, work_name(w, head));
+    return true;
 }
 
 void restarted_report(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t)

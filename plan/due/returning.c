@@ -60,6 +60,7 @@ const char *returning_doubt(const struct returning *r)
     const struct fsm_plan *end = r->end;
     const struct fsm_reign *reign = NULL;
     if (MUTANT(undo_acknowledged)) return NULL;
+    if (end->fence == FENCE_NOT_NEEDED) return "they were written on the head of a standby site";
     if (end->kind == PLAN_SWITCHOVER) return "an account that read_only does not stop wrote them after the switchover";
     for (uint8_t i = 0; i < end->ended_reigns_n; i++) {
         if (end->ended_reigns[i].master == r->server) reign = &end->ended_reigns[i];
@@ -114,7 +115,7 @@ static void judge_tail(const struct work *w, struct returning *r)
 static bool is_target_lost(const struct work *w, const struct returning *r)
 {
     const struct view_facts *m = facts_of(w, w->cluster->master);
-    if (traits_of(w->cluster)->refuses_replica_ahead || !m->set || m->read_only) return false;
+    if (traits_of(w->cluster)->refuses_replica_ahead || !m->set || !evidence_is_serving(w->cluster, m)) return false;
     return !position_contains(w->cluster->flavour, m->binlog, r->end->target);
 }
 
@@ -127,6 +128,12 @@ static void find_base(const struct work *w, struct returning *r)
     enum fsm_flavour flavour = w->cluster->flavour;
     char own[FSM_GTID_SIZE];
     (void)TEXT_COPY(r->base, target);
+    /* A former head only had transactions of the primary site, be they more or fewer than its successor began with. */
+    if (r->end->fence == FENCE_NOT_NEEDED && r->saved == NULL && !position_has_own(flavour, binlog, target, r->facts)) {
+        (void)TEXT_COPY(r->base, binlog);
+        (void)position_add(flavour, r->base, r->facts->executed);
+        return;
+    }
     if (!fsm_cluster_is_linked(state, w->cluster)) return;
     if (r->saved != NULL && (r->saved->is_undone || text_equal(r->saved->tail.until, binlog))) {
         (void)TEXT_COPY(r->base, r->saved->tail.after);
@@ -149,6 +156,14 @@ static bool is_ahead_in_ring(const struct work *w, const struct returning *r)
     return !position_contains(w->cluster->flavour, masters, theirs);
 }
 
+static bool is_head_ahead(const struct work *w, const struct returning *r)
+{
+    char masters[FSM_GTID_SIZE];
+    if (r->end->fence != FENCE_NOT_NEEDED) return false;
+    ring_executed(w->cluster, facts_of(w, w->cluster->master), masters);
+    return !position_contains(w->cluster->flavour, masters, r->base);
+}
+
 static void judge_data(const struct work *w, struct returning *r)
 {
     const struct view_facts *f = r->facts;
@@ -162,7 +177,7 @@ static void judge_data(const struct work *w, struct returning *r)
     } else if (is_target_lost(w, r) && !MUTANT(rejoins_with_lost)) {
         MARK(rejoin_target_lost);
         hinder(r, RETURNING_REBUILD, "it has transactions that were lost with its successor", "");
-    } else if (is_ahead_in_ring(w, r)) {
+    } else if (is_ahead_in_ring(w, r) || is_head_ahead(w, r)) {
         hinder(r, RETURNING_SETTING, "it has transactions of other clusters that the master has not received yet; if "
                                      "they never come, save its data directory and rebuild it", "");
     } else if (!position_contains(flavour, r->base, position) && !MUTANT(rejoin_ahead)) {
@@ -181,7 +196,7 @@ static void judge_data(const struct work *w, struct returning *r)
 static bool has_received_a_tail(const struct work *w, const struct view_facts *f)
 {
     const struct view_facts *m = facts_of(w, w->cluster->master);
-    if (traits_of(w->cluster)->refuses_replica_ahead || !m->set || m->read_only) return false;
+    if (traits_of(w->cluster)->refuses_replica_ahead || !m->set || !evidence_is_serving(w->cluster, m)) return false;
     if (evidence_channel_from(w->cluster, f, w->cluster->master) != NULL) return false;
     return position_has_others(f->channels[0].received, m->binlog, m);
 }
@@ -330,7 +345,7 @@ static const char *find_need(const struct work *w, uint8_t server)
     if (server == c->master) return "it is the master: regent switchover first";
     if (c->servers[server].maintenance) return "it is in maintenance: end that first";
     const struct view_facts *f = facts_of(w, c->master);
-    if (work_reads(w, c->master) && !f->read_only) return NULL;
+    if (work_reads(w, c->master) && evidence_is_serving(c, f)) return NULL;
     return "the leader reaches no writable master, so a failover may need its data: try again when there is one";
 }
 

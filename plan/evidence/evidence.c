@@ -168,3 +168,11 @@ const struct view_channel *evidence_feed(const struct fsm_cluster *cluster, cons
     if (ch != NULL || !cluster->replicas_from_backup || cluster->backup == FSM_SERVER_NONE) return ch;
     return evidence_channel_from(cluster, facts, cluster->backup);
 }
+
+bool evidence_is_serving(const struct fsm_cluster *cluster, const struct view_facts *master)
+{
+    if (!master->read_only) return true;
+    if (!fsm_site_stays_closed(cluster)) return false;
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+    return reign != NULL && reign->started_s[reign->master] == master->started_s;
+}

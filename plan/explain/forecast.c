@@ -61,7 +61,7 @@ static struct wait wait_until_open(const struct work *w, uint8_t to, enum bound 
             needed_n--;
         }
     }
-    for (; w->cluster->durability == DURABILITY_LOSSLESS && needed_n > 0 && late != 0; needed_n--) {
+    for (; fsm_durability_now(w->cluster) == DURABILITY_LOSSLESS && needed_n > 0 && late != 0; needed_n--) {
         struct wait one = find_shortest(w, late, bound);
         late &= ~fsm_set_one(one.server);
         all = longer(all, one);

@@ -47,5 +47,7 @@ bool failover_fail_restarted(struct work *w);
 /* Asks the new master for ATTACHED, then for REIGN_ROW. Returns the one that is due. */
 enum verb_kind failover_ask_reign_row(struct work *w);
 void failover_ask_open(struct work *w);
+/* The last verb of ESTABLISH on the new master. */
+enum verb_kind failover_proving_verb(const struct work *w);
 
 #endif

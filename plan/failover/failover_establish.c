@@ -12,6 +12,7 @@
 #include "plan/failover/failover.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
+#include "plan/rules/head.h"
 #include "plan/rules/proof.h"
 #include "plan/rules/ring.h"
 
@@ -27,7 +28,7 @@ enum {
 
 static bool needs_acker(const struct work *w)
 {
-    return w->cluster->durability == DURABILITY_LOSSLESS;
+    return fsm_durability_now(w->cluster) == DURABILITY_LOSSLESS;
 }
 
 /* Acknowledgements that commits on the new master wait for. An async cluster has none: the plan's acker is its backup,
@@ -75,6 +76,10 @@ void failover_promote(struct work *w)
 {
     MUST(w->plan->step == STEP_PROMOTE);
     uint8_t to = w->plan->to;
+    if (w->cluster->site.stage == SITE_OPENING && !w->plan->accept_loss && !head_has_due(w, w->plan->target)) {
+        WORK_FAIL(w, lacks_due, work_name(w, to));
+        return;
+    }
     if (collect_step(w) || !is_promoted(w)) return;
     uint8_t acker = acker_now(w);
     fsm_set partners = ackers_choose_partners(w, to, acker, choose_given_up(w));
@@ -250,13 +255,19 @@ static bool is_acker_known(const struct work *w)
     return true;
 }
 
+/* G2: a head writes no row. It is proven again, by a row, before it opens. */
+enum verb_kind failover_proving_verb(const struct work *w)
+{
+    return fsm_site_stays_closed(w->cluster) ? VERB_ATTACHED : VERB_REIGN_ROW;
+}
+
 /* Ends the step: the row is acknowledged. The proof rests on the incarnations that wrote and acknowledged it. */
 static void end_establish(struct work *w)
 {
     uint8_t to = w->plan->to;
     const struct fsm_reign *reign = &w->cluster->reigns[0];
-    const struct view_reading *row = work_reading(w, to, VERB_REIGN_ROW);
-    struct fsm_cmd_plan_step *step = work_advance(w, STEP_OPEN);
+    const struct view_reading *row = work_reading(w, to, failover_proving_verb(w));
+    struct fsm_cmd_plan_step *step = work_advance(w, fsm_site_stays_closed(w->cluster) ? STEP_REPOINT : STEP_OPEN);
     (void)TEXT_COPY(step->target, row->executed);
     step->started_s[to] = row->started_s;
     step->no_tx = row->no_tx;
@@ -344,7 +355,7 @@ enum verb_kind failover_ask_reign_row(struct work *w)
     uint8_t to = w->plan->to;
     const struct verb_outcome *row = work_outcome(w, to, VERB_REIGN_ROW);
     bool is_attached = work_is_done(w, to, VERB_ATTACHED) || (row != NULL && row->state != VERB_STATE_FAILED);
-    enum verb_kind kind = is_attached ? VERB_REIGN_ROW : VERB_ATTACHED;
+    enum verb_kind kind = is_attached ? failover_proving_verb(w) : VERB_ATTACHED;
     struct verb *v = work_ask(w, to, kind);
     if (v == NULL) return kind;
     v->k = failover_acks(w);
@@ -361,7 +372,7 @@ void failover_establish(struct work *w)
     const struct verb_outcome *row = work_outcome(w, to, VERB_REIGN_ROW);
     if (row != NULL && row->state == VERB_STATE_FAILED) MARK(reign_row_refused);
     if (row != NULL && row->state == VERB_STATE_UNKNOWN) MARK(reign_row_unknown);
-    if (work_is_done(w, to, VERB_REIGN_ROW) && is_acker_known(w)) {
+    if (work_is_done(w, to, failover_proving_verb(w)) && is_acker_known(w)) {
         end_establish(w);
         if (MUTANT(act_uncommitted)) failover_ask_open(w);
         return;

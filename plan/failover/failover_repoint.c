@@ -142,6 +142,7 @@ static bool may_follow(const struct work *w, uint8_t server)
     bool is_unread = w->plan->kind == PLAN_SWITCHOVER && !evidence_is_after(o, plan_age_ms(w));
     if (is_unread || !o->facts.set) return false;
     if (w->plan->kind != PLAN_FAILOVER) return true; /* No other plan leaves a tail. */
+    if (w->plan->fence == FENCE_NOT_NEEDED && !w->plan->found[server].set) return false; /* It may be ahead. */
     if (traits_of(w->cluster)->refuses_replica_ahead && !o->facts.ring.ignores_duplicates) return true;
     if (w->plan->found[server].set || work_outcome(w, server, VERB_FOLLOW) != NULL) return true;
     if (!evidence_ok(w->cluster, o) || !evidence_is_after(o, work_step_ms(w))) return false;
@@ -159,7 +160,8 @@ bool failover_repoint_others(struct work *w)
         if (fsm_set_has(awaited, i) && may_follow(w, i)) (void)work_ask_follow(w, i, w->plan->to, false);
     }
     if (work_step_ms(w) >= APPLYING_MS) awaited &= ~work_select(w, awaited, failover_is_applying);
-    WORK_WHY(w, "%s is writable; the other replicas are repointed to it", work_name(w, w->plan->to));
+    WORK_WHY(w, "%s is %s; the other replicas are repointed to it", work_name(w, w->plan->to),
+             fsm_site_stays_closed(w->cluster) ? "the head" : "writable");
     bool is_clear = work_is_done(w, w->plan->to, VERB_CLEAR) && !events_are_unread(w);
     return !is_shrinking(w, confirmed_off(w)) && awaited == 0 && is_clear;
 }

@@ -3,14 +3,19 @@
  * Happy path: REVOKE stops the acker's receiver, and finds no follower ahead of the master; PROMOTE gives the master
  * its semi-sync settings; ESTABLISH attaches the acker, which acknowledges a reign row; OPEN. The other replicas
  * connect again by themselves, or by a plan FOLLOW.
+ * The head of a site that has become primary has not restarted: its REVOKE only drops the link from the other site.
  * Failure modes: a follower is ahead, the master is lost again, the acker does not attach: the plan fails, and a
  * failover or the next attempt follows. An operator opens the master first: the plan ends. */
 #include "fsm/kind.h"
 #include "lib/base/mutant.h"
+#include "model/position.h"
 #include "plan/due/received.h"
 #include "plan/evidence.h"
 #include "plan/failover/failover.h"
 #include "plan/restarted.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/events.h"
+#include "plan/rules/head.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/proof.h"
 
@@ -118,6 +123,33 @@ static void compare(struct work *w)
     }
 }
 
+/* G1: its position stands still from here on, and is judged once more. */
+static void leave_former_primary(struct work *w)
+{
+    uint8_t head = w->plan->to;
+    (void)work_ask(w, head, VERB_UNLINK);
+    if (!await(w, head, VERB_UNLINK)) return;
+    const struct view_reading *r = work_reading(w, head, VERB_UNLINK);
+    if (r->started_s != work_reign(w)->started_s[head]) {
+        WORK_FAIL(w, lost_again, work_name(w, head));
+        return;
+    }
+    if (!head_has_due(w, r->executed)) {
+        WORK_FAIL(w, lacks_due, work_name(w, head));
+        return;
+    }
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(fsm_plan_ackers(w->plan), i)) continue;
+        if (position_contains(w->cluster->flavour, r->executed, choose_received(w, i))) continue;
+        fail_behind(w, FSM_BIT(i)); /* A6: it has followed an earlier head further. */
+        return;
+    }
+    struct fsm_cmd_plan_step *next = work_advance(w, STEP_PROMOTE);
+    (void)TEXT_COPY(next->target, r->executed);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) next->started_s[i] = facts_of(w, i)->started_s;
+    TEXT_FORMAT(next->evidence, "%s: read-only, at %s\n", work_name(w, head), r->executed);
+}
+
 static void promote(struct work *w)
 {
     if (end_if_open(w)) return;
@@ -148,11 +180,12 @@ static void establish(struct work *w)
     uint8_t acker = w->plan->acker, master = w->plan->to;
     if (acker != FSM_SERVER_NONE && !attach_acker(w)) return;
     if (!await(w, master, failover_ask_reign_row(w))) return;
-    const struct view_reading *row = work_reading(w, master, VERB_REIGN_ROW);
+    const struct view_reading *row = work_reading(w, master, failover_proving_verb(w));
     bool stays_closed = text_equal(w->plan->verdict, FSM_STAYS_CLOSED);
     struct fsm_cmd_plan_step *next = work_advance(w, stays_closed ? STEP_DONE : STEP_OPEN);
     (void)TEXT_COPY(next->target, row->executed);
     next->no_tx = row->no_tx;
+    if (fsm_site_stays_closed(w->cluster)) next->started_s[master] = row->started_s;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(fsm_plan_ackers(w->plan), i)) next->started_s[i] = work_reading(w, i, VERB_FOLLOW)->started_s;
     }
@@ -161,14 +194,22 @@ static void establish(struct work *w)
 static void open_master(struct work *w)
 {
     uint8_t master = w->plan->to;
-    failover_ask_open(w);
-    if (!await(w, master, VERB_OPEN)) return;
-    work_advance(w, STEP_DONE)->started_s[master] = work_reading(w, master, VERB_OPEN)->started_s;
+    const struct verb_outcome *cleared = work_outcome(w, master, VERB_CLEAR);
+    if (cleared == NULL) failover_ask_open(w);
+    if (cleared == NULL && !await(w, master, VERB_OPEN)) return;
+    /* The scheduled events of a new primary site get one attempt: status reports those that stay parked. */
+    if (w->cluster->site.stage == SITE_OPENING && (cleared == NULL || cleared->state == VERB_STATE_RUNNING)) {
+        events_hand_over(w, work_ask(w, master, VERB_CLEAR));
+        return;
+    }
+    const struct view_reading *last = work_reading(w, master, cleared != NULL ? VERB_CLEAR : VERB_OPEN);
+    work_advance(w, STEP_DONE)->started_s[master] = last->started_s;
 }
 
 static void step(struct work *w)
 {
-    if (w->plan->step == STEP_REVOKE) compare(w);
+    if (w->plan->step == STEP_REVOKE && text_equal(w->plan->verdict, FSM_SITE_PRIMARY)) leave_former_primary(w);
+    else if (w->plan->step == STEP_REVOKE) compare(w);
     else if (w->plan->step == STEP_PROMOTE) promote(w);
     else if (w->plan->step == STEP_ESTABLISH) establish(w);
     else open_master(w);

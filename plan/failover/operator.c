@@ -145,6 +145,10 @@ static void describe(const struct work *w, const struct failover_request *reques
     text_addf(dry, DRY_STEP(apply) "%s executes all that was received; it fetches the rest from a server that has it\n",
               to);
     text_addf(dry, DRY_STEP(promote) "%s stops replicating, still read-only\n", to);
+    if (fsm_site_stays_closed(w->cluster)) {
+        text_addf(dry, DRY_STEP(repoint) "%s stays read-only, and reads the primary site; the others follow it\n", to);
+        return;
+    }
     if (request->partners != 0) {
         text_add(dry, DRY_STEP(establish));
         work_names(dry, w->cluster, fsm_set_one(request->acker) | request->partners);

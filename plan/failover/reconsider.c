@@ -59,7 +59,8 @@ static unsigned readers(const struct work *w)
     unsigned n = 0;
     for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
         const struct view_observation *o = &w->in->view->managers[m].servers[w->cluster->master];
-        n += evidence_heard(w->in->view, m) && is_young(w, w->cluster->master, o) && !o->facts.read_only;
+        if (!evidence_heard(w->in->view, m) || !is_young(w, w->cluster->master, o)) continue;
+        n += evidence_is_serving(w->cluster, &o->facts);
     }
     return n;
 }
@@ -124,7 +125,7 @@ static bool is_serving(const struct work *w)
     const struct view_observation *o = young_sight(w, w->cluster->master);
     if (o == NULL && fsm_set_count(receiving_ackers(w)) >= ackers_needed(w)) MARK(reconsider_acker_receives);
     if (o == NULL) return fsm_set_count(receiving_ackers(w)) >= ackers_needed(w);
-    if (o->facts.read_only) return false;
+    if (!evidence_is_serving(w->cluster, &o->facts)) return false;
     if (!o->facts.source_on) MARK(reconsider_semi_sync_off);
     if (!o->facts.source_on) return true;
     return o->facts.source_clients >= ackers_needed(w) && (o->facts.wait_sessions == 0 || has_flow(w));

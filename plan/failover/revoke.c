@@ -26,6 +26,7 @@
 #include "plan/rules/async.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
+#include "plan/rules/head.h"
 #include "plan/rules/stop.h"
 #include "plan/rules/stopped.h"
 #include "plan/series.h"
@@ -305,7 +306,9 @@ static enum fsm_fence fence_besides_acks(const struct work *w, const struct revo
 static enum fsm_fence fence_of(const struct work *w, const struct revoke *r, uint8_t to)
 {
     enum fsm_fence fence = FENCE_F1_ACKS_REVOKED;
-    for (uint8_t i = 0; i < w->cluster->reigns_n; i++) {
+    bool is_head = fsm_site_stays_closed(w->cluster);
+    if (is_head && to != old_master(w)) return FENCE_NOT_NEEDED;
+    for (uint8_t i = 0; !is_head && i < w->cluster->reigns_n; i++) {
         const struct fsm_reign *reign = &w->cluster->reigns[i];
         if (reign->master == to || reign->loss_accepted) continue;
         if (MUTANT(open_unfenced)) continue;
@@ -660,6 +663,8 @@ static int64_t optional_ms(const struct work *w, const struct revoke *r, uint8_t
     enum { OLDER_MS = 2000 }; /* A newer server does not take the candidate's place just by answering first. */
     bool is_older_missing = fsm_set_has(missing, w->plan->to) && series_is_older(w->in->view, w->plan->to, to);
     int64_t longest_ms = is_older_missing ? OLDER_MS : 0;
+    /* No client waits for a new head, and a replica that has more than it could not follow at once. */
+    if (fsm_site_stays_closed(w->cluster) && (missing & choose_reached(w)) != 0) return NO_PROOF_MS;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(missing, i)) continue;
         const struct view_observation *own = evidence_self(w->in->view, i);
@@ -720,12 +725,27 @@ static bool is_stopping(struct work *w, struct revoke *r, uint8_t to)
     return r->stop.state == STOP_PENDING;
 }
 
+static void fill_unlink(const struct work *w, struct verb *v)
+{
+    v->is_async = v->kind == VERB_UNLINK;
+    v->may_refetch = v->kind == VERB_UNLINK && !head_lacks_source(w);
+}
+
+/* The position of a head that is to continue must stand still. */
+static void close_old_master(struct work *w)
+{
+    static const enum verb_kind of_head[] = {VERB_UNLINK, VERB_CLOSE, VERB_none};
+    bool continues = fsm_site_stays_closed(w->cluster) && w->plan->to == old_master(w);
+    if (continues) (void)work_perform(w, old_master(w), of_head, fill_unlink);
+    else (void)work_ask(w, old_master(w), VERB_CLOSE);
+}
+
 void revoke_step(struct work *w)
 {
     struct revoke r = {.ackers = choose_ackers(w->cluster)};
     if (can_be_closed(w)) {
         r.asked |= FSM_BIT(old_master(w));
-        (void)work_ask(w, old_master(w), VERB_CLOSE);
+        close_old_master(w);
     }
     if (is_closing_first(w)) {
         if (work_step_ms(w) < WORK_GIVE_UP_MS) return;

@@ -18,7 +18,7 @@ void enrolled_ask(struct work *w, uint8_t server, bool is_master)
     const char *known = facts_of(w, server)->identity;
     struct verb *v = work_ask(w, server, VERB_ENROL);
     if (v == NULL) return;
-    v->is_master = is_master;
+    v->is_master = is_master && !fsm_site_is_standby(w->cluster); /* G2: regent.reign comes from the primary. */
     v->keeps_former = true;
     v->takes_as_it_runs = is_master && w->in->state->version >= 2;
     v->is_to_adjust = !is_master && admit_first(w, ADMIT_OF_CHANNEL, server, w->plan->to) != NULL;

@@ -18,7 +18,7 @@ static bool is_missing(const struct work *w, uint8_t server)
     if (s->identity[0] == '\0' || o->facts.identity[0] != '\0') return false;
     if (!work_is_read_since(w, server)) return false; /* An enrolment has just created it. */
     if (s->server_id == 0 || o->facts.server_id != s->server_id) return false; /* It may be another server. */
-    if (server == w->cluster->master) return !o->facts.read_only;
+    if (server == w->cluster->master) return evidence_is_serving(w->cluster, &o->facts);
     return o->facts.read_only && evidence_feed(w->cluster, &o->facts) != NULL;
 }
 

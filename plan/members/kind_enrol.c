@@ -100,7 +100,7 @@ static const char *first_acker_problem(const struct work *w, uint8_t master, uin
 /* Commits wait for no acker yet, and need not: the reign begins without one, and soon a plan PROTECT lets them wait. */
 static bool is_left_to_protect(const struct work *w, uint8_t master)
 {
-    bool may_do_without = w->cluster->durability == DURABILITY_PREFER_LOSSLESS && w->in->state->version >= 2;
+    bool may_do_without = fsm_durability_now(w->cluster) == DURABILITY_PREFER_LOSSLESS && w->in->state->version >= 2;
     return may_do_without && !facts_of(w, master)->source_enabled;
 }
 
@@ -132,7 +132,7 @@ void enrol_begin(struct work *w)
         WORK_WHY(w, "not registered: waiting for the first probe of %s", work_name(w, i));
         return;
     }
-    bool is_lossless = w->cluster->durability == DURABILITY_LOSSLESS;
+    bool is_lossless = fsm_durability_now(w->cluster) == DURABILITY_LOSSLESS;
     uint8_t acker = choose_first_acker(w, backup, master);
     const char *problem = first_acker_problem(w, master, backup, acker);
     if (is_lossless && problem != NULL) {
@@ -172,7 +172,7 @@ static fsm_set ask_replicas(struct work *w, struct text *reason)
 
 static void end_prepare(struct work *w, fsm_set missing, const char *reason)
 {
-    if (w->cluster->durability == DURABILITY_LOSSLESS && fsm_set_has(missing, w->plan->acker)) {
+    if (fsm_durability_now(w->cluster) == DURABILITY_LOSSLESS && fsm_set_has(missing, w->plan->acker)) {
         MARK(enrol_backup_missing);
         WORK_FAIL(w, failed_on, "a lossless cluster needs its backup master", reason);
         return;
@@ -249,7 +249,7 @@ static struct fsm_cmd_plan_step *end_verify(struct work *w, const struct proof *
 
 static void verify_step(struct work *w)
 {
-    bool is_lossless = w->cluster->durability == DURABILITY_LOSSLESS;
+    bool is_lossless = fsm_durability_now(w->cluster) == DURABILITY_LOSSLESS;
     const char *problem = lossless_problem(w, w->plan->to, w->plan->acker);
     struct proof proof;
     bool is_proven = problem == NULL && proof_find(w, w->plan->to, fsm_plan_ackers(w->plan), &proof);

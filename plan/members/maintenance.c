@@ -85,7 +85,7 @@ static const char *find_problem(const struct work *w, uint8_t server)
         return "no replica could acknowledge without it, until another server is back from maintenance: see regent "
                "status";
     }
-    if (w->cluster->durability != DURABILITY_LOSSLESS) return NULL;
+    if (fsm_durability_now(w->cluster) != DURABILITY_LOSSLESS) return NULL;
     if (ackers_are_several(w)) return ACKERS_TOO_FEW_LEFT;
     return "no replica could acknowledge without it, so all commits would wait: add or repair a replica first";
 }
@@ -152,7 +152,7 @@ static const char *find_lack(const struct work *w, uint8_t server)
     if (!evidence_reached(w->cluster, w->in->view, server)) return "the leader cannot reach it: start it";
     if (!text_equal(f->identity, s->identity))
         return "it is not the server that was registered: regent server register";
-    if (server == w->cluster->master) return f->read_only ? "it is not writable yet" : NULL;
+    if (server == w->cluster->master) return evidence_is_serving(w->cluster, f) ? NULL : "it is not writable yet";
     if (!f->read_only) return "it is writable, and is made read-only first";
     if (filter_problem(w, server) != NULL) return filter_problem(w, server);
     if (f->channels_n == 0) return ADVICE(f, "its channel was removed: ", ADVICE_MAKE_CHANNEL, " there");

@@ -10,11 +10,19 @@
 #include "plan/rules/kind.h"
 #include "plan/sick.h"
 
+/* G1. That of a new primary site is opened by a plan, which may have to be repeated. */
+static bool is_head(const struct work *w, uint8_t server)
+{
+    if (server != w->cluster->master) return false;
+    return fsm_site_stays_closed(w->cluster) || w->cluster->site.stage == SITE_OPENING;
+}
+
 /* Open, and known to be ours: nothing is written to a server that is not understood. */
 static bool is_open_stranger(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    if (server == w->cluster->master || s->maintenance || s->identity[0] == '\0') return false;
+    if (server == w->cluster->master && !is_head(w, server)) return false;
+    if (s->maintenance || s->identity[0] == '\0') return false;
     if (choose_was_promoted(w, server)) return false; /* No stranger: the failover to it continues. */
     if (!work_reads(w, server)) return false;
     return !facts_of(w, server)->read_only;
@@ -27,7 +35,7 @@ static bool runs_events(const struct work *w, uint8_t server)
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_observation *o = evidence_self(w->in->view, server);
     const struct view_events *events = &o->facts.events;
-    if (server == w->cluster->master || s->state != SERVER_QUARANTINED || s->maintenance) return false;
+    if ((s->state != SERVER_QUARANTINED && !fsm_site_stays_closed(w->cluster)) || s->maintenance) return false;
     if (!evidence_ok(w->cluster, o) || !text_equal(o->facts.identity, s->identity)) return false;
     const struct fsm_plan *last = fsm_plan_find(w->in->state, o->facts.token);
     bool is_tried = last != NULL && last->kind == PLAN_CLOSE && last->from == server;
@@ -44,6 +52,11 @@ bool close_begin(struct work *w)
         if (sick_cannot_close(w->cluster, w->in->view, i)) continue;
         if (work_backs_off(w, PLAN_CLOSE)) return true;
         MARK(close_begins);
+        if (is_head(w, i)) {
+            (void)work_begin(w, PLAN_CLOSE, i, FSM_SERVER_NONE, is_open ? FSM_HEAD_WRITABLE : "events-run");
+            WORK_WHY(w, "%s must take no writes: making it read-only, and disabling its events", work_name(w, i));
+            return true;
+        }
         const char *verdict = is_open ? "open-stranger" : "events-run";
         struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_CLOSE, i, FSM_SERVER_NONE, verdict);
         TEXT_FORMAT(b->evidence, "%s: %s, but %s is the master of epoch %llu\n", work_name(w, i),

@@ -45,7 +45,7 @@ static bool lacks_semi_sync(struct work *w)
     int64_t unproven_ms = work_event_ms(w, "reign.unproven");
     work_look_again(w);
     if (!repair_is_attached(w, backup) || fsm_set_count(ackers_attached(w)) < reign->k) return false;
-    if (w->cluster->durability != DURABILITY_LOSSLESS && !repair_is_current(w, backup)) return false;
+    if (fsm_durability_now(w->cluster) != DURABILITY_LOSSLESS && !repair_is_current(w, backup)) return false;
     /* A master that starts writable loses semi-sync by a restart, not by an operator's decision. */
     return unproven_ms < 0 || unproven_ms >= GRACE_MS || fsm_awaits_confirmation(w->cluster);
 }
@@ -67,7 +67,7 @@ static bool lets_admins_write(const struct work *w, uint8_t server)
         const struct view_observation *o = &view->managers[m].servers[server];
         if (view->managers[m].heard && o->outcome == VIEW_OK && !o->facts.mysql.admins_write) return false;
     }
-    return facts_of(w, server)->mysql.admins_write && facts_of(w, server)->channels_n > 0;
+    return facts_of(w, server)->mysql.admins_write;
 }
 
 /* The verdict of the plan that 'server' needs; NULL: none. */
@@ -78,7 +78,8 @@ static const char *find_cause(struct work *w, uint8_t server)
     /* A verb would replace the token, which shows whether a plan stopped this replica. */
     if (stopped_by_hand(w, server) || stopped_awaits_repointing(w, server)) return NULL;
     if (facts_of(w, server)->mysql.lacks_guards) return guards;
-    if (server != w->cluster->master && lets_admins_write(w, server)) return admins;
+    bool is_replica = server != w->cluster->master && facts_of(w, server)->channels_n > 0;
+    if ((is_replica || fsm_site_stays_closed(w->cluster)) && lets_admins_write(w, server)) return admins;
     if (view_is_to_tune(facts_of(w, server))) return net_timeout;
     if (server == w->cluster->master) return lacks_semi_sync(w) ? semi_sync : NULL;
     return find_channel_problem(w, server) != NULL ? channel : NULL;

@@ -7,6 +7,7 @@
 #include "model/position.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
+#include "plan/rules/head.h"
 #include "plan/rules/ring.h"
 
 struct choosing {
@@ -105,7 +106,7 @@ static uint8_t choose_server(const struct work *f, const char *declared, uint8_t
     const struct fsm_cluster *from = f->cluster;
     uint8_t named = text_equal(declared, FSM_SOURCE_MASTER) ? from->master : fsm_server_find(from, declared);
     fsm_set ackers = fsm_reign_awaited(from, fsm_reign_current(from));
-    if (ackers == 0 && from->durability != DURABILITY_LOSSLESS && named == FSM_SERVER_NONE) named = from->master;
+    if (ackers == 0 && fsm_durability_now(from) != DURABILITY_LOSSLESS && named == FSM_SERVER_NONE) named = from->master;
     if ((named == now && keeps_sending(f, now)) || can_send(f, named)) return named;
     if (named == from->master) return FSM_SERVER_NONE;
     if (fsm_set_has(ackers, now) && keeps_sending(f, now)) return now;
@@ -113,7 +114,7 @@ static uint8_t choose_server(const struct work *f, const char *declared, uint8_t
     for (uint8_t i = 0; i < from->servers_n; i++) {
         if (fsm_set_has(ackers, i) && can_send(f, i)) return i;
     }
-    return ackers == 0 && from->durability != DURABILITY_LOSSLESS && can_send(f, from->master) ? from->master
+    return ackers == 0 && fsm_durability_now(from) != DURABILITY_LOSSLESS && can_send(f, from->master) ? from->master
                                                                                                : FSM_SERVER_NONE;
 }
 
@@ -153,6 +154,7 @@ static void choose_source(struct choosing *c)
     const struct fsm_cluster *from = &c->w->in->state->clusters[cluster];
     const struct fsm_plan *plan = fsm_plan_find(c->w->in->state, from->plan);
     uint8_t server = text_equal(now->cluster, from->name) ? fsm_server_with_id(from, now->server_id) : FSM_SERVER_NONE;
+    if (fsm_site_is_same_set(from, c->w->cluster) && from->site.stage != fsm_site_stage_none) return; /* Not open. */
     if (collect_awaits(c->w->in->state, from, c->channel)) return;
     bool is_settled = f != NULL && (plan == NULL || !fsm_plan_moves_master(plan) || plan->step == STEP_REPOINT);
     bool is_declared =
@@ -230,7 +232,10 @@ static bool keeps_last_copy(struct choosing *c)
 static bool can_point(struct choosing *c)
 {
     const struct view_channel *link = c->link;
-    if (traits_of(c->w->cluster)->has_gtid_domains && !c->master->ring.ignores_duplicates) {
+    if (fsm_site_stays_closed(c->w->cluster) && !c->master->read_only) return false; /* It is closed first. */
+    if (head_lacks_source(c->w) && !is_drained(c)) return false; /* Its relay log may be the last copy. */
+    bool may_get_twice = !fsm_site_is_in_set(c->w->cluster);
+    if (may_get_twice && traits_of(c->w->cluster)->has_gtid_domains && !c->master->ring.ignores_duplicates) {
         text_addf(&c->problem, "gtid_ignore_duplicates is off on %s: see regent channel check",
                   work_name(c->w, c->w->cluster->master));
         return false;

@@ -82,6 +82,7 @@ bool ring_has_timed_out(const struct work *w, bool *asks, struct text *t)
     const struct fsm_state *state = w->in->state;
     uint32_t timeout_ms = 0;
     *asks = false;
+    if (fsm_site_is_in_set(w->cluster)) return false; /* Only a site failover helps. */
     if (!fsm_cluster_is_managed(w->cluster) || !is_unreached(w, FSM_LOST_MIN_MS)) return false;
     RING_EACH(c, ring_readers(state, w->in->cluster)) {
         const struct fsm_cluster *to = &state->clusters[c];

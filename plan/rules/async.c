@@ -15,13 +15,14 @@ bool async_is_unprotected(const struct fsm_cluster *cluster)
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     bool is_prefer = cluster->durability == DURABILITY_PREFER_LOSSLESS;
     bool may_lose = cluster->durability == DURABILITY_ASYNC || (is_prefer && cluster->allow_unfenced);
-    return reign != NULL && !reign->lossless && may_lose;
+    return reign != NULL && !reign->lossless && may_lose && !fsm_site_stays_closed(cluster);
 }
 
 /* Writes that no acker acknowledged may be lost with the master, whatever is done about it. */
 static bool has_unproven(const struct fsm_cluster *cluster)
 {
     const struct fsm_reign *reign = fsm_reign_current(cluster);
+    if (fsm_site_stays_closed(cluster)) return false;
     return reign != NULL && !reign->lossless && cluster->durability != DURABILITY_LOSSLESS;
 }
 

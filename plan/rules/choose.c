@@ -13,6 +13,7 @@
 #include "plan/rules/ackers.h"
 #include "plan/rules/async.h"
 #include "plan/rules/filter.h"
+#include "plan/rules/head.h"
 #include "plan/rules/ring.h"
 #include "plan/rules/stop.h"
 #include "plan/rules/stopped.h"
@@ -39,6 +40,7 @@ bool choose_is_errant(const struct work *w, const char *position)
     struct position_authors authors = {0};
     if (!traits_of(c)->has_gtid_domains) return errant_hinders(w, position);
     if (reign == NULL || !reign->lossless) return false;
+    if (fsm_site_stays_closed(c)) return false; /* The primary site may continue a domain of this one. */
     for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
         /* The candidate of a switchover writes nothing before it is opened. */
         if (r->is_prepared && position_is_own(c->flavour, position, "", c->servers[r->master].server_id))
@@ -408,6 +410,7 @@ static fsm_set read_lately(const struct work *w, fsm_set servers)
 bool choose_reads_ackers(const struct work *w)
 {
     fsm_set read = read_lately(w, choose_reached(w));
+    if (fsm_site_stays_closed(w->cluster)) return true; /* They have nothing to prove. */
     for (uint8_t i = 0; i < w->cluster->reigns_n; i++) {
         const struct fsm_reign *r = &w->cluster->reigns[i];
         unsigned ackers = fsm_set_count(r->ackers);
@@ -429,7 +432,8 @@ bool choose_is_provable(const struct work *w, uint8_t to, bool may_close, struct
     fsm_set reached = may_close ? choose_reached(w) : read_lately(w, choose_reached(w));
     uint64_t started_s[FSM_SERVERS_MAX];
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) started_s[i] = facts_of(w, i)->started_s;
-    for (uint8_t i = 0; i < w->cluster->reigns_n; i++) {
+    if (!head_can_reach_due(w, t)) return false;
+    for (uint8_t i = 0; !fsm_site_stays_closed(w->cluster) && i < w->cluster->reigns_n; i++) {
         const struct fsm_reign *r = &w->cluster->reigns[i];
         if (r->master == to || r->loss_accepted) continue;
         if (MUTANT(open_unfenced)) continue;

@@ -85,6 +85,16 @@ static bool is_other_incarnation(const struct fsm_cluster *cluster, const struct
     return reign == NULL || reign->started_s[cluster->master] != facts->started_s;
 }
 
+/* For a head. Only a failover ends the other listed reigns: that of a candidate, which has taken its ackers, and one
+ * that was given up, beside which no new primary site is opened (A8). */
+static bool needs_new_reign(const struct fsm_cluster *cluster)
+{
+    for (const struct fsm_reign *r = cluster->reigns; r < cluster->reigns + cluster->reigns_n; r++) {
+        if (r->epoch > cluster->epoch && !r->is_prepared) return true;
+    }
+    return cluster->site.stage == SITE_CATCHING_UP && cluster->reigns_n > 1;
+}
+
 static void count(struct tally *t, const struct fsm_cluster *cluster, const struct view_observation *o)
 {
     if (evidence_fails(cluster, o)) {
@@ -105,7 +115,7 @@ static void count(struct tally *t, const struct fsm_cluster *cluster, const stru
         return;
     }
     t->ok++;
-    if (!o->facts.read_only) return;
+    if (!o->facts.read_only || (evidence_is_serving(cluster, &o->facts) && !needs_new_reign(cluster))) return;
     t->read_only++;
     t->restarted += is_other_incarnation(cluster, &o->facts);
 }
@@ -362,6 +372,7 @@ static bool is_heard_by_follower(const struct fsm_cluster *cluster, const struct
 static enum diagnosis_row match_closed(const struct fsm_cluster *cluster, const struct tally *t)
 {
     if (t->restarted >= t->majority) return DIAGNOSIS_RESTARTED;
+    if (fsm_site_stays_closed(cluster) || cluster->site.stage == SITE_OPENING) return DIAGNOSIS_RESTARTED;
     if (!fsm_has_unfinished_move(cluster)) return DIAGNOSIS_CLOSED;
     MARK(closed_by_failover);
     return DIAGNOSIS_RESTARTED;

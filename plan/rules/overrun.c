@@ -14,6 +14,7 @@ enum { EPOCHS_SEEN = 8 }; /* A server reports only its newest reign rows: certai
 static bool has_replaced(const struct fsm_plan *p)
 {
     if (p->kind != PLAN_FAILOVER) return false;
+    if (p->fence == FENCE_NOT_NEEDED) return false; /* A head leaves no tail. */
     return (p->step == STEP_REPOINT || p->step == STEP_DONE) && p->from != FSM_SERVER_NONE && p->from != p->to;
 }
 
@@ -78,7 +79,7 @@ static bool has_gtid_of(const struct work *w, const char *position, const struct
 static bool has_reused(const struct work *w, const char *position, const struct fsm_plan *p)
 {
     const struct fsm_state *state = w->in->state;
-    if (!fsm_plan_moves_master(p)) return false;
+    if (!fsm_plan_moves_master(p) || p->fence == FENCE_NOT_NEEDED) return false;
     for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
         if (!s->is_undone || s->id > p->token || !text_equal(s->cluster, w->cluster->name)) continue;
         if (p->ended_reigns_n == 0 || !text_equal(s->server, work_name(w, p->to))) continue;

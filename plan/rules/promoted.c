@@ -101,6 +101,7 @@ fsm_set promoted_find(const struct fsm_cluster *cluster, const struct view *view
 {
     fsm_set promoted = 0;
     if (cluster->epoch == 0 || cluster->servers[cluster->master].role != ROLE_MASTER) return 0; /* choose_row() */
+    if (fsm_site_stays_closed(cluster)) return 0; /* G1: such a server is closed. */
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (i != cluster->master && is_promoted(cluster, view, i)) promoted |= FSM_BIT(i);
     }

@@ -77,7 +77,7 @@ static bool is_network_error(uint32_t io_errno)
 static bool is_cut_off(const struct fsm_cluster *cluster, const struct view *view)
 {
     const struct fsm_reign *reign = fsm_reign_current(cluster);
-    if (cluster->durability != DURABILITY_LOSSLESS || reign == NULL || !reign->lossless) return false;
+    if (fsm_durability_now(cluster) != DURABILITY_LOSSLESS || reign == NULL || !reign->lossless) return false;
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         const struct view_observation *o = evidence_best(cluster, view, i);
         const struct view_channel *ch = o != NULL ? evidence_channel_from(cluster, &o->facts, cluster->master) : NULL;
@@ -168,7 +168,7 @@ static void add_blocked_outlook(const struct work *w, struct text *t)
         return;
     }
     text_add(t, "after 2 s another replica acknowledges its commits; if none can, ");
-    if (w->cluster->durability == DURABILITY_LOSSLESS) text_add(t, "commits wait");
+    if (fsm_durability_now(w->cluster) == DURABILITY_LOSSLESS) text_add(t, "commits wait");
     else text_add(t, w->cluster->acks_n > 1 ? "it continues with fewer" : "it continues without one");
 }
 

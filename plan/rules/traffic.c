@@ -81,7 +81,7 @@ static struct traffic_verdict judge_unreached_master(const struct traffic_questi
                          : verdict(TRAFFIC_UNSURE, "this manager has no leader, and does not reach the servers");
 }
 
-static struct traffic_verdict judge_primary(const struct traffic_question *q)
+static struct traffic_verdict judge_master(const struct traffic_question *q)
 {
     const struct view_facts *f = facts_in(q, q->server);
     if (q->server != find_master(q)) {
@@ -95,11 +95,17 @@ static struct traffic_verdict judge_primary(const struct traffic_question *q)
     }
     if (is_offline(q)) return verdict(TRAFFIC_NO, VIEW_OFFLINE);
     if (f != NULL) return f->read_only ? verdict(TRAFFIC_NO, "master, but read-only") : verdict(TRAFFIC_YES, "master");
-    if (is_opening(q)) return verdict(TRAFFIC_NO, "not writable yet");
+    if (is_opening(q) || q->cluster->site.stage == SITE_OPENING) return verdict(TRAFFIC_NO, "not writable yet");
     if (is_unreached(q, q->server)) return judge_unreached_master(q);
     /* It is not probed yet, or refuses only this manager, as with too many connections. */
     bool is_alive = q->view != NULL && view_outcome_is_alive(evidence_self(q->view, q->server)->outcome);
     return q->has_leader || is_alive ? verdict(TRAFFIC_YES, "master") : verdict(TRAFFIC_UNSURE, "not probed yet");
+}
+
+/* G1: not even a head that was made writable by hand. */
+static struct traffic_verdict judge_primary(const struct traffic_question *q)
+{
+    return fsm_site_stays_closed(q->cluster) ? verdict(TRAFFIC_NO, "in a standby site") : judge_master(q);
 }
 
 /* True while replicas are without a source through no fault of theirs. They miss nothing then, or not for long. */
@@ -133,6 +139,29 @@ static struct traffic_verdict judge_health(const struct traffic_question *q)
     return verdict(TRAFFIC_UNSURE, "this manager cannot read it");
 }
 
+/* The lag of a standby's replicas is counted from their head, and so hides that of the site. Without a limit a standby
+ * serves reads also while its primary is lost. */
+static bool does_site_lag(const struct traffic_question *q)
+{
+    if (!fsm_site_is_standby(q->cluster) || q->lag_max_ms < 0 || is_between_masters(q)) return false;
+    const struct view_facts *head = facts_in(q, q->cluster->master);
+    const struct view_channel *link = head != NULL ? view_first_link(head) : NULL;
+    return head != NULL && (link == NULL || link->lag_ms < 0 || link->lag_ms > q->lag_max_ms);
+}
+
+static struct traffic_verdict judge_head(const struct traffic_question *q)
+{
+    const struct view_facts *f = facts_in(q, q->server);
+    if (is_offline(q)) return verdict(TRAFFIC_NO, VIEW_OFFLINE);
+    if (f == NULL) return judge_health(q);
+    if (evidence_is_foreign(q->cluster, q->server, f)) {
+        return verdict(TRAFFIC_NO, "another server answers at its address");
+    }
+    if (fsm_doubt_keeps_out(&q->cluster->servers[q->server].doubt)) return verdict(TRAFFIC_NO, "its data is in doubt");
+    if (!f->read_only) return verdict(TRAFFIC_NO, "it accepts writes");
+    return does_site_lag(q) ? verdict(TRAFFIC_NO, "its site lags") : verdict(TRAFFIC_YES, "head");
+}
+
 static struct traffic_verdict judge_replica(const struct traffic_question *q)
 {
     const struct fsm_server *s = &q->cluster->servers[q->server];
@@ -151,6 +180,7 @@ static struct traffic_verdict judge_replica(const struct traffic_question *q)
     if (evidence_is_foreign(q->cluster, q->server, f)) {
         return verdict(TRAFFIC_NO, "another server answers at its address");
     }
+    if (does_site_lag(q)) return verdict(TRAFFIC_NO, "its site lags");
     return f->read_only ? judge_replication(q, f) : verdict(TRAFFIC_NO, "it accepts writes");
 }
 
@@ -165,7 +195,9 @@ struct traffic_verdict traffic_judge(const struct traffic_question *q)
     switch (q->kind) {
     case TRAFFIC_PRIMARY: return judge_primary(q);
     case TRAFFIC_REPLICA: return judge_replica(q);
-    case TRAFFIC_READ_ONLY: return q->server == find_master(q) ? judge_primary(q) : judge_replica(q);
+    case TRAFFIC_READ_ONLY:
+        if (q->server != find_master(q)) return judge_replica(q);
+        return fsm_site_stays_closed(q->cluster) ? judge_head(q) : judge_master(q);
     case TRAFFIC_SYNCHRONOUS:
         return fsm_set_has(ackers, q->server) ? judge_replica(q) : verdict(TRAFFIC_NO, "not a semi-sync replica");
     case TRAFFIC_ASYNCHRONOUS:
@@ -180,6 +212,7 @@ static bool is_handing_over(const struct traffic_question *q)
 {
     const struct fsm_plan *plan = q->cluster->plan != 0 ? fsm_plan_find(q->state, q->cluster->plan) : NULL;
     if (plan == NULL || plan->kind != PLAN_SWITCHOVER || plan->from != q->server) return false;
+    if (fsm_site_stays_closed(q->cluster)) return false;
     if (plan->step == STEP_UNDO) return plan->step_at[STEP_FREEZE].us != 0;
     return plan->step != STEP_VERIFY && plan->step != STEP_PREPARE;
 }
@@ -189,6 +222,7 @@ static bool is_taking_over(const struct traffic_question *q)
 {
     const struct fsm_plan *plan = q->cluster->plan != 0 ? fsm_plan_find(q->state, q->cluster->plan) : NULL;
     if (plan == NULL || plan->kind != PLAN_SWITCHOVER || plan->to != q->server) return false;
+    if (fsm_site_stays_closed(q->cluster)) return false;
     return q->server == q->cluster->master && facts_in(q, q->server) != NULL && facts_in(q, q->server)->read_only;
 }
 

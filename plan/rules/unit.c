@@ -24,6 +24,7 @@ void unit_add_advice(const struct fsm_cluster *cluster, struct text *t)
 
 bool unit_prevents_fence(const struct fsm_cluster *cluster, const struct fsm_reign *reign)
 {
+    if (fsm_site_stays_closed(cluster)) return false;
     return reign != NULL && reign->lossless && !fsm_fences_by_acks(cluster, reign->master);
 }
 

@@ -151,6 +151,8 @@ static void assert_allowed(const struct work *w, uint8_t server, enum verb_kind 
     MUST(w->update->verbs_n < FSM_SERVERS_MAX);
     if (kind == VERB_OPEN || kind == VERB_PROMOTE) MUST(server == plan->to); /* S1: only the committed choice. */
     if (kind == VERB_FREEZE || kind == VERB_THAW) MUST(plan->kind == PLAN_SWITCHOVER && server == plan->from);
+    if (kind == VERB_OPEN || kind == VERB_THAW) MUST(!fsm_site_stays_closed(w->cluster)); /* G1 */
+    if (kind == VERB_REIGN_ROW || kind == VERB_COMMIT_EMPTY) MUST(!fsm_site_stays_closed(w->cluster)); /* G2 */
     if (kind == VERB_POWER_OFF) MUST(plan->step == STEP_REVOKE && server == plan->from);
     if (kind == VERB_UNDO) MUST(plan->kind == PLAN_REJOIN || plan->kind == PLAN_DISCARD); /* These save it first. */
     if (kind == VERB_FORGET_OWN) MUST(plan->kind == PLAN_NEUTRALISE && server == plan->from);
@@ -175,6 +177,7 @@ struct verb *work_ask_again(struct work *w, uint8_t server, enum verb_kind kind)
         .epoch = w->plan->epoch,
         /* On the server that becomes master, and on one that stops being master. */
         .ends_locks = kind == VERB_CLOSE || (fsm_plan_moves_master(w->plan) && server == w->plan->to),
+        .is_in_standby = fsm_site_stays_closed(w->cluster),
         .has_filters = w->cluster->filters[0] != '\0',
         .has_gaps = fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour),
         .deadline_ms = deadline_ms(w->cluster->flavour, kind),

@@ -21,6 +21,7 @@
 #include "plan/outside.h"
 #include "plan/ring_graph.h"
 #include "plan/rules/choose.h"
+#include "plan/rules/head.h"
 #include "plan/rules/kind.h"
 #include "plan/switchover/switchover.h"
 
@@ -105,7 +106,7 @@ static void fill(const struct work *w, struct verb *v)
     v->has_proxy = v->kind == VERB_GRACE && switchover_has_proxy(w);
     v->leaves_busy = plan->step == STEP_OPEN; /* Writes wait. */
     v->is_async = w->cluster->durability == DURABILITY_ASYNC && v->kind != VERB_UNLINK;
-    v->may_refetch = v->kind == VERB_UNLINK && ring_is_whole(w->in->state, w->in->cluster);
+    v->may_refetch = v->kind == VERB_UNLINK && ring_is_whole(w->in->state, w->in->cluster) && !head_lacks_source(w);
     v->k = failover_acks(w);
     v->is_acker = fsm_set_has(fsm_plan_ackers(plan), v->server) && v->k > 0;
     if (v->kind == VERB_DRAIN) switchover_fill_drain(w, v);
@@ -228,7 +229,7 @@ static void pass_point_of_no_return(struct work *w, fsm_set stopped)
         return;
     }
     if (refuse_errant(w, candidate)) return;
-    struct fsm_cmd_plan_step *step = work_advance(w, STEP_OPEN);
+    struct fsm_cmd_plan_step *step = work_advance(w, fsm_site_stays_closed(w->cluster) ? STEP_REPOINT : STEP_OPEN);
     (void)TEXT_COPY(step->target, w->plan->target);
     step->revoked = stopped;
     step->started_s[to] = candidate->started_s;
@@ -281,6 +282,16 @@ static bool cannot_open(const struct work *w)
     return facts_of(w, to)->started_s != work_reign(w)->started_s[to]; /* A restart undoes PROMOTE. */
 }
 
+/* True when all of them follow. */
+static bool attach_partners(struct work *w)
+{
+    bool is_all = true;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(w->plan->partners, i)) is_all &= SWITCHOVER_PERFORM(w, i, VERB_FOLLOW);
+    }
+    return is_all;
+}
+
 static void open_candidate(struct work *w)
 {
     uint8_t to = w->plan->to;
@@ -289,9 +300,7 @@ static void open_candidate(struct work *w)
         return;
     }
     if (!is_chained(w) && failover_acks(w) > 0) (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_EVICT, VERB_FOLLOW);
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (fsm_set_has(w->plan->partners, i)) (void)SWITCHOVER_PERFORM(w, i, VERB_FOLLOW);
-    }
+    (void)attach_partners(w);
     /* ATTACHED takes the control session, which the reign row needs; this leader may hold it since PROMOTE. */
     bool is_attached = is_chained(w) && w->in->outcomes[to].token == w->plan->token &&
                        work_outcome(w, to, VERB_ATTACHED) == NULL;
@@ -342,6 +351,7 @@ static void repoint(struct work *w)
 {
     uint8_t from = w->plan->from;
     bool is_repointed = failover_repoint_others(w), is_blocked = switchover_verdict(w) == DIAGNOSIS_BLOCKED;
+    if (fsm_site_stays_closed(w->cluster)) is_repointed &= attach_partners(w); /* It had no step OPEN. */
     bool is_late = work_step_ms(w) >= REPOINT_MS - LOCKED_MS;
     bool is_released = is_late ? SWITCHOVER_PERFORM(w, from, VERB_RELEASE) : demote(w, is_repointed || is_blocked);
     bool is_over = is_repointed && is_released && !switchover_is_seen_closed(w);

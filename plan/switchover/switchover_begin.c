@@ -87,7 +87,9 @@ static const char *master_problem(const struct work *w)
     if (!work_reads(w, w->cluster->master)) {
         return "does not answer the leader; regent failover replaces a master that is lost";
     }
-    if (f->read_only) return "is read-only; regent failover replaces a master that does not work";
+    if (!evidence_is_serving(w->cluster, f) || w->cluster->site.stage != fsm_site_stage_none) {
+        return "is read-only; regent failover replaces a master that does not work";
+    }
     if (sick_cannot_close(w->cluster, w->in->view, w->cluster->master)) {
         return "cannot be made read-only while commits hang on its disk; regent explain says what replaces it";
     }
@@ -96,7 +98,7 @@ static const char *master_problem(const struct work *w)
                "set it up on the new master";
     }
     if (filter_is_unlogged(w->cluster, f)) return "does not log all data (binlog_do_db, binlog_ignore_db)";
-    if (events_are_parked(w->in->view, w->cluster->master)) {
+    if (!fsm_site_stays_closed(w->cluster) && events_are_parked(w->in->view, w->cluster->master)) {
         return ADVICE(f, "has ", ADVICE_PARKED,
                       " events, which would begin to run: ALTER EVENT ... ENABLE or DISABLE them");
     }
@@ -142,7 +144,7 @@ static bool choose_next_ackers(const struct work *w, struct fsm_cmd_plan_begin *
 {
     b->acker = choose_next_acker(w, b->to);
     b->partners = ackers_choose_partners(w, b->to, b->acker, ~choose_ackers(w->cluster) | find_unready(w));
-    if (w->cluster->durability == DURABILITY_LOSSLESS && fsm_set_count(b->partners) + 1 < w->cluster->acks_n) {
+    if (fsm_durability_now(w->cluster) == DURABILITY_LOSSLESS && fsm_set_count(b->partners) + 1 < w->cluster->acks_n) {
         text_addf(t, "%s needs %u semi-sync replicas, and too few are attached and up to date: see regent status",
                   work_name(w, b->to), w->cluster->acks_n);
         return false;
@@ -229,6 +231,10 @@ static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, s
     text_addf(dry, "\n" DRY_STEP(freeze) "%s takes no write of any account; %s executes the rest\n", from, to);
     text_addf(dry, DRY_STEP(promote) "the positions are equal; %s stops replicating. A failure up to here is undone\n",
               to);
+    if (fsm_site_stays_closed(w->cluster)) {
+        text_addf(dry, DRY_STEP(repoint) "%s stays read-only, and reads the primary site; the others follow it\n", to);
+        return;
+    }
     text_addf(dry, DRY_STEP(open) "%s accepts writes", to);
     if (w->cluster->durability != DURABILITY_ASYNC) text_addf(dry, ", which %s acknowledges", acker);
     if (b->partners != 0) text_add(dry, " together with ");

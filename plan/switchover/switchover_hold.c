@@ -25,6 +25,7 @@ static bool is_reported(const struct work *w, enum view_proxies proxies)
 bool switchover_has_proxy(const struct work *w)
 {
     if (w->in->state->version < FSM_VERSION_HOLD) return false;
+    if (fsm_site_stays_closed(w->cluster)) return false; /* No proxy sends writers to a head. */
     if (w->plan != NULL && fsm_plan_switches_back(w->plan)) return false; /* Its master has never opened. */
     return is_reported(w, VIEW_PROXIES_SEND) || is_reported(w, VIEW_PROXIES_HOLD);
 }

@@ -79,7 +79,7 @@ bool switchover_yield_to_repair(struct work *w)
     enum diagnosis_row row = switchover_verdict(w);
     /* A new leader may have only old reports of the others, from when this master was a replica. */
     bool is_read_open = evidence_reached(w->cluster, w->in->view, w->plan->from) &&
-                        !facts_of(w, w->plan->from)->read_only;
+                        evidence_is_serving(w->cluster, facts_of(w, w->plan->from));
     bool is_closed = switchover_is_seen_closed(w) && !is_read_open && !fsm_plan_switches_back(w->plan);
     if (switchover_has_lost_master(w) || is_closed || row == DIAGNOSIS_BLOCKED) {
         struct text reason = switchover_give_up(w);

@@ -77,16 +77,17 @@ void switchover_undo(struct work *w)
         fail(w, PHRASE_still_closed);
         return;
     }
-    bool is_open = !has_reached(w, STEP_FREEZE) || MUTANT(undo_leaves_closed) || SWITCHOVER_PERFORM(w, from, VERB_THAW);
+    enum verb_kind thaw = fsm_site_stays_closed(w->cluster) ? VERB_RELEASE : VERB_THAW;
+    bool is_open = !has_reached(w, STEP_FREEZE) || MUTANT(undo_leaves_closed) || SWITCHOVER_PERFORM(w, from, thaw);
     bool is_lost = switchover_has_lost_master(w);
     if (!is_open) {
-        const struct verb_outcome *o = work_outcome(w, from, VERB_THAW);
+        const struct verb_outcome *o = work_outcome(w, from, thaw);
         bool is_hopeless = is_lost || (o != NULL && o->state == VERB_STATE_FAILED && o->refused);
         if (is_hopeless || work_step_ms(w) >= WORK_GIVE_UP_MS) fail(w, PHRASE_not_opened);
         return;
     }
     bool is_whole = return_replicas(w) && !switchover_is_seen_closed(w);
-    const struct verb_outcome *thawed = work_outcome(w, from, VERB_THAW);
+    const struct verb_outcome *thawed = work_outcome(w, from, thaw);
     if (!is_whole && !is_lost && (thawed != NULL ? thawed->age_ms : work_step_ms(w)) < w->cluster->timeout_ms) return;
     if (thawed != NULL) MARK(switchover_thaws);
     work_advance(w, is_to_retry(w) ? STEP_VERIFY : STEP_UNDO)->revoked =

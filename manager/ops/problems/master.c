@@ -6,6 +6,7 @@
 #include "manager/ops/problems/private.h"
 #include "plan/broken.h"
 #include "plan/channels.h"
+#include "plan/evidence.h"
 #include "plan/foresee.h"
 #include "plan/promoted.h"
 #include "plan/restarted.h"
@@ -49,7 +50,7 @@ static bool is_seen_closed(const struct report_cluster *c)
     const struct view_observation *o = observed_best(c->view, c->cluster->master);
     enum diagnosis_row row = c->diagnosis->row;
     if (row == DIAGNOSIS_OK || row == DIAGNOSIS_BLOCKED || o == NULL) return false;
-    return o->outcome == VIEW_OK && o->facts.set && o->facts.read_only;
+    return o->outcome == VIEW_OK && o->facts.set && !evidence_is_serving(c->cluster, &o->facts);
 }
 
 static void add_silent(const struct report_cluster *c, struct text *text)

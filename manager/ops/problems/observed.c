@@ -1,5 +1,6 @@
 /* What the managers have observed, as it is shown: private.h. PURE. */
 #include "manager/ops/problems/private.h"
+#include "plan/evidence.h"
 #include "plan/jobs.h"
 
 /* The observation of a server to show: this manager's own if it got an answer; else that of a manager that did, so that
@@ -41,7 +42,7 @@ bool observed_master_answers(const struct report_cluster *c)
 bool observed_master_is_writable(const struct report_cluster *c)
 {
     const struct view_facts *facts = report_facts(c->view, c->cluster->master);
-    return facts != NULL && !facts->read_only;
+    return facts != NULL && evidence_is_serving(c->cluster, facts);
 }
 
 bool observed_is(const struct report_cluster *c, enum diagnosis_row row)

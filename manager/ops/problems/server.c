@@ -3,6 +3,7 @@
  * Monitoring compares these words, so each has one meaning. */
 #include <inttypes.h>
 
+#include "fsm/site.h"
 #include "fsm/verify.h"
 #include "manager/ops/maintenance.h"
 #include "manager/ops/problems/private.h"
@@ -53,7 +54,11 @@ static bool add_findings(const struct report_cluster *c, uint8_t server, struct 
 
 static const char *judge_master(const struct report_cluster *c, const struct view_facts *facts, struct text *detail)
 {
-    if (facts->read_only) {
+    if (fsm_site_stays_closed(c->cluster) && !facts->read_only) {
+        text_add(detail, "accepts writes, but is the head of a standby site: make it read-only, if Regent does not");
+        return "writable";
+    }
+    if (facts->read_only && !fsm_site_stays_closed(c->cluster)) {
         text_add(detail, "is master, but read-only");
         return "read-only";
     }

@@ -1,0 +1,16 @@
+/* Questions about a head: the master of a standby site, or of one that is becoming primary. PURE. G1, G2. */
+#ifndef REGENT_PLAN_RULES_HEAD_H
+#define REGENT_PLAN_RULES_HEAD_H
+
+#include "plan/rules/work.h"
+
+/* True when the last reading of the master shows that it has executed 'position'. */
+bool head_has(const struct work *w, const char *position);
+/* True when 'position' has all that a new primary site needs before it opens. */
+bool head_has_due(const struct work *w, const char *position);
+/* True when the cluster has a head, and the leader does not read the master of the site that feeds it. */
+bool head_lacks_source(const struct work *w);
+/* False when no other master of a new primary site could get what is due; 't' gets what to do. */
+bool head_can_reach_due(const struct work *w, struct text *t);
+
+#endif
