@@ -69,7 +69,7 @@ void fsm_site_connect(struct fsm_apply *a, struct fsm_cluster *cluster)
 #define REFUSE(why, code, ...) (text_addf((why), __VA_ARGS__), (enum fsm_code)(code))
 
 /* The key may name any cluster of a set, because files stay as they are when the sites change roles. */
-static const struct fsm_cluster *primary_named(const struct fsm_state *state, const char *name)
+const struct fsm_cluster *fsm_site_primary_named(const struct fsm_state *state, const char *name)
 {
     const struct fsm_cluster *named = fsm_cluster_find(state, name);
 
@@ -124,7 +124,7 @@ enum fsm_code fsm_site_check_spec(const struct fsm_state *state, const struct fs
     if (text_equal(spec->standby_of, spec->name)) {
         return REFUSE(why, FSM_INVALID, "%s cannot be a standby of itself", spec->name);
     }
-    const struct fsm_cluster *primary = primary_named(state, spec->standby_of);
+    const struct fsm_cluster *primary = fsm_site_primary_named(state, spec->standby_of);
     if (primary == NULL) {
         return REFUSE(why, FSM_NOT_FOUND, "standby_of: there is no cluster \"%s\": regent cluster add it first",
                       spec->standby_of);
@@ -141,7 +141,7 @@ enum fsm_code fsm_site_check_spec(const struct fsm_state *state, const struct fs
 void fsm_site_join(struct fsm_apply *a, struct fsm_cluster *cluster)
 {
     if (cluster->standby_of[0] == '\0' || fsm_site_is_in_set(cluster)) return;
-    const struct fsm_cluster *named = primary_named(a->state, cluster->standby_of);
+    const struct fsm_cluster *named = fsm_site_primary_named(a->state, cluster->standby_of);
     struct fsm_cluster *primary = &a->state->clusters[fsm_cluster_index(a->state, named)];
 
     FSM_TEXT_SET(primary->site.primary, primary->name);
@@ -196,6 +196,7 @@ void fsm_site_set_primary(struct fsm_apply *a, struct fsm_cluster *to, const cha
 
     MUST(fsm_site_is_standby(to) && to->epoch != 0 && donor != to);
     FSM_TEXT_SET(to->site.due, due);
+    FSM_TEXT_SET(to->site.brought, "");
     FSM_TEXT_SET(to->site.former, old->site.stage == fsm_site_stage_none ? old->name : old->site.former);
     for (struct fsm_cluster *c = a->state->clusters; c < a->state->clusters + fsm_places_end(a->state); c++) {
         if (!c->used || !text_equal(c->site.primary, old->name)) continue;
@@ -240,7 +241,10 @@ enum fsm_code fsm_site_check_step(struct fsm_apply *a, const struct fsm_cluster 
 
 void fsm_site_note_finished(struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan)
 {
-    if (plan->kind == PLAN_ENROL) fsm_site_connect(a, cluster);
+    if (plan->kind == PLAN_ENROL) {
+        FSM_TEXT_SET(cluster->site.brought, "");
+        fsm_site_connect(a, cluster);
+    }
     if (!may_open(plan)) return;
     if (cluster->site.stage == SITE_CATCHING_UP && plan->accept_loss) FSM_TEXT_SET(cluster->site.due, plan->target);
     if (cluster->site.stage != SITE_OPENING) return;

@@ -53,6 +53,8 @@ static inline const struct fsm_channel *fsm_site_channel(const struct fsm_cluste
 
 /* The primary of its set, which may be 'cluster' itself; NULL: it is in no set. */
 const struct fsm_cluster *fsm_site_primary(const struct fsm_state *state, const struct fsm_cluster *cluster);
+/* The primary that a cluster with `standby_of: name` would get; NULL: there is no such cluster. */
+const struct fsm_cluster *fsm_site_primary_named(const struct fsm_state *state, const char *name);
 /* The standby of the set of 'cluster' that comes after 'last' (NULL: the first one); NULL: there is no more. */
 const struct fsm_cluster *fsm_site_next_standby(const struct fsm_state *state, const struct fsm_cluster *cluster,
                                                 const struct fsm_cluster *last);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fsm/invariant.h"
+#include "fsm/site.h"
 #include "lib/base/mark.h"
 #include "plan/broken.h"
 #include "plan/jobs.h"
@@ -290,6 +291,11 @@ static bool fill_input(struct driver *d, struct driver_cluster *dc, struct plan_
     if (!in->view) return false;
     ring_set others = ring_others(in->state, dc->cluster);
     RING_EACH(c, others) in->others[c] = observe_view(d->observe, c);
+    const struct fsm_cluster *cluster = &in->state->clusters[dc->cluster];
+    if (fsm_site_is_standby(cluster) && cluster->epoch == 0) { /* No channel leads to it yet. */
+        uint8_t primary = fsm_cluster_index(in->state, fsm_site_primary(in->state, cluster));
+        in->others[primary] = observe_view(d->observe, primary);
+    }
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++)
         for (unsigned k = 0; k < 2; k++) in->random[i][k] = d->ports->clock.random(d->ports->ctx);
     return true;

@@ -525,7 +525,7 @@ static bool looks_suspicious(const struct observe_cluster *cl)
     const struct view_observation *mine = cl->view.managers[cl->view.self].servers;
     enum view_outcome at_master = mine[cl->master].outcome;
     if (at_master != VIEW_NONE && at_master != VIEW_OK) return true;
-    if (at_master == VIEW_OK && mine[cl->master].facts.read_only) return true;
+    if (at_master == VIEW_OK && mine[cl->master].facts.read_only && !cl->is_standby) return true;
     for (uint8_t i = 0; i < cl->servers_n; i++) {
         if (!fsm_set_has(cl->members, i) || i == cl->master || mine[i].outcome != VIEW_OK) continue;
         if (mine[i].facts.channels_n > 0 && mine[i].facts.channels[0].io != VIEW_IO_YES) return true;

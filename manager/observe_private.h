@@ -80,6 +80,7 @@ struct observe_cluster {
     enum fsm_flavour flavour;
     uint32_t probe_ms, timeout_ms;
     uint8_t servers_n, master;
+    bool is_standby; /* Its master is meant to be read-only. */
     fsm_set members;
     bool suspicious, suspected_by_leader;
     bool dirty;    /* To be pushed in this round. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fsm/site.h"
 #include "plan/outside.h"
 
 bool observe_is_running(const struct observe_cluster *cl)
@@ -77,6 +78,7 @@ void observe_cluster_follow(struct observe_cluster *cl, const struct fsm_cluster
                             const struct observe_managers *group)
 {
     cl->master = declared->master;
+    cl->is_standby = fsm_site_is_standby(declared);
     cl->members = 0;
     for (uint8_t i = 0; i < declared->servers_n; i++)
         if (declared->servers[i].state == SERVER_MEMBER) cl->members |= FSM_BIT(i);

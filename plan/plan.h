@@ -80,7 +80,7 @@ bool plan_operator_trust(const struct plan_input *input, uint8_t server, struct 
 
 /* Says why the declared master, which answers, keeps its cluster from being enrolled; nothing when it does not. 'view'
  * may be NULL. */
-void plan_report_unenrolled(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t);
+void plan_report_unenrolled(const struct plan_input *in, struct text *t);
 
 /* Says why a declared server of an enrolled cluster is no member yet, and what to do; nothing when it is about to
  * become one. 'view' may be NULL. */

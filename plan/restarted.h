@@ -22,7 +22,7 @@ bool restarted_lacks_acker(const struct work *w);
 void restarted_return(struct work *w, bool opens);
 
 /* For the head of a site that has become primary. Why it cannot be opened yet: a static text, or NULL. */
-const char *restarted_site_obstacle(const struct work *w);
+const char *restarted_site_obstacle(const struct plan_input *in);
 /* True when it proposed to open it. */
 bool restarted_open_site(struct work *w);
 

@@ -3,13 +3,13 @@
 #include "manager/alarms/causes.h"
 
 #include "fsm/kind.h"
+#include "plan/evidence.h"
 
 #define ALARM_NONE ALARM_CAUSES_N
 
 static const enum alarm_cause cause_of[PROBLEM_CODES_N] = {
 #define PROBLEM(id, code, severity, alarm, ...) [PROBLEM_##id] = ALARM_##alarm,
 #include "manager/ops/problems/codes.h"
-#include "plan/evidence.h"
 };
 
 struct search {
@@ -55,6 +55,7 @@ static bool raises_alarm(const struct search *s, const struct problem *p)
     enum alarm_cause cause = cause_of[p->code];
     if (p->code == PROBLEM_INTERNAL_FAULT) return true; /* Also in maintenance, whose end would change nothing. */
     if (cause == ALARM_NONE || !causes_are_judged(s->c)) return false;
+    if (p->code == PROBLEM_STANDBY_DOWN) return true;
     if (!s->takes_writes) return cause == ALARM_NO_WRITES || p->code == PROBLEM_NOT_REGISTERED;
     if (is_blind(s->c)) return p->code == PROBLEM_MASTER_SUSPECT;
     return (cause != ALARM_AT_RISK && cause != ALARM_DEGRADED) || !has_server_taken_out(s->c->cluster);

@@ -40,7 +40,9 @@ enum metric_scope { ON_EACH, ON_LEADER };
     X(lease_remaining_seconds, gauge, ON_LEADER, ("cluster", "server"), \
       "The lifetime left of the virtual IP on its host.") \
     X(cluster_state, gauge, ON_LEADER, ("cluster", "state"), "1 for the state that regent status shows.") \
-    X(cluster_writable, gauge, ON_LEADER, ("cluster"), "0 when commits fail or hang. Absent in maintenance.") \
+    X(cluster_writable, gauge, ON_LEADER, ("cluster"), \
+      "0 when commits fail or hang. Absent in maintenance, and for a standby site.") \
+    X(cluster_standby, gauge, ON_LEADER, ("cluster"), "1 for a standby site, 0 for its primary site.") \
     X(cluster_failover_possible, gauge, ON_LEADER, ("cluster"), \
       "1 when the master would be replaced if it failed now.") \
     X(cluster_lossless, gauge, ON_LEADER, ("cluster"), \

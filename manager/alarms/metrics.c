@@ -281,6 +281,7 @@ static double takes_writes(const struct report_cluster *c)
 {
     char unused[REPORT_TEXT_SIZE];
     struct text t = TEXT_ON(unused);
+    if (fsm_site_is_standby(c->cluster)) return NAN;
     return c->cluster->epoch == 0 ? NAN : (double)!causes_stop_writes(report_cluster_state(c, &t));
 }
 
@@ -292,6 +293,11 @@ static void put_clusters(FILE *out, const struct seen *all, unsigned n)
     for (unsigned i = 0; i < n; i++) {
         const struct report_cluster *c = &all[i].report;
         if (causes_are_judged(c)) put(out, METRIC_cluster_writable, LABELS(c->cluster->name), takes_writes(c));
+    }
+    put_family(out, METRIC_cluster_standby);
+    for (unsigned i = 0; i < n; i++) {
+        const struct fsm_cluster *c = all[i].report.cluster;
+        if (fsm_site_is_in_set(c)) put(out, METRIC_cluster_standby, LABELS(c->name), fsm_site_is_standby(c));
     }
     put_family(out, METRIC_cluster_failover_possible);
     for (unsigned i = 0; i < n; i++) {

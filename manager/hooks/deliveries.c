@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "fsm/kind.h"
+#include "fsm/site.h"
 #include "lib/clock.h"
 #include "lib/log.h"
 #include "manager/alarms/record.h"
@@ -156,6 +157,8 @@ static void find_plans(struct deliveries *d, const struct fsm_state *state)
         struct wall time = plan->step_at[STEP_REPOINT].us != 0 ? plan->step_at[STEP_REPOINT] : plan->ended;
         if (plan->token == d->plans[i] || plan->token == 0 || time.us == 0 || !fsm_plan_moves_master(plan)) continue;
         d->plans[i] = plan->token;
+        /* These hooks point writers at the master of the cluster, which must not be a head. */
+        if (plan->fence == FENCE_NOT_NEEDED || fsm_site_stays_closed(&state->clusters[plan->cluster])) continue;
         offer(d, plan->kind == PLAN_SWITCHOVER ? POINT_POST_SWITCHOVER : POINT_POST_FAILOVER, plan->token, time,
               message_after(state, plan));
     }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "fsm/kind.h"
+#include "fsm/site.h"
 #include "lib/clock.h"
 #include "lib/log.h"
 #include "manager/alarms/record.h"
@@ -165,6 +166,7 @@ enum gate_answer gates_ask(struct gates *g, const struct fsm_command *command, s
     const struct fsm_cmd_plan_begin *b = &command->u.plan_begin;
     const struct fsm_cluster *c = command->kind == CMD_PLAN_BEGIN ? fsm_cluster_find(state, b->cluster) : NULL;
     if (c == NULL || !is_gated(b)) return GATE_OPEN;
+    if (fsm_site_stays_closed(c)) return GATE_OPEN; /* These hooks move writers, and a head has none. */
     const struct question q = {c->version, c->epoch_used,
                                b->kind == PLAN_FAILOVER ? POINT_PRE_FAILOVER : POINT_PRE_SWITCHOVER,
                                b->by_operator ? b->to : 0};

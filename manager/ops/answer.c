@@ -10,6 +10,7 @@
 #include "fsm/invariant.h"
 #include "fsm/kind.h"
 #include "fsm/limits.h"
+#include "fsm/site.h"
 #include "fsm/version.h"
 #include "lib/net/frame.h"
 #include "manager/ops/answer_private.h"
@@ -20,6 +21,7 @@
 #include "plan/adopt.h"
 #include "plan/broken.h"
 #include "plan/doubt.h"
+#include "plan/standby.h"
 #include "plan/unit.h"
 
 /* Events of one answer: few enough that even texts full of control characters (six bytes each in JSON) fit a frame. */
@@ -486,6 +488,20 @@ static bool would_be_blind(const struct answer_world *w, const struct fsm_cluste
     return !w->reads_account(spec->defaults_file, spec->group, e);
 }
 
+/* A registered cluster that becomes a standby site is made read-only at once, so its servers are judged before that. */
+static bool is_unfit_standby(const struct answer_world *w, const struct fsm_cluster_spec *spec, struct text *why)
+{
+    const struct fsm_cluster *now = fsm_cluster_find(w->state, spec->name);
+    if (now == NULL || now->epoch == 0 || spec->standby_of[0] == '\0' || fsm_site_is_in_set(now)) return false;
+    if (text_equal(now->standby_of, spec->standby_of)) return false;
+    if (fsm_site_check_spec(w->state, spec, why) != FSM_OK) return false; /* The state refuses it. */
+    const struct fsm_cluster *primary = fsm_site_primary_named(w->state, spec->standby_of);
+    struct plan_input in = {.state = w->state, .cluster = fsm_cluster_index(w->state, now), .view = view_of(w, now)};
+    in.others[fsm_cluster_index(w->state, primary)] = view_of(w, primary);
+    text_addf(why, "%s cannot be the head of a standby site: ", now->servers[now->master].name);
+    return standby_is_unfit(&in, primary, now->master, why);
+}
+
 enum answer_kind answer_declare(const struct answer_world *w, const struct client_request *r,
                                 struct fsm_command *command, struct client_answer *a)
 {
@@ -496,6 +512,12 @@ enum answer_kind answer_declare(const struct answer_world *w, const struct clien
     if (r->spec.flavour == FLAVOUR_NDB && r->spec.servers_n > 0 && r->spec.servers[0].role != ROLE_SQL)
         return say(a, CLIENT_FAILED, "cluster %s was not declared: the SQL nodes of NDB have no roles; upgrade this "
                                      "client", r->spec.name);
+    char why[2 * FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(why);
+    if (!r->create && is_unfit_standby(w, &r->spec, &t)) {
+        answer_refuse(a, FSM_UNSAFE, why);
+        return ANSWER_NOW;
+    }
     command->kind = CMD_CLUSTER_SET;
     command->u.cluster_set.spec = r->spec;
     command->u.cluster_set.create = r->create;

@@ -7,12 +7,14 @@
 #include "fsm/brake.h"
 #include "fsm/fencing.h"
 #include "fsm/kind.h"
+#include "fsm/site.h"
 #include "lib/clock.h"
 #include "lib/json.h"
 #include "lib/longtext.h"
 #include "manager/ops/maintenance.h"
 #include "manager/ops/problems/problem.h"
 #include "manager/ops/report_private.h"
+#include "plan/channels.h"
 #include "plan/foresee.h"
 #include "plan/privileged.h"
 #include "plan/temporary.h"
@@ -325,6 +327,20 @@ static json_t *failover_now(const struct report_cluster *c)
     return out;
 }
 
+static json_t *site_role(const struct report_cluster *c)
+{
+    const struct fsm_channel *channel = fsm_site_channel(c->cluster);
+    struct channel_report r = {.lag_ms = -1, .behind = -1};
+    json_t *out = json_object();
+    if (channel != NULL && c->input != NULL) channel_report(c->input, channel, &r);
+    put_string(out, "role", fsm_site_is_standby(c->cluster) ? "standby" : "primary");
+    put_string(out, "primary", c->cluster->site.primary);
+    put_number(out, "epoch", c->cluster->site.epoch);
+    set_at(out, "lag_ms", r.lag_ms >= 0 ? json_integer(r.lag_ms) : json_null());
+    set_at(out, "behind", r.behind >= 0 ? json_integer(r.behind) : json_null());
+    return out;
+}
+
 static json_t *status_cluster(const struct report_cluster *c, uint64_t quiet_events_n)
 {
     const struct fsm_cluster *cluster = c->cluster;
@@ -362,6 +378,7 @@ static json_t *status_cluster(const struct report_cluster *c, uint64_t quiet_eve
     if (cluster->flavour == FLAVOUR_NDB) set_at(out, "nodes", report_nodes(cluster, c));
     if (cluster->fence.lease_ms != 0 || fsm_lease_phase(cluster) != fsm_lease_phase_none)
         set_at(out, "lease", report_lease(cluster));
+    if (fsm_site_is_in_set(cluster)) set_at(out, "site", site_role(c));
     set_at(out, "privileged", privileged(c));
     set_at(out, "writers", writers(c));
     set_at(out, "advice", report_advice(c));

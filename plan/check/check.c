@@ -103,9 +103,17 @@ static void add(const struct checked *c, struct check_finding *f, bool hinders, 
     c->each(c->arg, f);
 }
 
+/* After a site switchover the file of a standby lacks `standby_of`. Then its link shows what it is. */
+static bool is_head(const struct checked *c, uint8_t server)
+{
+    const struct view_channel *link = view_first_link(findings_facts(c, server));
+    return fsm_site_is_standby(c->w->cluster) || (link != NULL && findings_is_managed(c, server));
+}
+
 static void judge(const struct checked *c, uint8_t server, enum admit_point point, bool hinders)
 {
     struct check_finding f;
+    if (point == ADMIT_OPEN && is_head(c, server)) return;
     if (point == ADMIT_LOG_UPDATES && admit_problem(c->w, point, server, c->master) == NULL) hinders = false;
     if (!findings_describe(c, server, point, &f)) return;
     if (f.level == CHECK_YOU && findings_is_managed(c, server) && is_for_managers(point)) {
@@ -230,7 +238,7 @@ static void judge_roles(struct checked *c)
     check_find_roles(cluster, view, &master, &backup);
     const struct view_facts *f = findings_facts(c, master);
     if (findings_rank_master(cluster, view, master) <= findings_rank_master(cluster, view, declared)) return;
-    if (f == NULL || f->read_only) return;
+    if (f == NULL || (f->read_only && !is_head(c, master))) return;
     struct check_finding finding = {.server = master, .level = CHECK_YOU, .hinders = f->identity[0] == '\0',
                                     .point = "role", .should = "master",
                                     .why = "the others replicate from this server: correct the roles in the cluster "

@@ -242,8 +242,9 @@ void restarted_return(struct work *w, bool opens)
     (void)TEXT_COPY(w->update->command.u.plan_begin.verdict, opens ? returned : FSM_STAYS_CLOSED);
 }
 
-const char *restarted_site_obstacle(const struct work *w)
+const char *restarted_site_obstacle(const struct plan_input *in)
 {
+    const struct work *w = &(struct work){.in = in, .cluster = &in->state->clusters[in->cluster]};
     const struct fsm_cluster *c = w->cluster;
     const struct view_facts *f = facts_of(w, c->master);
     if (!work_reads(w, c->master)) return "the leader cannot reach it";
@@ -260,7 +261,7 @@ bool restarted_open_site(struct work *w)
     if (w->cluster->site.stage != SITE_CATCHING_UP || w->cluster->paused) return false;
     w->update->diagnosis.suspicious = true; /* Clients wait for the next probe. */
     w->update->wake_ms = WORK_WAKE_MS;
-    if (restarted_site_obstacle(w) != NULL || has_unprobed(w)) return false;
+    if (restarted_site_obstacle(w->in) != NULL || has_unprobed(w)) return false;
     if (find_failed(w) != NULL && repair_pauses(w, PLAN_REOPEN, head, RETRY_MS, true)) return false;
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_REOPEN, head, head, FSM_SITE_PRIMARY);
     b->acker = find_acker(w);
@@ -273,7 +274,7 @@ void restarted_report(const struct fsm_state *state, uint8_t cluster, const stru
 {
     const struct plan_input in = {.state = state, .cluster = cluster, .view = view};
     const struct work w = {.in = &in, .cluster = &state->clusters[cluster]};
-    if (state->version < 2 || view == NULL) return;
+    if (state->version < 2 || view == NULL || fsm_site_stays_closed(w.cluster)) return;
     const char *obstacle = restarted_obstacle(&w);
     if (obstacle != NULL) text_addf(t, "; it is not made writable again in its epoch: %s", obstacle);
     else text_add(t, "; Regent makes it writable again, or replaces it if that fails or it keeps restarting");

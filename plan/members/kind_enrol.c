@@ -17,6 +17,7 @@
 #include "plan/rules/filter.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/proof.h"
+#include "plan/standby.h"
 
 enum {
     REPLICAS_MS = 5000,        /* For replicas to be configured as required. */
@@ -39,7 +40,8 @@ static bool add_master_problem(const struct work *w, uint8_t master, struct text
     }
     const char *problem = admit_first(w, ADMIT_OF_MASTER, master, master);
     if (problem != NULL) text_add(t, problem);
-    return problem != NULL;
+    if (problem != NULL || !fsm_site_is_standby(w->cluster)) return problem != NULL;
+    return standby_is_unfit(w->in, fsm_site_primary(w->in->state, w->cluster), master, t);
 }
 
 /* The replicas that acknowledge beside the backup, where several are declared. */
@@ -280,10 +282,10 @@ static void step(struct work *w)
 
 const struct plan_kind plan_kind_enrol = {.step = step, .servers = plan_kind_servers};
 
-void plan_report_unenrolled(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t)
+void plan_report_unenrolled(const struct plan_input *in, struct text *t)
 {
-    struct plan_input in = {.state = state, .cluster = cluster, .view = view};
-    struct work w = {.in = &in, .cluster = &state->clusters[cluster]};
+    const struct view *view = in->view;
+    struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
     uint8_t master = admit_with_role(w.cluster, ROLE_MASTER);
     char buffer[FSM_TEXT_SIZE * 2];
     struct text problem = TEXT_ON(buffer);

@@ -81,6 +81,7 @@ static void perform(struct work *w, uint8_t server, enum verb_kind kind, const c
 static bool can_commit(const struct work *w)
 {
     const struct view_facts *m = facts_of(w, w->plan->to);
+    if (fsm_site_stays_closed(w->cluster)) return false; /* G2 */
     return !m->source_enabled || (m->source_clients >= m->mysql.acks_n && m->stalled_ms < STALLED_MS);
 }
 
@@ -113,6 +114,8 @@ static void choose_cure_of_mysql(struct work *w, const struct verb_own *own)
         end_prepare(w, STEP_DONE, own, ", under a GTID that it did not give itself");
     } else if (can_commit(w) && !neutralise_has_left(w, w->plan->from)) {
         end_prepare(w, STEP_CATCH_UP, own, "");
+    } else if (fsm_site_stays_closed(w->cluster) && have_spread(w, own->gtids)) {
+        end_prepare(w, STEP_DONE, own, ", which other servers of this standby site have too");
     } else if (f->outside_n > 0 || have_spread(w, own->gtids)) {
         give_up(w, w->plan->to, "it needs a semi-sync replica to commit empty transactions: start the replication of "
                                 "its backup master");

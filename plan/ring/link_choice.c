@@ -9,6 +9,7 @@
 #include "plan/evidence.h"
 #include "plan/rules/head.h"
 #include "plan/rules/ring.h"
+#include "plan/standby.h"
 
 struct choosing {
     const struct work *w;
@@ -228,12 +229,26 @@ static bool keeps_last_copy(struct choosing *c)
     return start_discards && link->io != VIEW_IO_NO;
 }
 
+/* As in has_lost_tail(), for a head that has used numbers of its primary's domain. */
+static bool would_skip_as_head(const struct choosing *c)
+{
+    const struct view_facts *source = ring_master(c->w, c->choice->cluster);
+    char own[FSM_GTID_SIZE];
+    if (!c->master->ring.ignores_duplicates || !standby_was_written_to(c->w->in, own)) return false;
+    return source == NULL || source->ring.domain == c->master->ring.domain;
+}
+
 /* False while the relay log has to be executed first. */
 static bool can_point(struct choosing *c)
 {
     const struct view_channel *link = c->link;
     if (fsm_site_stays_closed(c->w->cluster) && !c->master->read_only) return false; /* It is closed first. */
     if (head_lacks_source(c->w) && !is_drained(c)) return false; /* Its relay log may be the last copy. */
+    if (would_skip_as_head(c)) {
+        text_addf(&c->problem, "%s was written to, and would skip transactions of its primary site with the same "
+                               "numbers: see regent status", c->w->cluster->name);
+        return false;
+    }
     bool may_get_twice = !fsm_site_is_in_set(c->w->cluster);
     if (may_get_twice && traits_of(c->w->cluster)->has_gtid_domains && !c->master->ring.ignores_duplicates) {
         text_addf(&c->problem, "gtid_ignore_duplicates is off on %s: see regent channel check",

@@ -104,6 +104,7 @@ static uint32_t due_domain(const struct checking *c, const struct fsm_cluster **
     RING_EACH(i, c->others) {
         const struct view_facts *its = ring_master(c->w, i);
         if (its != NULL && its->ring.domain > most) most = its->ring.domain;
+        if (fsm_site_is_same_set(c->w->cluster, cluster_at(c, i))) continue;
         if (its != NULL && its->ring.domain == domain && is_earlier(c, i)) *twin = cluster_at(c, i);
     }
     return *twin != NULL ? most + rank_of(c, c->w->in->cluster) : domain;
@@ -253,6 +254,15 @@ static void check_channel(struct checking *c, const struct fsm_channel *channel)
            channel->spec.name, channel->spec.source, from->name, from->name, c->w->cluster->name);
 }
 
+/* Of a set of sites only one writes at a time, and each transaction arrives once. */
+static bool has_other_writers(const struct checking *c)
+{
+    RING_EACH(i, c->others) {
+        if (!fsm_site_is_same_set(c->w->cluster, cluster_at(c, i))) return true;
+    }
+    return !fsm_site_is_in_set(c->w->cluster);
+}
+
 static void check_server(struct checking *c)
 {
     bool is_master = c->server == c->w->cluster->master;
@@ -262,6 +272,10 @@ static void check_server(struct checking *c)
     }
     RING_EACH(i, c->others) {
         if (is_earlier(c, i)) check_identity(c, i);
+    }
+    if (!has_other_writers(c)) {
+        check_by_hand(c);
+        return;
     }
     if (traits_of(c->w->cluster)->has_gtid_domains) check_domain(c);
     if (traits_of(c->w->cluster)->has_gtid_domains) check_duplicates(c);

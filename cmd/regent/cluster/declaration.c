@@ -20,6 +20,7 @@ void declaration_apply(const struct fsm_cluster_spec *spec, struct fsm_cluster *
     cluster->used = true;
     cluster->master = cluster->backup = FSM_SERVER_NONE;
     fsm_settings_set(cluster, spec);
+    (void)TEXT_COPY(cluster->site.primary, spec->standby_of);
     cluster->untested_version = spec->untested_version;
     cluster->nodes = spec->nodes;
     cluster->servers_n = spec->servers_n;

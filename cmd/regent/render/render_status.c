@@ -251,6 +251,15 @@ static void render_protection(const struct style *s, json_t *cluster)
     print_lines(s->out, "    ", field_array(cluster, "caveats"));
 }
 
+static void render_site_line(const struct style *s, json_t *site)
+{
+    if (site == NULL) return;
+    if (strcmp(field(site, "role"), "primary") == 0) fputs("  primary site", s->out);
+    else fprintf(s->out, "  standby site of %s, read-only", field(site, "primary"));
+    if (json_is_integer(json_object_get(site, "lag_ms"))) fprintf(s->out, ", lag %s ms", field(site, "lag_ms"));
+    fputc('\n', s->out);
+}
+
 static void render_cluster_head(const struct style *s, json_t *cluster)
 {
     json_t *master = find_named(cluster, "servers", field(cluster, "master"));
@@ -260,6 +269,7 @@ static void render_cluster_head(const struct style *s, json_t *cluster)
     render_headline(s, field(cluster, "name"), cluster);
     put_safe_line(s->out, text[0] != '\0' ? ": " : "", text);
     if (is_ndb(cluster)) return;
+    render_site_line(s, json_object_get(cluster, "site"));
     fprintf(s->out, "  epoch %s, master %s, backup master %s, durability %s", field(cluster, "epoch"),
             or_none(field(cluster, "master")), or_none(field(cluster, "backup")), field(cluster, "durability"));
     if (works) render_protection(s, cluster);

@@ -33,6 +33,13 @@ PROBLEM(VERIFY, "verification_failed", WARNING, VERIFY, "verification-has-failed
 PROBLEM(PASSWORD, "password_expires", WARNING, PASSWORD, "password-expires", "password expires")
 PROBLEM(MAINTENANCE, "maintenance", INFO, NONE, "cluster-is-degraded", "maintenance")
 
+/* A standby site. */
+PROBLEM(PRIMARY_SITE_DOWN, "primary_site_down", WARNING, CHANNEL, "standby-site-needs-attention",
+        "primary site is down")
+PROBLEM(STANDBY_DOWN, "standby_down", WARNING, DEGRADED, "standby-site-needs-attention", "standby site does not follow")
+PROBLEM(STANDBY_WRITTEN_TO, "standby_written_to", WARNING, SERVER, "standby-site-needs-attention",
+        "standby site was written to")
+
 /* One server. */
 PROBLEM(MASTER_UNREAD, "master_unreachable", WARNING, SERVER, "master-is-down", "master does not answer")
 PROBLEM(SERVER_DOWN, "server_down", WARNING, SERVER, "replica-is-down", "server is down")

@@ -1,5 +1,6 @@
 /* What a working cluster may lack, apart from healthy servers: private.h. */
 #include "fsm/channel.h"
+#include "fsm/site.h"
 #include "manager/ops/problems/private.h"
 #include "model/advice.h"
 #include "plan/channels.h"
@@ -54,7 +55,11 @@ static void find_protection(const struct problem_search *s, const struct report_
         return;
     }
     problem_clear(&p, "");
-    if (reign == NULL || !reign->lossless || reign->ackers == 0) {
+    bool is_unprotected = reign == NULL || !reign->lossless || reign->ackers == 0;
+    if (is_unprotected && fsm_site_is_standby(cluster)) {
+        problem_is(&p, PROBLEM_DEGRADED, "No semi-sync replica is ready for the time when this site becomes primary.");
+        problem_doing(&p, "Regent connects one as soon as a replica is fit for it.");
+    } else if (is_unprotected) {
         problem_is(&p, PROBLEM_UNPROTECTED, "Commits are not protected by a semi-sync replica: a failover now may lose "
                                             "writes.");
         problem_doing(&p, "Regent protects them again as soon as a replica can acknowledge them.");
@@ -161,7 +166,8 @@ void problems_of_degraded(const struct problem_search *s, const struct report_cl
     find_nodes(s, c);
     find_protection(s, c);
     find_lease(s, c);
-    for (uint8_t i = 0; c->input != NULL && i < c->cluster->channels_n; i++) {
+    bool is_explained = problems_of_standby(s, c);
+    for (uint8_t i = 0; !is_explained && c->input != NULL && i < c->cluster->channels_n; i++) {
         find_channel(s, c, &c->cluster->channels[i]);
     }
     if (c->input != NULL && fsm_cluster_is_linked(c->state, c->cluster)) {

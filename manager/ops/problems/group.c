@@ -1,5 +1,6 @@
 /* Problems of the managers: problem.h. */
 #include "fsm/invariant.h"
+#include "fsm/site.h"
 #include "manager/group/upgrade.h"
 #include "manager/ops/problems/private.h"
 
@@ -22,7 +23,7 @@ static void add_masters(const struct answer_world *w, struct text *t)
     const char *name = "";
     for (unsigned slot = 0; slot < fsm_places_end(w->state); slot++) {
         const struct fsm_cluster *cluster = &w->state->clusters[slot];
-        if (!cluster->used || cluster->master >= cluster->servers_n) continue;
+        if (!cluster->used || cluster->master >= cluster->servers_n || fsm_site_is_standby(cluster)) continue;
         all_n++;
         writing_n += takes_writes(w, cluster);
         name = cluster->servers[cluster->master].name;

@@ -81,7 +81,8 @@ static void find_unregistered(const struct report_cluster *c, struct problem *p,
 {
     text_add(detail, "not registered yet: ");
     size_t begun = detail->len;
-    plan_report_unenrolled(c->state, fsm_cluster_index(c->state, c->cluster), c->view, detail);
+    struct plan_input alone = {.state = c->state, .cluster = fsm_cluster_index(c->state, c->cluster), .view = c->view};
+    plan_report_unenrolled(c->input != NULL ? c->input : &alone, detail);
     bool is_refused = detail->len > begun;
     if (!is_refused) text_add(detail, "its servers are being examined, and there is no failover");
     begun = detail->len;
@@ -318,7 +319,7 @@ static enum report_state find_broken(const struct report_cluster *c, const struc
     return state;
 }
 
-enum report_state problem_of_master(const struct report_cluster *c, struct problem *p, struct text *detail)
+static enum report_state find_state(const struct report_cluster *c, struct problem *p, struct text *detail)
 {
     const struct fsm_cluster *cluster = c->cluster;
     const struct fsm_plan *plan = observed_running_plan(c);
@@ -351,6 +352,7 @@ enum report_state problem_of_master(const struct report_cluster *c, struct probl
         return REPORT_NO_MASTER;
     }
     if (c->diagnosis != NULL && has_no_master(c, p, detail)) return REPORT_NO_MASTER;
+    if (problem_of_new_primary(c, p)) return REPORT_NO_MASTER;
     if (observed_is(c, DIAGNOSIS_BLOCKED)) {
         problem_of_stall(c, p, detail);
         return REPORT_STALLED;
@@ -358,4 +360,11 @@ enum report_state problem_of_master(const struct report_cluster *c, struct probl
     if (!observed_is(c, DIAGNOSIS_UNUSABLE)) return REPORT_OK;
     problem_of_hung_commits(c, p, detail);
     return REPORT_UNUSABLE;
+}
+
+enum report_state problem_of_master(const struct report_cluster *c, struct problem *p, struct text *detail)
+{
+    enum report_state state = find_state(c, p, detail);
+    problem_of_head(c, p);
+    return state;
 }

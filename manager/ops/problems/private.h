@@ -65,6 +65,13 @@ void problem_add_failover_obstacle(const struct report_cluster *c, struct text *
 void problem_of_stall(const struct report_cluster *c, struct problem *p, struct text *detail);
 void problem_of_hung_commits(const struct report_cluster *c, struct problem *p, struct text *detail);
 
+/* standby.c. No client waits for a standby site: this turns the problem of its master into a warning. */
+void problem_of_head(const struct report_cluster *c, struct problem *p);
+/* False: it is not catching up to become the primary site. */
+bool problem_of_new_primary(const struct report_cluster *c, struct problem *p);
+/* True when one of them explains why its channel does not work. */
+bool problems_of_standby(const struct problem_search *search, const struct report_cluster *c);
+
 /* brakes.c */
 void problem_of_pause(const struct report_cluster *c, struct problem *p);
 void problem_of_option_files(const struct fsm_cluster *cluster, struct problem *p);
