@@ -6,6 +6,7 @@
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
 #include "fsm/site.h"
+#include "fsm/site_move.h"
 #include "lib/base/mutant.h"
 
 /* --- begin --- */
@@ -26,12 +27,17 @@ static enum fsm_code check_kind(struct fsm_apply *a, const struct fsm_cluster *c
     return kind->check(a, cluster);
 }
 
+static bool may_interrupt(const struct fsm_kind *kind, const struct fsm_plan *running)
+{
+    return kind != NULL && kind->interrupts && (fsm_kind_of(running) != kind || fsm_site_has_moved(running));
+}
+
 static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
-    const struct fsm_kind *kind;
+    const struct fsm_kind *kind = fsm_kind_find(c->kind);
 
-    if (cluster->plan != 0) {
+    if (cluster->plan != 0 && !may_interrupt(kind, fsm_plan_find(a->state, cluster->plan))) {
         return FSM_REFUSE(a, FSM_BUSY, "plan %llu runs on %s", (unsigned long long)cluster->plan, cluster->name);
     }
     if (c->epoch != cluster->epoch) {
@@ -47,7 +53,6 @@ static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *
     if (c->kind == PLAN_ADOPT && fsm_site_stays_closed(cluster)) {
         return FSM_REFUSE(a, FSM_UNSAFE, "%s is a standby site: regent site failover makes it writable", cluster->name);
     }
-    kind = fsm_kind_find(c->kind);
     if (kind == NULL) return FSM_REFUSE(a, FSM_INVALID, "no such kind of plan");
     if (kind->is_for_ndb == (cluster->flavour == FLAVOUR_NDB)) return check_kind(a, cluster, kind);
     return FSM_REFUSE(a, FSM_INVALID, "a cluster of flavour %s has no plan %s", fsm_flavour_name(cluster->flavour),
@@ -125,6 +130,7 @@ enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a)
     if (cluster == NULL) return FSM_NOT_FOUND;
     code = check_begin(a, cluster);
     if (code != FSM_OK) return code;
+    fsm_plan_interrupt(a, cluster, PHRASE_site_first);
     plan = take_slot(a->state, fsm_cluster_index(a->state, cluster));
     plan->token = fsm_token_at(a->state, a->index);
     plan->kind = c->kind;
@@ -137,6 +143,7 @@ enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a)
     FSM_TEXT_SET(plan->link.source.cluster, c->link.source.cluster);
     plan->link.source.server_id = c->link.source.server_id;
     plan->link.route = c->link.route;
+    FSM_TEXT_SET(plan->site, c->site);
     FSM_TEXT_SET(plan->verdict, c->verdict);
     fill_kind(plan, cluster, c);
     plan->started = a->command->time;
@@ -146,7 +153,7 @@ enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a)
     fsm_limits_drop_plans(a->state, plan->cluster / FSM_BLOCK_PLACES);
     note_begin(a, cluster, plan);
     /* The host of a master that is opened again may have rebooted, and so lost the rules of its lease. */
-    bool replaces = plan->kind == PLAN_FAILOVER && plan->to != plan->from;
+    bool replaces = (plan->kind == PLAN_FAILOVER && plan->to != plan->from) || plan->kind == PLAN_SITE_FAILOVER;
     if (fsm_kind_of(plan)->moves_mode && !replaces) fsm_lease_ask_again(a, cluster);
     if (fsm_kind_of(plan)->begin != NULL) fsm_kind_of(plan)->begin(a, cluster, plan);
     return FSM_OK;
@@ -276,6 +283,21 @@ enum fsm_code fsm_apply_plan_step(struct fsm_apply *a)
 }
 
 /* --- end --- */
+
+void fsm_plan_interrupt(struct fsm_apply *a, struct fsm_cluster *cluster, enum phrase why)
+{
+    struct fsm_plan *plan = fsm_apply_running(a->state, cluster);
+    char buffer[FSM_TEXT_SIZE];
+    struct text reason = TEXT_ON(buffer);
+
+    if (plan == NULL) return;
+    if (fsm_kind_of(plan)->undo != NULL) fsm_kind_of(plan)->undo(cluster, plan);
+    plan->state = PLAN_STATE_FAILED;
+    plan->ended = a->command->time;
+    phrase_add(&reason, a->state->version, &(struct phrase_use){.code = why});
+    FSM_TEXT_SET(plan->reason, buffer);
+    cluster->plan = 0;
+}
 
 static enum fsm_code check_end(struct fsm_apply *a, const struct fsm_plan *plan)
 {

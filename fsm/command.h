@@ -288,6 +288,7 @@ struct fsm_cmd_plan_begin {
     bool by_operator;
     uint32_t kill_after_s; /* SWITCHOVER. Since version 2. */
     struct fsm_link link;  /* LINK, ROUTE. Since version 2. */
+    char site[FSM_NAME_SIZE]; /* As in struct fsm_plan. Since version 3. */
     char verdict[FSM_NAME_SIZE];
     char evidence[FSM_EVIDENCE_SIZE];
 };
@@ -317,6 +318,7 @@ struct fsm_cmd_plan_step {
                                             acker. 0: not known. */
     uint64_t no_tx;                      /* End of VERIFY, of ESTABLISH: the master's counter. */
     struct fsm_route route;              /* ROUTE. End of REVOKE: has, has_at. Of REPOINT: until. Since version 2. */
+    char donor[FSM_NAME_SIZE];           /* SITE_FAILOVER: the other standby that has the target. Since version 3. */
     fsm_set set_aside; /* Servers that the step leaves behind: they become QUARANTINED with 'reason'. */
     char reason[FSM_TEXT_SIZE];
     char evidence[FSM_EVIDENCE_SIZE];

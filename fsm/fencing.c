@@ -111,7 +111,8 @@ enum fsm_code fsm_apply_lease(struct fsm_apply *a)
     if (cluster == NULL) return FSM_NOT_FOUND;
     const struct fsm_plan *plan = fsm_plan_find(a->state, cluster->plan);
     enum fsm_lease_phase phase = fsm_lease_phase(cluster);
-    bool is_replacing = plan != NULL && plan->kind == PLAN_FAILOVER && plan->step == STEP_REVOKE;
+    bool is_failover = plan != NULL && (plan->kind == PLAN_FAILOVER || plan->kind == PLAN_SITE_FAILOVER);
+    bool is_replacing = is_failover && plan->step == STEP_REVOKE;
     if (cluster->epoch == 0 || c->epoch != cluster->epoch || c->token != cluster->lease.token) {
         return FSM_REFUSE(a, FSM_STALE, "the master of %s, or its lease, has changed", cluster->name);
     }

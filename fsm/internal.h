@@ -55,6 +55,8 @@ struct fsm_cluster *fsm_apply_server(struct fsm_apply *a, const char *cluster_na
 enum fsm_code fsm_refuse_busy(struct fsm_apply *a, const struct fsm_cluster *cluster);
 /* The plan that runs on 'cluster', or NULL. */
 struct fsm_plan *fsm_apply_running(struct fsm_state *state, const struct fsm_cluster *cluster);
+/* Ends that plan as failed, if there is one. */
+void fsm_plan_interrupt(struct fsm_apply *a, struct fsm_cluster *cluster, enum phrase why);
 /* "db1", or "(none)" for FSM_SERVER_NONE. An event that may name no server uses FSM_NAMES(). */
 const char *fsm_server_name(const struct fsm_cluster *cluster, uint8_t server);
 static inline bool fsm_server_is(const struct fsm_cluster *cluster, uint8_t server, enum fsm_server_state state)

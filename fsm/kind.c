@@ -1,6 +1,8 @@
 /* The kinds of plans by their numbers. PURE. */
 #include "fsm/kind.h"
 
+#include "fsm/site_move.h"
+
 const struct fsm_kind *fsm_kind_find(enum fsm_plan_kind kind)
 {
 #define X(id, name) [PLAN_##id] = &fsm_kind_##name,
@@ -31,6 +33,16 @@ bool fsm_plan_moves_master(const struct fsm_plan *plan)
     const struct fsm_kind *kind = fsm_kind_find(plan->kind);
 
     return kind != NULL && kind->has_epoch && plan->from != FSM_SERVER_NONE;
+}
+
+bool fsm_plan_moves_writes(const struct fsm_plan *plan)
+{
+    return fsm_plan_moves_master(plan) || fsm_plan_moves_site(plan);
+}
+
+bool fsm_plan_switches_over(const struct fsm_plan *plan)
+{
+    return plan->kind == PLAN_SWITCHOVER || plan->kind == PLAN_SITE_SWITCHOVER;
 }
 
 bool fsm_plan_holds_reigns(const struct fsm_plan *plan)

@@ -56,6 +56,7 @@ struct fsm_kind {
     uint8_t required; /* Those of them without which a stored running plan is refused. */
     bool has_epoch;   /* It begins a reign, and so takes an epoch of its own. */
     bool moves_mode;  /* It opens a server for writes, or closes it. */
+    bool interrupts;  /* It ends the plan that runs, since a lost site may never be without one. */
     /* It may leave a receiver stopped when it fails: a plan FOLLOW starts that one again. */
     bool stops_receivers;
     const struct fsm_kind_step *steps; /* In the order in which the plan walks through them. */
@@ -89,6 +90,8 @@ const struct fsm_kind *fsm_kind_find(enum fsm_plan_kind kind);
 const struct fsm_kind *fsm_kind_of(const struct fsm_plan *plan);
 /* True when the plan replaces the master, or lets it continue under a new reign. */
 bool fsm_plan_moves_master(const struct fsm_plan *plan);
+/* The same, or it changes the primary site. */
+bool fsm_plan_moves_writes(const struct fsm_plan *plan);
 /* The newest failover since the master was opened that ended while 'server' fetched from a holder; NULL: none. */
 const struct fsm_plan *fsm_plan_failed_fetch(const struct fsm_state *state, uint8_t cluster, uint8_t server);
 /* True when 'plan' (may be NULL) has taken the older reigns off the cluster's list, until it opens the new one. */
@@ -108,6 +111,8 @@ bool fsm_plan_switches_back(const struct fsm_plan *plan);
 #define FSM_CAUGHT_UP "caught-up"
 /* True while it is quarantined for errant transactions. */
 bool fsm_server_is_errant(const struct fsm_server *server);
+/* A switchover of the master, or of the primary site. */
+bool fsm_plan_switches_over(const struct fsm_plan *plan);
 /* A switchover between its freeze and the opening of the new master. */
 bool fsm_plan_holds_writes(const struct fsm_plan *plan);
 /* The short cut of a failover whose candidate has executed all: one command ends REVOKE, and begins PROMOTE and

@@ -172,7 +172,7 @@ void fsm_limits_drop_plans(struct fsm_state *state, unsigned block)
     for (unsigned i = 0; kept_n < FSM_PLANS_MAX && i < FSM_PLANS_MAX; i++) {
         struct fsm_plan *plan = &state->plans[block * FSM_PLANS_MAX + i];
 
-        if (plan->token == 0 || plan->state == PLAN_STATE_RUNNING || fsm_plan_moves_master(plan)) continue;
+        if (plan->token == 0 || plan->state == PLAN_STATE_RUNNING || fsm_plan_moves_writes(plan)) continue;
         if (count_plans_after(state, block, plan->token) >= kept_n) memset(plan, 0, sizeof(*plan));
     }
 }

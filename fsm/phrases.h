@@ -18,6 +18,7 @@ PHRASE(aim_in_place_of, "plan.begin", " in place of {replaced}", replaced)
 PHRASE(aim_reopen, "plan.begin", ": making {server} writable again in epoch {epoch}", server, epoch)
 PHRASE(aim_stay_closed, "plan.begin", ": connecting the semi-sync replicas of {server}, which stays read-only", server)
 PHRASE(aim_open_site, "plan.begin", ": making {server} writable, since its site has become primary", server)
+PHRASE(aim_site, "plan.begin", ": {site} to be the primary site", site)
 PHRASE(aim_close, "plan.begin", ": make {server} read-only", server)
 PHRASE(aim_acker, "plan.begin", ": making {server} a semi-sync replica of {master}", server, master)
 PHRASE(aim_backup, "plan.begin", ": making {server} the backup master of {master}", server, master)
@@ -63,6 +64,7 @@ PHRASE(choice, "plan.", "; master {master}, semi-sync replica: {ackers}", master
 PHRASE(acker, "plan.", "; semi-sync replica: {ackers}", ackers)
 PHRASE(ackers, "plan.", "; semi-sync replicas: {ackers}", ackers)
 PHRASE(is_master, "plan.", "; {candidate} is master of epoch {epoch}", candidate, epoch)
+PHRASE(stated_down, "plan.", "; down by an operator's word, and not fenced: {unfenced}", unfenced)
 PHRASE(still_master, "plan.", "; {master} is still the master", master)
 PHRASE(same_position, "plan.", "; both servers are at {position}", position)
 PHRASE(lossless, "plan.", "; lossless since {position}", position)
@@ -163,6 +165,12 @@ PHRASE(not_linked, "plan.", "channel {channel} is not changed; Regent retries: {
 PHRASE(lags, "plan.", "{subject} does not keep up with the master", subject)
 PHRASE(too_far, "plan.", "{subject} is {distance_ms} ms from the leader, too far for a switchover: `regent member "
        "transfer` to a nearer manager", subject, distance_ms, step)
+PHRASE(site_lags, "plan.", "{site} or its semi-sync replica does not keep up: see regent site status", site)
+PHRASE(site_first, "plan.", "a site failover comes first")
+PHRASE(site_not_fenced, "plan.", "the primary site stays, since {subject} is not fenced: {error}", subject, error)
+PHRASE(site_not_open, "plan.",
+       "{site} is the primary site now, but not writable yet; Regent continues: regent explain {site}", site)
+PHRASE(site_replaced, "plan.", "{site} became the primary site, and was replaced again", site)
 PHRASE(too_slow, "plan.", "{subject} was too slow; try again when it has less load", subject, step)
 PHRASE(written_to, "plan.", "{master} was written to by an account that read_only does not stop", master)
 PHRASE(stays_closed, "plan.",

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "fsm/internal.h"
-#include "fsm/kind.h"
 
 /* The most plans that the old group can have begun after the survivor's last entry. Each would have to promote a
  * master. */
@@ -36,26 +35,11 @@ static enum fsm_code check(struct fsm_apply *a)
     return FSM_OK;
 }
 
-static void end_plan(struct fsm_apply *a, struct fsm_cluster *cluster)
-{
-    struct fsm_plan *plan = fsm_apply_running(a->state, cluster);
-    char buffer[FSM_TEXT_SIZE];
-    struct text reason = TEXT_ON(buffer);
-
-    if (plan == NULL) return;
-    if (fsm_kind_of(plan)->undo != NULL) fsm_kind_of(plan)->undo(cluster, plan);
-    plan->state = PLAN_STATE_FAILED;
-    plan->ended = a->command->time;
-    PHRASE_ADD(&reason, a->state->version, interrupted);
-    FSM_TEXT_SET(plan->reason, buffer);
-    cluster->plan = 0;
-}
-
 static void doubt_cluster(struct fsm_apply *a, struct fsm_cluster *cluster)
 {
     uint64_t highest = cluster->epoch > cluster->epoch_used ? cluster->epoch : cluster->epoch_used;
 
-    end_plan(a, cluster);
+    fsm_plan_interrupt(a, cluster, PHRASE_interrupted);
     cluster->paused = true;
     cluster->stays_paused = fsm_window_runs(&cluster->window);
     for (uint8_t i = 0; i < cluster->reigns_n; i++) {

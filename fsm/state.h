@@ -81,12 +81,13 @@ enum {
  * COUNT: change how many acknowledgements a commit waits for. LINK: give a channel between clusters another source.
  * DISCARD: undo what a lost cluster had not sent. NDB clusters have only the next two kinds. ENLIST: an SQL node
  * becomes a member, or writes a pulse. ROUTE: as LINK. HALT: stop a crashed server that cannot be compared.
- * NEUTRALISE: judge the errant transactions of a replica. */
+ * NEUTRALISE: judge the errant transactions of a replica. SITE_SWITCHOVER, SITE_FAILOVER: fsm/site_move.h. */
 #define FSM_PLAN_KINDS(X)                                                                                             \
     X(ENROL, enrol) X(FAILOVER, failover) X(CLOSE, close) X(FOLLOW, follow) X(DEGRADE, degrade) X(PROTECT, protect) \
     X(ADMIT, admit) X(REJOIN, rejoin) X(ATTACH, attach) X(DETACH, detach) X(ACCOUNT, account) X(SHAPE, shape)         \
     X(TUNE, tune) X(REOPEN, reopen) X(SWITCHOVER, switchover) X(ADOPT, adopt) X(COUNT, count) X(LINK, link)           \
-    X(DISCARD, discard) X(ENLIST, enlist) X(ROUTE, route) X(HALT, halt) X(NEUTRALISE, neutralise)
+    X(DISCARD, discard) X(ENLIST, enlist) X(ROUTE, route) X(HALT, halt) X(NEUTRALISE, neutralise)                     \
+    X(SITE_SWITCHOVER, site_switchover) X(SITE_FAILOVER, site_failover)
 
 /* Steps of all kinds of plan, in the order in which a plan walks through those that it has.
  * ENROL: PREPARE, VERIFY, DONE.  FAILOVER: REVOKE, APPLY, [CATCH_UP], PROMOTE, ESTABLISH, OPEN, REPOINT, DONE.
@@ -532,6 +533,7 @@ struct fsm_site {
     enum fsm_site_stage stage;   /* This and the rest: only of the primary. */
     char former[FSM_NAME_SIZE];  /* The last primary that took writes. */
     char due[FSM_GTID_SIZE];     /* What its master must have before it opens. From OPENING on: all that it got. */
+    uint64_t failover;           /* Token of the site failover that last replaced it; 0: none, or a switchover. */
 };
 
 /* The work of a plan LINK or ROUTE. */
@@ -555,6 +557,7 @@ struct fsm_plan {
     uint8_t k;        /* COUNT: the k to come. ENROL: that of the master, if above 1. Since version 2. */
     uint8_t holder; /* Server to catch up from; FSM_SERVER_NONE if none. */
     struct fsm_link link; /* LINK, ROUTE. Since version 2. */
+    char site[FSM_NAME_SIZE]; /* The cluster that is to be the primary site. Since version 3. */
     uint64_t epoch; /* Of the reign to come (FAILOVER, ENROL); of the current one (CLOSE, FOLLOW). */
     enum fsm_fence fence;
     bool accept_loss;   /* By an operator's request: promotion without proof is allowed and reported. */

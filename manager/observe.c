@@ -334,7 +334,7 @@ static bool is_left_to_leader(const struct observe_cluster *cl, uint8_t server)
 /* What probes take from a busy server before a switchover is backlog at the freeze. Its slow answers show the load. */
 static int64_t spare_busy_ms(const struct observe_server *s, const struct fsm_plan *plan)
 {
-    if (plan == NULL || plan->kind != PLAN_SWITCHOVER) return 0;
+    if (plan == NULL || !fsm_plan_switches_over(plan)) return 0;
     if (plan->step != STEP_VERIFY && plan->step != STEP_PREPARE) return 0;
     int64_t most_ms = s->owner->clusters[s->cluster]->probe_ms / 2;
     return 10 * s->took_ms < most_ms ? 10 * s->took_ms : most_ms;

@@ -141,7 +141,7 @@ static void warn_of_files(struct sessions *s, const char *what)
 static bool is_urgent(const struct fsm_state *state, uint8_t c)
 {
     const struct fsm_plan *plan = fsm_plan_running(state, c);
-    return plan != NULL && fsm_plan_moves_master(plan);
+    return plan != NULL && fsm_plan_moves_writes(plan);
 }
 
 /* Also closes the sessions that the new budget does not count: of removed clusters, and probes beyond it. */

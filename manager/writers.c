@@ -255,7 +255,7 @@ static void search_cluster(struct writers *w, uint8_t cluster)
     if (!c->used || c->epoch == 0 || c->flavour == FLAVOUR_NDB) return;
     const struct fsm_plan *plan = fsm_plan_running(state_of(w), cluster);
     const struct view *view = observe_view(w->observe, cluster);
-    if (view == NULL || (plan != NULL && fsm_plan_moves_master(plan))) return;
+    if (view == NULL || (plan != NULL && fsm_plan_moves_writes(plan))) return;
     struct view_writers *results = observe_writers(w->observe, cluster);
     bool is_kept = results->watch.epoch == c->epoch && mono_before(clock_mono(), results->watch.kept_until);
     if (!is_kept) results->watch = (struct view_watch){0};
@@ -288,7 +288,7 @@ void writers_run(struct writers *w)
         const struct fsm_plan *plan = fsm_plan_running(state_of(w), l->cluster);
         if (l->is_over) {
             end(l);
-        } else if (plan != NULL && fsm_plan_moves_master(plan)) {
+        } else if (plan != NULL && fsm_plan_moves_writes(plan)) {
             end(l);
             l->valid_until = MONO_NEVER; /* It has not seen enough. */
         } else {

@@ -1,6 +1,7 @@
 /* Finds a manager that would serve a plan better as leader. See the header. PURE. */
 #include "plan/hand_over.h"
 
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "plan/diagnose.h"
 #include "plan/evidence.h"
@@ -159,7 +160,7 @@ uint8_t plan_hand_over(const struct fsm_state *state, uint8_t cluster, const str
         bool is_better = is_short && reaches_more(c, view, m, ackers);
         if (is_better && !*is_urgent) MARK(hand_over_for_acker);
         if (!*is_urgent && !is_better) continue;
-        if (plan->kind == PLAN_SWITCHOVER && is_master_only_slow(c, view, m)) *is_urgent = false;
+        if (fsm_plan_switches_over(plan) && is_master_only_slow(c, view, m)) *is_urgent = false;
         return m;
     }
     return HAND_OVER_NONE;

@@ -24,6 +24,7 @@
 #include "plan/rules/proof.h"
 #include "plan/rules/stopped.h"
 #include "plan/sick.h"
+#include "plan/site/move.h"
 #include "plan/switchover/switchover.h"
 
 /* A server that holds a greater token than the plan's: a newer leader acts. */
@@ -169,6 +170,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
     diagnose_verdict(cluster, input->view, &update->diagnosis);
     if (input->state->version < 2 && is_master_read(update->diagnosis.row)) update->diagnosis.acts = false;
     if (w.plan != NULL) update->diagnosis.suspicious = true; /* Its steps wait for the next probes. */
+    if (move_awaits_probes(&w)) update->diagnosis.suspicious = true;
     if (update->diagnosis.suspicious) update->wake_ms = WORK_WAKE_MS;
 
     if (!input->may_act) {
@@ -180,7 +182,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
         carry_on(&w);
     } else if (traits_of(cluster)->has_sql_nodes) {
         begin_ndb(&w);
-    } else if (!doubt_note_relaxed(&w) && !fork_begin(&w)) {
+    } else if (!move_close_returned(&w) && !doubt_note_relaxed(&w) && !fork_begin(&w)) {
         if (!promoted_holds(&w)) begin(&w);
         restarted_begin_anyway(&w);
         if (!update->propose) fork_begin_latecomer(&w);

@@ -101,6 +101,7 @@ struct client_request {
     /* CHANNEL_*: 'number' as for SERVER_CHANGE. REMOVE: the channel's name is 'server'. HEAL takes 'accept_loss'. */
     struct fsm_cmd_channels channels; /* CHANNEL_SET; without any, a dry run checks the declared ones. */
     enum fsm_policy policy;           /* CHANNEL_RETURN */
+    bool is_down;                     /* SITE_FAILOVER */
     bool anyway;                      /* CHANNEL_HEAL, JOB, SWITCHOVER, MAINTENANCE_ON */
     /* JOB: BEGIN with kind, flags, peer and backup, or END; the leader fills in the rest. Without 'server' it chooses
      * one for a backup. AGENT_LIST with 'follow': the agents read the positions in their binary logs.

@@ -42,8 +42,8 @@
 
 GROUP("watch", "status topology events explain actions alarm history plan note",
       "state, alarms, history, plans and notes")
-GROUP("master", "switchover failover accept-promotion maintenance brake",
-      "switchover, failover, maintenance, release of the brake")
+GROUP("master", "switchover failover accept-promotion site maintenance brake",
+      "switchover, failover, sites, maintenance, release of the brake")
 GROUP("clusters", "cluster verify verification ring channel", "add, pause, resume; compare data; channels between them")
 GROUP("servers", "server agent backup salvage", "add, remove, start, stop, rebuild, rejoin; agents and backups")
 GROUP("managers", "member token limits pki api log state recover",
@@ -122,6 +122,28 @@ RENAMED("adopt", run_move, "accept-promotion", "CLUSTER [SERVER]", "take a serve
         .op = CLIENT_ADOPT, .role = USER_OPERATOR, .needs = {P_CLUSTER},
         .takes = {P_SERVER, P_EPOCH, P_WAIT, P_DRY_RUN, P_ACCEPT_LOSS, P_YES}, .end = END_OF_PLAN, .schema = "plan",
         .example = "shop db3")
+
+READ(SITE_STATUS, 51, OP_ANY_CLUSTER, answer_site_status)
+COMMAND(SHOW(render_sites), "site status", "[CLUSTER]", "show the primary site, and the lag of its standbys",
+        "See docs/operate/sites.md.",
+        .op = CLIENT_SITE_STATUS, .role = USER_VIEWER, .takes = {P_CLUSTER}, .schema = "sites", .example = "east")
+
+CHANGE(SITE_SWITCHOVER, 52, OP_CLUSTER | OP_NEEDS_MASTER | OP_DRY_RUN, answer_site_move, say_site_move)
+COMMAND(RUN(run_move), "site switchover", "", "make a standby site the primary, as planned",
+        "Nothing is lost, and the old primary site becomes a standby. Exit code 5 when it stays, writable as before. "
+        "Without a terminal it needs --yes.",
+        .op = CLIENT_SITE_SWITCHOVER, .role = USER_OPERATOR, .needs = {P_TO_SITE},
+        .takes = {P_EPOCH, P_WAIT, P_DRY_RUN, P_KILL_AFTER, P_YES, P_ANYWAY}, .end = END_OF_PLAN, .schema = "plan",
+        .example = "--to west", .texts = {{P_ANYWAY, WRITERS_TEXT}})
+
+CHANGE(SITE_FAILOVER, 53, OP_CLUSTER | OP_NEEDS_MASTER | OP_DRY_RUN, answer_site_move, say_site_move)
+COMMAND(RUN(run_move), "site failover", "", "replace a primary site that is lost",
+        "Writes that reached no standby site are lost. Says first how far the standby is behind, and whether the old "
+        "primary site can be fenced; if not, the exit code is 5. Without a terminal it needs --yes.",
+        .op = CLIENT_SITE_FAILOVER, .role = USER_OPERATOR, .needs = {P_TO_SITE},
+        .takes = {P_EPOCH, P_WAIT, P_DRY_RUN, P_IS_DOWN, P_ACCEPT_LOSS, P_YES}, .end = END_OF_PLAN, .schema = "plan",
+        .example = "--to west --dry-run",
+        .texts = {{P_ACCEPT_LOSS, "for a site that is primary already: give up the transactions that it waits for"}})
 
 READ(PLAN_LIST, 5, OP_ANY_CLUSTER, answer_plans)
 COMMAND(SHOW(render_plans), "plan list", "[CLUSTER]", "list failovers, switchovers and repairs, newest first", "",

@@ -43,7 +43,7 @@ OPTION(CHECK, FLAG, check, "check", NULL,
 OPTION(FOLLOW, FLAG, follow, "follow", NULL, "keep printing events as they happen, until Ctrl-C")
 OPTION(VERBOSE, FLAG, verbose, "verbose", NULL, "also show the evidence of routine events")
 OPTION(LAST, NUMBER, last, "last", "N", "only the last N events", .most = UINT64_MAX)
-OPTION(TO, NAME, to, "to", "SERVER", "promote this server instead of the one that the plan would choose",
+OPTION(TO, NAME, to, "to", "NAME", "promote this server instead of the one that the plan would choose",
        .key = "to", INTO(server))
 OPTION(DRY_RUN, FLAG, dry_run, "dry-run", NULL, "show what would be done, change nothing",
        .key = "dry_run", INTO(dry_run))
@@ -53,6 +53,9 @@ OPTION(KILL_AFTER, TIME, kill_after_s, "kill-after", "TIME",
 OPTION(ACCEPT_LOSS, FLAG, accept_loss, "accept-loss", NULL,
        "continue although acknowledged writes may be lost; the possible loss is reported",
        .key = "accept_loss", INTO(accept_loss))
+OPTION(IS_DOWN, FLAG, is_down, "primary-is-down", NULL,
+       "you state that its servers which do not answer take no writes, and will take none",
+       .key = "primary_is_down", INTO(is_down))
 OPTION(DISCARD, FLAG, discard, "discard", NULL,
        "undo its unreplicated transactions although a client may have received OK for them",
        .key = "discard", INTO(accept_loss))
@@ -135,6 +138,7 @@ OPTION(COMPLETION, TEXT, completion, "completion", "SHELL", "print the completio
        .is_global = true)
 
 /* What some commands make of one of those options. */
+PARAMETER(TO_SITE, NAME, "to", "the standby site that takes over", INTO(cluster), .option = P_TO)
 PARAMETER(NEW_BACKUP, NAME, "backup", "the name of the backup", INTO(job.backup), .option = P_NAME)
 PARAMETER(DISCARD_DATA, FLAG, "discard", "delete the old data first, where both do not fit",
           INTO(job.flags), .bit = JOB_DISCARDS, .option = P_DISCARD)

@@ -47,6 +47,7 @@ struct cli {
     enum fsm_policy policy;
     bool verbose;
     bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, one_series, untested, drop_schema;
+    bool is_down;
 };
 
 struct style;

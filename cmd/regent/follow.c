@@ -55,6 +55,9 @@ static void show_plan(struct screen *s, json_t *plan)
     if (!text_equal(field(plan, "state"), "finished")) return;
     if (text_equal(field(plan, "kind"), "rejoin")) {
         fprintf(s->aside, "%s has rejoined, and replicates from %s\n", field(plan, "from"), field(plan, "to"));
+    } else if (field(plan, "site")[0] != '\0') {
+        fprintf(s->aside, "%s is the primary site, and writable, after %s ms\n", field(plan, "site"),
+                field(plan, "took_ms"));
     } else {
         fprintf(s->aside, "%s is master of %s, epoch %s, after %s ms\n", field(plan, "to"), field(plan, "cluster"),
                 field(plan, "epoch"), field(plan, "took_ms"));

@@ -66,7 +66,7 @@ static const struct schema {
     {"plan", "token:integer cluster kind state step from? to? epoch:integer verdict started? ended? took_ms:integer? "
              "reason | acker? ackers[] holder? fence? accept_loss:boolean by_operator:boolean revoked[] target "
              "last_seen found:position[] steps:step[] undone:boolean details[] warning codes[] fields:object "
-             "cause server? by? data_loss?"},
+             "cause server? by? data_loss? site"},
     {"position", "server received executed"},
     {"step", "step at? took_ms:integer? | text"},
     {"salvages", "salvages:salvage[]"},
@@ -84,6 +84,10 @@ static const struct schema {
     {"log_positions?", "log log_pos:integer source_log received_pos:integer executed_pos:integer"},
     {"job", "id:integer working:boolean kind step state retries:boolean peer backup text changed? done_bytes:integer "
             "total_bytes:integer left_s:integer | server warning"},
+    {"sites", "sets:site_set[] stale:boolean"},
+    {"site_set", "primary epoch:integer plan:plan? sites:site[]"},
+    {"site", "name role stage? master? writable:boolean? channel? lag_ms:integer? behind:integer? "
+             "primary_seen_ms:integer? unfenced[] problem"},
     {"ring", "clusters:ring_cluster[] channels:channel[] stale:boolean"},
     {"ring_cluster", "name master state problem"},
     {"channel", "name from to position source sink cluster_timeout_ms:integer on_cluster_lost on_cluster_back "

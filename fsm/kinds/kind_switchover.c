@@ -154,7 +154,7 @@ static bool must_go_on(const struct fsm_plan *plan)
 
 bool fsm_plan_holds_writes(const struct fsm_plan *plan)
 {
-    return plan->kind == PLAN_SWITCHOVER &&
+    return fsm_plan_switches_over(plan) &&
            (plan->step == STEP_FREEZE || plan->step == STEP_PROMOTE || plan->step == STEP_OPEN);
 }
 

@@ -155,11 +155,12 @@ static void find_plans(struct deliveries *d, const struct fsm_state *state)
     for (unsigned i = 0; i < fsm_plans_end(state); i++) {
         const struct fsm_plan *plan = &state->plans[i];
         struct wall time = plan->step_at[STEP_REPOINT].us != 0 ? plan->step_at[STEP_REPOINT] : plan->ended;
-        if (plan->token == d->plans[i] || plan->token == 0 || time.us == 0 || !fsm_plan_moves_master(plan)) continue;
+        if (plan->token == d->plans[i] || plan->token == 0 || time.us == 0 || !fsm_plan_moves_writes(plan)) continue;
         d->plans[i] = plan->token;
         /* These hooks point writers at the master of the cluster, which must not be a head. */
-        if (plan->fence == FENCE_NOT_NEEDED || fsm_site_stays_closed(&state->clusters[plan->cluster])) continue;
-        offer(d, plan->kind == PLAN_SWITCHOVER ? POINT_POST_SWITCHOVER : POINT_POST_FAILOVER, plan->token, time,
+        bool is_of_head = plan->fence == FENCE_NOT_NEEDED || fsm_site_stays_closed(&state->clusters[plan->cluster]);
+        if (is_of_head && fsm_plan_moves_master(plan)) continue;
+        offer(d, fsm_plan_switches_over(plan) ? POINT_POST_SWITCHOVER : POINT_POST_FAILOVER, plan->token, time,
               message_after(state, plan));
     }
 }

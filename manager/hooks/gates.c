@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "fsm/kind.h"
-#include "fsm/site.h"
+#include "fsm/site_move.h"
 #include "lib/clock.h"
 #include "lib/log.h"
 #include "manager/alarms/record.h"
@@ -19,9 +19,9 @@ enum {
 
 /* What was asked. The leader's candidate may change with each probe, so only an operator's counts. */
 struct question {
-    uint64_t version, epoch_used; /* Of the cluster. */
+    uint64_t version, epoch_used, site_epoch; /* Of the cluster. */
     enum config_point point;
-    uint8_t to;
+    uint8_t to, to_cluster;
 };
 
 struct gate {
@@ -151,12 +151,14 @@ static void take_end(struct gates *g, struct gate *gate)
 /* A move that is half done is finished whatever a hook says: else the cluster would stay between two masters. */
 static bool is_gated(const struct fsm_cmd_plan_begin *b)
 {
+    if (b->site[0] != '\0') return !text_equal(b->verdict, FSM_SITE_STOPS_WAITING);
     if (b->kind == PLAN_SWITCHOVER) return !text_equal(b->verdict, FSM_SWITCH_BACK);
     return b->kind == PLAN_FAILOVER && b->from != b->to && !text_equal(b->verdict, GATE_OPEN_SUCCESSOR);
 }
 
 static bool is_same(const struct question *a, const struct question *b)
 {
+    if (a->site_epoch != b->site_epoch || a->to_cluster != b->to_cluster) return false;
     return a->version == b->version && a->epoch_used == b->epoch_used && a->point == b->point && a->to == b->to;
 }
 
@@ -166,10 +168,12 @@ enum gate_answer gates_ask(struct gates *g, const struct fsm_command *command, s
     const struct fsm_cmd_plan_begin *b = &command->u.plan_begin;
     const struct fsm_cluster *c = command->kind == CMD_PLAN_BEGIN ? fsm_cluster_find(state, b->cluster) : NULL;
     if (c == NULL || !is_gated(b)) return GATE_OPEN;
-    if (fsm_site_stays_closed(c)) return GATE_OPEN; /* These hooks move writers, and a head has none. */
-    const struct question q = {c->version, c->epoch_used,
-                               b->kind == PLAN_FAILOVER ? POINT_PRE_FAILOVER : POINT_PRE_SWITCHOVER,
-                               b->by_operator ? b->to : 0};
+    const struct fsm_cluster *site = fsm_cluster_find(state, b->site);
+    if (site == NULL && fsm_site_stays_closed(c)) return GATE_OPEN; /* These hooks move writers, and a head has none. */
+    bool is_failover = b->kind == PLAN_FAILOVER || b->kind == PLAN_SITE_FAILOVER;
+    const struct question q = {c->version, c->epoch_used, c->site.epoch,
+                               is_failover ? POINT_PRE_FAILOVER : POINT_PRE_SWITCHOVER, b->by_operator ? b->to : 0,
+                               fsm_cluster_index(state, site != NULL ? site : c)};
     if (find_hook(g->config, q.point, 0) == g->config->hooks_n) return GATE_OPEN;
     uint8_t slot = fsm_cluster_index(state, c);
     unsigned i = 2u * slot + b->by_operator;
@@ -179,7 +183,8 @@ enum gate_answer gates_ask(struct gates *g, const struct fsm_command *command, s
         MUST(g->all[i] != NULL);
         g->all_n++;
         *g->all[i] = (struct gate){.question = q, .cluster = slot, .by_operator = b->by_operator,
-                                   .message = message_before(c, b), .answer = GATE_WAITING};
+                                   .message = site != NULL ? message_before_site(c, site, b) : message_before(c, b),
+                                   .answer = GATE_WAITING};
         start_hook(g, g->all[i], 0);
     }
     enum gate_answer answer = g->all[i]->answer;

@@ -1,6 +1,7 @@
 /* The messages of hooks: message.h. */
 #include "manager/hooks/message.h"
 
+#include "fsm/site_move.h"
 #include "lib/clock.h"
 #include "lib/json.h"
 #include "plan/evidence.h"
@@ -41,6 +42,41 @@ json_t *message_before(const struct fsm_cluster *c, const struct fsm_cmd_plan_be
     return message;
 }
 
+static void put_sites(json_t *message, const struct fsm_cluster *from, uint8_t old_master, const struct fsm_cluster *to)
+{
+    set_at(message, "old_site", report_string(from->name));
+    put_server(message, "old_master", from, old_master);
+    if (to == NULL) return; /* It was removed. */
+    set_at(message, "site", report_string(to->name));
+    put_server(message, "candidate", to, to->master);
+}
+
+json_t *message_before_site(const struct fsm_cluster *from, const struct fsm_cluster *to,
+                            const struct fsm_cmd_plan_begin *b)
+{
+    char text[REPORT_TEXT_SIZE];
+    json_t *message = begin_move(from, b->kind, b->verdict, b->by_operator, clock_wall());
+    put_sites(message, from, b->from, to);
+    TEXT_FORMAT(text, "%s is about to replace %s as the primary site", to->name, from->name);
+    set_at(message, "text", report_string(text));
+    return message;
+}
+
+/* It is about the cluster that is primary afterwards, so that a hook which sends writers to "master" is right. */
+static json_t *message_after_site(const struct fsm_state *state, const struct fsm_plan *plan)
+{
+    const struct fsm_cluster *from = &state->clusters[plan->cluster], *primary = fsm_site_primary(state, from);
+    char text[REPORT_TEXT_SIZE];
+    json_t *message = begin_move(primary != NULL ? primary : from, plan->kind, plan->verdict, true, plan->ended);
+    set_at(message, "plan", json_integer((json_int_t)plan->token));
+    set_at(message, "result", json_string(fsm_site_has_moved(plan) ? "done" : "failed"));
+    put_sites(message, from, plan->from, fsm_cluster_find(state, plan->site));
+    if (fsm_site_has_moved(plan)) TEXT_FORMAT(text, "%s has replaced %s as the primary site", plan->site, from->name);
+    else TEXT_FORMAT(text, "%s has not become the primary site: %s", plan->site, PHRASE_SHOWN(plan->reason));
+    set_at(message, "text", report_string(text));
+    return message;
+}
+
 static const char *name_of(const struct fsm_cluster *c, uint8_t server)
 {
     return server < c->servers_n ? c->servers[server].name : "a removed server";
@@ -48,6 +84,7 @@ static const char *name_of(const struct fsm_cluster *c, uint8_t server)
 
 json_t *message_after(const struct fsm_state *state, const struct fsm_plan *plan)
 {
+    if (fsm_plan_moves_site(plan)) return message_after_site(state, plan);
     const struct fsm_cluster *c = &state->clusters[plan->cluster];
     const char *kind = fsm_plan_kind_name(plan->kind);
     struct wall opened = plan->step_at[STEP_REPOINT];

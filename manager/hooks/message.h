@@ -6,6 +6,8 @@
 
 /* Before a plan begins. */
 json_t *message_before(const struct fsm_cluster *cluster, const struct fsm_cmd_plan_begin *begin);
+json_t *message_before_site(const struct fsm_cluster *from, const struct fsm_cluster *to,
+                            const struct fsm_cmd_plan_begin *b);
 /* When a plan has opened the new master, or has ended without that. */
 json_t *message_after(const struct fsm_state *state, const struct fsm_plan *plan);
 /* 'is_raised': else it is resolved. */

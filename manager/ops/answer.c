@@ -592,7 +592,7 @@ enum answer_kind answer_judge(const struct answer_world *w, const struct client_
     if (is_refused_as_broken(w, r, a) || !finds_names(w, r, a)) return ANSWER_NOW;
     enum answer_kind kind = operations[r->op].judge(w, r, command, a);
     if (command->kind == CMD_PLAN_BEGIN) {
-        const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
+        const struct fsm_cluster *cluster = fsm_cluster_find(w->state, command->u.plan_begin.cluster);
         MUST(cluster != NULL);
         command->u.plan_begin.removals = cluster->removals;
     }

@@ -50,9 +50,10 @@ void answer_offer_retry(const struct answer_world *w, const struct client_reques
 {
     const struct fsm_cluster *c = fsm_cluster_find(w->state, client_request_cluster(r));
     const struct fsm_plan *plan = c != NULL ? fsm_plan_find(w->state, c->plan) : NULL;
-    if (c == NULL || (plan != NULL && fsm_plan_moves_master(plan))) return;
+    if (c == NULL || (plan != NULL && fsm_plan_moves_writes(plan))) return;
     json_t *json = a->json != NULL ? json_loads(a->json, 0, NULL) : json_object();
-    MUST(json_object_set_new(json, "retry_epoch", json_integer((json_int_t)c->epoch)) == 0);
+    uint64_t epoch = r->op == CLIENT_SITE_SWITCHOVER || r->op == CLIENT_SITE_FAILOVER ? c->site.epoch : c->epoch;
+    MUST(json_object_set_new(json, "retry_epoch", json_integer((json_int_t)epoch)) == 0);
     free(a->json);
     attach(a, json);
 }

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "fsm/kind.h"
+#include "fsm/site_move.h"
 #include "fsm/words.h"
 #include "manager/ops/report_event.h"
 #include "manager/ops/report_private.h"
@@ -88,6 +89,9 @@ static const struct fsm_event *find_fence_event(const struct fsm_state *state, c
 /* Of acknowledged writes. NULL: the plan has replaced no master, or the record does not show it. */
 static const char *data_loss(const struct fsm_state *state, const struct fsm_plan *plan)
 {
+    if (fsm_plan_moves_site(plan) && fsm_site_has_moved(plan)) {
+        return plan->kind == PLAN_SITE_SWITCHOVER ? "none" : "possible";
+    }
     if (!fsm_plan_moves_master(plan)) return NULL;
     if (plan->step != STEP_REPOINT && plan->step != STEP_DONE) return NULL;
     if (plan->kind == PLAN_SWITCHOVER) return plan->state == PLAN_STATE_FINISHED ? "none" : NULL;
@@ -110,6 +114,7 @@ json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, 
     put_string(out, "step", fsm_step_name(plan->step));
     put_name(out, "from", server_name(cluster, plan->from));
     put_name(out, "to", server_name(cluster, plan->to));
+    if (fsm_plan_moves_site(plan)) put_string(out, "site", plan->site);
     put_number(out, "epoch", plan->epoch);
     put_string(out, "verdict", plan->verdict);
     put_string(out, "cause", words_cause(plan->verdict));
@@ -135,7 +140,7 @@ json_t *report_plan(const struct fsm_state *state, const struct fsm_plan *plan, 
     put_position(out, "last_seen", last_seen(plan));
     set_at(out, "found", plan_found(cluster, plan));
     set_at(out, "steps", plan_steps(plan));
-    if (plan->kind != PLAN_SWITCHOVER) return out;
+    if (!fsm_plan_switches_over(plan)) return out;
     set_at(out, "undone", json_boolean(phrase_has(plan->reason, PHRASE_stays_master)));
     set_at(out, "details", report_lines(step_evidence(state, plan)));
     return out;

@@ -43,7 +43,7 @@ static const char *master_problem(const struct work *w)
     const struct fsm_plan *plan = fsm_plan_running(w->in->state, w->in->cluster);
     if (w->cluster->epoch == 0 || w->cluster->master >= w->cluster->servers_n)
         return "the cluster is not registered yet";
-    if (plan != NULL && fsm_plan_moves_master(plan)) return "the master is being replaced";
+    if (plan != NULL && fsm_plan_moves_writes(plan)) return "the master is being replaced";
     if (w->in->view == NULL || !evidence_reached(w->cluster, w->in->view, w->cluster->master))
         return "this manager cannot read the master";
     return NULL;

@@ -3,6 +3,7 @@
  *
  * Happy path: SHUT asks CLOSE of the server, DONE. Failure modes: it vanishes again, or its clients do not end: the
  * plan fails after a while and is repeated after the back-off, as long as the server is seen open. */
+#include "fsm/site_move.h"
 #include "lib/base/mark.h"
 #include "plan/evidence.h"
 #include "plan/promoted.h"
@@ -77,7 +78,7 @@ static void step(struct work *w)
         (void)work_advance(w, STEP_DONE);
         return;
     }
-    if (w->update->diagnosis.acts) {
+    if (w->update->diagnosis.acts && !text_equal(w->plan->verdict, FSM_OLD_PRIMARY)) {
         MARK(close_master_first);
         WORK_FAIL(w, failover_first, work_name(w, w->cluster->master));
         return;

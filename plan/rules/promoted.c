@@ -7,6 +7,7 @@
 #include "plan/promoted.h"
 
 #include "fsm/kind.h"
+#include "fsm/site_move.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/position.h"
@@ -113,6 +114,7 @@ fsm_set promoted_find(const struct fsm_cluster *cluster, const struct view *view
 /* Plans that have closed the master themselves, or may have opened its successor, only go forward. */
 static bool may_end(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
 {
+    if (fsm_plan_moves_site(plan) || text_equal(plan->verdict, FSM_OLD_PRIMARY)) return false;
     if (!fsm_plan_moves_master(plan)) return true;
     bool may_be_open = cluster->reigns_n > 0 && cluster->reigns[0].epoch == plan->epoch && cluster->reigns[0].opened;
     if (plan->from == plan->to) may_be_open = false; /* A restarted master that continues has no successor. */
@@ -146,6 +148,7 @@ bool promoted_holds(struct work *w)
 bool promoted_is_undecided(const struct work *w, uint8_t server)
 {
     const struct view_observation *m = evidence_asked_last(w->cluster, w->in->view, w->cluster->master);
+    if (text_equal(w->plan->verdict, FSM_OLD_PRIMARY)) return false; /* Its whole site is replaced. */
     if (!looks_promoted(w->cluster, server, facts_of(w, server))) return false;
     return m == NULL || !evidence_is_after(m, work_step_ms(w));
 }

@@ -20,6 +20,10 @@ struct stop_layer {
 
 extern const struct stop_layer stop_by_lease, stop_by_device;
 
+/* The functions of stop_by_device, for any server. */
+bool stop_can_power_off(const struct work *w, uint8_t server);
+enum stop_state stop_power_off(struct work *w, uint8_t from, struct text *said);
+
 struct stop {
     enum stop_state state;
     enum fsm_fence fence; /* With STOP_CONFIRMED. */

@@ -51,14 +51,14 @@ static bool add_needed_manager(const struct view *view, uint8_t server, struct t
     return true;
 }
 
-static bool add_obstacle(const struct fsm_cluster *c, const struct view *view, struct text *t)
+static bool add_obstacle(const struct fsm_cluster *c, const struct view *view, uint8_t server, struct text *t)
 {
-    return add_error(c, &view->managers[view->self], c->master, t) || add_needed_manager(view, c->master, t);
+    return add_error(c, &view->managers[view->self], server, t) || add_needed_manager(view, server, t);
 }
 
 bool device_add_obstacle(const struct fsm_cluster *c, const struct view *view, struct text *t)
 {
-    return view != NULL && device_is_needed(c) && add_obstacle(c, view, t);
+    return view != NULL && device_is_needed(c) && add_obstacle(c, view, c->master, t);
 }
 
 bool device_add_trouble(const struct fsm_cluster *c, const struct view *view, uint8_t server, struct text *t)
@@ -72,28 +72,28 @@ bool device_add_trouble(const struct fsm_cluster *c, const struct view *view, ui
 
 /* --- the layer --- */
 
-/* A running plan learns of an obstacle from step(), so that its reason names it. */
-static bool is_possible(const struct work *w)
+/* A running plan learns of an obstacle from stop_power_off(), so that its reason names it. */
+bool stop_can_power_off(const struct work *w, uint8_t server)
 {
     char buffer[FSM_TEXT_SIZE];
     struct text unused = TEXT_ON(buffer);
-    if (device_of(w->cluster, w->cluster->master)[0] == '\0') return false;
-    return w->plan != NULL || !add_obstacle(w->cluster, w->in->view, &unused);
+    if (device_of(w->cluster, server)[0] == '\0') return false;
+    return w->plan != NULL || !add_obstacle(w->cluster, w->in->view, server, &unused);
 }
 
 /* A server has one verb at a time, so POWER_OFF would cancel its CLOSE. */
-static bool is_being_closed(const struct work *w)
+static bool is_being_closed(const struct work *w, uint8_t from)
 {
-    const struct verb_outcome *o = work_outcome(w, w->plan->from, VERB_CLOSE);
+    const struct verb_outcome *o = work_outcome(w, from, VERB_CLOSE);
     for (uint8_t i = 0; i < w->update->verbs_n; i++) {
-        if (w->update->verbs[i].server == w->plan->from) return true;
+        if (w->update->verbs[i].server == from) return true;
     }
     return o != NULL && (o->state == VERB_STATE_RUNNING || o->state == VERB_STATE_DONE);
 }
 
-static enum stop_state wait_for_close(const struct work *w, struct text *said)
+static enum stop_state wait_for_close(const struct work *w, uint8_t from, struct text *said)
 {
-    const struct verb_outcome *o = work_outcome(w, w->plan->from, VERB_CLOSE);
+    const struct verb_outcome *o = work_outcome(w, from, VERB_CLOSE);
     bool is_tried = o == NULL || (o->state == VERB_STATE_RUNNING && o->attempts <= TRIES_N);
     text_add(said, "it answers, so it is to be made read-only, not powered off");
     if (o != NULL && o->error[0] != '\0') text_addf(said, " (%s)", o->error);
@@ -101,11 +101,11 @@ static enum stop_state wait_for_close(const struct work *w, struct text *said)
 }
 
 /* A device may be that of another host. So each manager that has had an answer must have asked again. */
-static enum stop_state confirm(const struct work *w, const struct verb_outcome *off, struct text *said)
+static enum stop_state confirm(const struct work *w, uint8_t from, const struct verb_outcome *off, struct text *said)
 {
-    const char *device = device_of(w->cluster, w->plan->from);
+    const char *device = device_of(w->cluster, from);
     for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
-        const struct view_observation *o = &w->in->view->managers[m].servers[w->plan->from];
+        const struct view_observation *o = &w->in->view->managers[m].servers[from];
         if (!evidence_heard(w->in->view, m) || !view_outcome_is_alive(o->outcome)) continue;
         text_addf(said, "its device %s says off, but it still answers manager %s", device,
                   w->in->view->managers[m].name);
@@ -116,25 +116,35 @@ static enum stop_state confirm(const struct work *w, const struct verb_outcome *
     return STOP_CONFIRMED;
 }
 
-static enum stop_state step(struct work *w, struct text *said)
+enum stop_state stop_power_off(struct work *w, uint8_t from, struct text *said)
 {
-    uint8_t from = w->plan->from;
     const struct verb_outcome *o = work_outcome(w, from, VERB_POWER_OFF);
-    if (is_being_closed(w)) return wait_for_close(w, said);
-    if (o != NULL && o->state == VERB_STATE_DONE) return confirm(w, o, said);
+    if (is_being_closed(w, from)) return wait_for_close(w, from, said);
+    if (o != NULL && o->state == VERB_STATE_DONE) return confirm(w, from, o, said);
     if (o == NULL || o->state != VERB_STATE_RUNNING) {
         if ((o != NULL && o->attempts >= TRIES_N) || work_step_ms(w) >= LAST_TRY_MS) {
             text_addf(said, "its device %s: %s", device_of(w->cluster, from), o != NULL ? o->error : "no time is left");
             return STOP_FAILED;
         }
         /* The first try has made its failure the device's error. */
-        if (o == NULL ? add_obstacle(w->cluster, w->in->view, said) : add_needed_manager(w->in->view, from, said)) {
+        const struct view *view = w->in->view;
+        if (o == NULL ? add_obstacle(w->cluster, view, from, said) : add_needed_manager(view, from, said)) {
             return STOP_FAILED;
         }
         (void)work_ask(w, from, VERB_POWER_OFF);
     }
     text_addf(said, "its device %s powers it off", device_of(w->cluster, from));
     return STOP_PENDING;
+}
+
+static bool is_possible(const struct work *w)
+{
+    return stop_can_power_off(w, w->cluster->master);
+}
+
+static enum stop_state step(struct work *w, struct text *said)
+{
+    return stop_power_off(w, w->plan->from, said);
 }
 
 const struct stop_layer stop_by_device = {FENCE_F4_DEVICE, is_possible, step};

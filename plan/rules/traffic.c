@@ -2,6 +2,7 @@
 #include "plan/traffic.h"
 
 #include "fsm/kind.h"
+#include "fsm/site_move.h"
 #include "model/position.h"
 #include "model/traits.h"
 #include "plan/doubt.h"
@@ -211,8 +212,8 @@ struct traffic_verdict traffic_judge(const struct traffic_question *q)
 static bool is_handing_over(const struct traffic_question *q)
 {
     const struct fsm_plan *plan = q->cluster->plan != 0 ? fsm_plan_find(q->state, q->cluster->plan) : NULL;
-    if (plan == NULL || plan->kind != PLAN_SWITCHOVER || plan->from != q->server) return false;
-    if (fsm_site_stays_closed(q->cluster)) return false;
+    if (plan == NULL || !fsm_plan_switches_over(plan) || plan->from != q->server) return false;
+    if (fsm_site_stays_closed(q->cluster) && !fsm_plan_moves_site(plan)) return false;
     if (plan->step == STEP_UNDO) return plan->step_at[STEP_FREEZE].us != 0;
     return plan->step != STEP_VERIFY && plan->step != STEP_PREPARE;
 }
@@ -221,8 +222,10 @@ static bool is_handing_over(const struct traffic_question *q)
 static bool is_taking_over(const struct traffic_question *q)
 {
     const struct fsm_plan *plan = q->cluster->plan != 0 ? fsm_plan_find(q->state, q->cluster->plan) : NULL;
-    if (plan == NULL || plan->kind != PLAN_SWITCHOVER || plan->to != q->server) return false;
-    if (fsm_site_stays_closed(q->cluster)) return false;
+    const struct fsm_plan *of_set = fsm_site_running_move(q->state, q->cluster);
+    bool is_new_master = plan != NULL && plan->kind == PLAN_SWITCHOVER && plan->to == q->server;
+    bool is_new_site = of_set != NULL && fsm_site_has_moved(of_set) && !fsm_site_is_standby(q->cluster);
+    if (!is_new_site && (!is_new_master || fsm_site_stays_closed(q->cluster))) return false;
     return q->server == q->cluster->master && facts_in(q, q->server) != NULL && facts_in(q, q->server)->read_only;
 }
 

@@ -20,7 +20,7 @@ bool verify_is_due(const struct fsm_cluster *cluster, struct wall now)
 bool verify_is_in_the_way(const struct fsm_state *state, const struct fsm_cluster *cluster)
 {
     const struct fsm_plan *plan = fsm_plan_find(state, cluster->plan);
-    return plan != NULL && fsm_plan_moves_master(plan);
+    return plan != NULL && fsm_plan_moves_writes(plan);
 }
 
 bool verify_is_calm(const struct plan_input *input)

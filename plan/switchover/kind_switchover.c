@@ -104,7 +104,7 @@ static void fill(const struct work *w, struct verb *v)
     if (v->kind == VERB_GRACE || v->kind == VERB_SETTLE) v->patience_ms = SWITCHOVER_CLIENTS_MS;
     if (v->kind == VERB_EVICT) v->patience_ms = ANSWERS_MS;
     v->has_proxy = v->kind == VERB_GRACE && switchover_has_proxy(w);
-    v->leaves_busy = plan->step == STEP_OPEN; /* Writes wait. */
+    v->leaves_busy = plan->kind == PLAN_SWITCHOVER && plan->step == STEP_OPEN; /* Writes wait for it. */
     v->is_async = w->cluster->durability == DURABILITY_ASYNC && v->kind != VERB_UNLINK;
     v->may_refetch = v->kind == VERB_UNLINK && ring_is_whole(w->in->state, w->in->cluster) && !head_lacks_source(w);
     v->k = failover_acks(w);
@@ -140,6 +140,11 @@ static uint8_t find_culprit(const struct work *w, bool only_failed)
         if (o != NULL && o->state == VERB_STATE_RUNNING && slow != w->plan->to && !only_failed) slow = i;
     }
     return slow;
+}
+
+bool switchover_has_failed_verb(const struct work *w)
+{
+    return find_culprit(w, true) != FSM_SERVER_NONE;
 }
 
 static void add_culprit(const struct work *w, struct text *t)
@@ -186,7 +191,7 @@ static void freeze(struct work *w)
     if (is_frozen && SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
         struct fsm_cmd_plan_step *step = work_advance(w, STEP_PROMOTE);
         (void)TEXT_COPY(step->target, find_target(w));
-    } else if (find_culprit(w, true) != FSM_SERVER_NONE || (is_frozen && is_drain_late(w))) {
+    } else if (switchover_has_failed_verb(w) || (is_frozen && is_drain_late(w))) {
         switchover_blame(w);
     }
 }
@@ -265,7 +270,7 @@ static void promote(struct work *w)
         else if (i != to && fsm_set_has(stopped, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_REVOKE);
     }
     if (is_ready) pass_point_of_no_return(w, stopped);
-    else if (find_culprit(w, true) != FSM_SERVER_NONE || is_promotion_late(w)) switchover_blame(w);
+    else if (switchover_has_failed_verb(w) || is_promotion_late(w)) switchover_blame(w);
 }
 
 /* --- after the point of no return --- */

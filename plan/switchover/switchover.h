@@ -9,6 +9,8 @@ enum { SWITCHOVER_DRAIN_MAX_MS = 3000 }; /* Writes wait for so long at most for 
 /* --- switchover_begin.c --- */
 /* When the old master could not attach to its successor, which is still closed: proposes a switchover back. */
 bool switchover_begin_back(struct work *w);
+/* False when the master cannot hand over at all; 't' then says why. */
+bool switchover_is_ready(const struct work *w, struct text *t);
 /* The best server of 'among' to hand over to, or FSM_SERVER_NONE. */
 uint8_t switchover_choose(const struct work *w, fsm_set among);
 /* Why the master cannot hand over to 'server': a static text, or NULL. */
@@ -32,10 +34,15 @@ bool switchover_perform(struct work *w, uint8_t server, const enum verb_kind *ve
 bool switchover_has_read(const struct work *w, uint8_t server);
 /* How long ago the wait of --kill-after has ended in this step; negative: it has not. */
 int64_t switchover_overdue_ms(const struct work *w);
+bool switchover_has_failed_verb(const struct work *w);
 /* Proposes step UNDO, and names the server that holds the step up. */
 void switchover_blame(struct work *w);
 
 /* --- switchover_prepare.c --- */
+/* True while a second try leaves a lock the time of --kill-after. */
+bool switchover_awaits_lock(struct work *w);
+/* True when nothing on the master is in the way; else it waits, or gives up. */
+bool switchover_inspect(struct work *w);
 void switchover_verify(struct work *w);
 void switchover_prepare(struct work *w);
 /* Says what a DRAIN of the current step waits for, and for how long. */
@@ -53,6 +60,11 @@ void switchover_hold(struct work *w);
 /* Proposes step UNDO. The caller writes the reason. */
 struct text switchover_give_up(struct work *w);
 void switchover_undo(struct work *w);
+/* True when the freeze is taken back; else it waits, or ends the plan. */
+bool switchover_thaw(struct work *w);
+/* Ends the plan with 'result', followed by the reason of its undo. */
+void switchover_fail(struct work *w, enum phrase result);
+bool switchover_is_to_retry(const struct work *w);
 /* True when the plan has been undone once, and tries again to end the lock that stopped it. */
 bool switchover_is_second_try(const struct work *w);
 

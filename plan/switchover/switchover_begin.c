@@ -120,8 +120,7 @@ bool switchover_can_old_master_ack(const struct work *w)
     return acker_problem(w, facts_of(w, w->cluster->master)) == NULL;
 }
 
-/* False when the cluster cannot switch over to any server; 't' then says why. */
-static bool is_ready(const struct work *w, struct text *t)
+bool switchover_is_ready(const struct work *w, struct text *t)
 {
     const struct fsm_cluster *c = w->cluster;
     fsm_set away = choose_ackers(c) & ~choose_reached(w);
@@ -159,7 +158,7 @@ static bool choose_next_ackers(const struct work *w, struct fsm_cmd_plan_begin *
 /* Completes 'b', in which 'to' is named or FSM_SERVER_NONE. False: 't' has the refusal. */
 static bool choose(const struct work *w, struct fsm_cmd_plan_begin *b, struct text *t)
 {
-    if (!is_ready(w, t)) return false;
+    if (!switchover_is_ready(w, t)) return false;
     if (b->to != FSM_SERVER_NONE && switchover_problem(w, b->to) != NULL) {
         text_addf(t, "%s cannot take over: %s", work_name(w, b->to), switchover_problem(w, b->to));
         return false;

@@ -73,8 +73,8 @@ static bool can_spare_acker(const struct work *w)
 /* These steps may wait for long, and no repair runs beside them. True when it proposed to end for one. */
 bool switchover_yield_to_repair(struct work *w)
 {
-    fsm_set needed = FSM_BIT(w->plan->to) | FSM_BIT(w->plan->acker) | work_reign(w)->ackers;
-    if (can_spare_acker(w)) needed &= ~FSM_BIT(w->plan->acker);
+    fsm_set needed = FSM_BIT(w->plan->to) | fsm_set_one(w->plan->acker) | work_reign(w)->ackers;
+    if (can_spare_acker(w)) needed &= ~fsm_set_one(w->plan->acker);
     needed &= ~FSM_BIT(w->plan->from); /* The verdict judges it: the probes of a busy master can time out. */
     enum diagnosis_row row = switchover_verdict(w);
     /* A new leader may have only old reports of the others, from when this master was a replica. */
@@ -94,7 +94,8 @@ bool switchover_yield_to_repair(struct work *w)
     }
     /* Older readings still show the flag that the first try gave to the next acker. */
     bool has_just_undone = w->plan->step == STEP_VERIFY && switchover_is_second_try(w);
-    if ((has_just_undone && !switchover_has_read(w, w->plan->acker)) || !proof_withdraw(w)) return false;
+    if (has_just_undone && w->plan->acker != FSM_SERVER_NONE && !switchover_has_read(w, w->plan->acker)) return false;
+    if (!proof_withdraw(w)) return false;
     struct text reason = switchover_give_up(w); /* In place of the withdrawal, which follows this plan. */
     WORK_SAY(w, &reason, semi_sync_changed);
     return true;
@@ -135,21 +136,30 @@ static bool is_acker_ready(struct work *w)
     return SWITCHOVER_PERFORM(w, acker, VERB_DRAIN);
 }
 
+bool switchover_awaits_lock(struct work *w)
+{
+    if (!switchover_is_second_try(w) || switchover_overdue_ms(w) >= 0) return false;
+    WORK_WHY(w, "a lock on %s is ended after %u s", work_name(w, w->plan->from), w->plan->kill_after_s);
+    return true;
+}
+
+bool switchover_inspect(struct work *w)
+{
+    const struct verb_outcome *o = work_outcome(w, w->plan->from, VERB_INSPECT);
+    if (SWITCHOVER_PERFORM(w, w->plan->from, VERB_INSPECT)) return true;
+    bool is_overdue = switchover_overdue_ms(w) >= (w->plan->kill_after_s > 0 ? ROLLBACK_MS : GRACE_MS);
+    if (o != NULL && o->state != VERB_STATE_RUNNING && is_overdue) switchover_blame(w);
+    return false;
+}
+
 void switchover_verify(struct work *w)
 {
     MUST(w->plan->step == STEP_VERIFY);
-    uint8_t from = w->plan->from;
-    const struct verb_outcome *o = work_outcome(w, from, VERB_INSPECT);
-    if (switchover_yield_to_repair(w)) return;
-    if (switchover_is_second_try(w) && switchover_overdue_ms(w) < 0) {
-        WORK_WHY(w, "a lock on %s is ended after %u s", work_name(w, from), w->plan->kill_after_s);
-    } else if (!SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
+    if (switchover_yield_to_repair(w) || switchover_awaits_lock(w)) return;
+    if (!SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
         if (is_out_of_patience(w)) switchover_blame(w);
-    } else if (SWITCHOVER_PERFORM(w, from, VERB_INSPECT)) {
+    } else if (switchover_inspect(w)) {
         begin_prepare(w, is_acker_ready(w));
-    } else if (o != NULL && o->state != VERB_STATE_RUNNING &&
-               switchover_overdue_ms(w) >= (w->plan->kill_after_s > 0 ? ROLLBACK_MS : GRACE_MS)) {
-        switchover_blame(w);
     }
 }
 

@@ -53,16 +53,30 @@ static bool return_replicas(struct work *w)
 }
 
 /* The server does not show LOCK TABLES, so only a freeze finds such a lock. --kill-after then waits, and ends it. */
-static bool is_to_retry(const struct work *w)
+bool switchover_is_to_retry(const struct work *w)
 {
     return w->plan->kill_after_s > 0 && !switchover_is_second_try(w) && phrase_has(w->plan->reason, PHRASE_held_up);
 }
 
-static void fail(struct work *w, enum phrase result)
+void switchover_fail(struct work *w, enum phrase result)
 {
     struct text reason = work_fail(w);
     phrase_add(&reason, w->in->state->version, &(struct phrase_use){result, {work_name(w, w->plan->from)}});
     text_add(&reason, w->plan->reason);
+}
+
+static enum verb_kind thaw_verb(const struct work *w)
+{
+    return fsm_site_stays_closed(w->cluster) ? VERB_RELEASE : VERB_THAW;
+}
+
+bool switchover_thaw(struct work *w)
+{
+    if (SWITCHOVER_PERFORM(w, w->plan->from, thaw_verb(w))) return true;
+    const struct verb_outcome *o = work_outcome(w, w->plan->from, thaw_verb(w));
+    bool is_hopeless = switchover_has_lost_master(w) || (o != NULL && o->state == VERB_STATE_FAILED && o->refused);
+    if (is_hopeless || work_step_ms(w) >= WORK_GIVE_UP_MS) switchover_fail(w, PHRASE_not_opened);
+    return false;
 }
 
 void switchover_undo(struct work *w)
@@ -70,26 +84,19 @@ void switchover_undo(struct work *w)
     MUST(w->plan->step == STEP_UNDO);
     uint8_t from = w->plan->from, acker = w->plan->acker;
     if (w->cluster->epoch_undone == w->plan->epoch) {
-        fail(w, PHRASE_stays_master);
+        switchover_fail(w, PHRASE_stays_master);
         return;
     }
     if (fsm_plan_switches_back(w->plan)) {
-        fail(w, PHRASE_still_closed);
+        switchover_fail(w, PHRASE_still_closed);
         return;
     }
-    enum verb_kind thaw = fsm_site_stays_closed(w->cluster) ? VERB_RELEASE : VERB_THAW;
-    bool is_open = !has_reached(w, STEP_FREEZE) || MUTANT(undo_leaves_closed) || SWITCHOVER_PERFORM(w, from, thaw);
+    if (has_reached(w, STEP_FREEZE) && !MUTANT(undo_leaves_closed) && !switchover_thaw(w)) return;
     bool is_lost = switchover_has_lost_master(w);
-    if (!is_open) {
-        const struct verb_outcome *o = work_outcome(w, from, thaw);
-        bool is_hopeless = is_lost || (o != NULL && o->state == VERB_STATE_FAILED && o->refused);
-        if (is_hopeless || work_step_ms(w) >= WORK_GIVE_UP_MS) fail(w, PHRASE_not_opened);
-        return;
-    }
     bool is_whole = return_replicas(w) && !switchover_is_seen_closed(w);
-    const struct verb_outcome *thawed = work_outcome(w, from, thaw);
+    const struct verb_outcome *thawed = work_outcome(w, from, thaw_verb(w));
     if (!is_whole && !is_lost && (thawed != NULL ? thawed->age_ms : work_step_ms(w)) < w->cluster->timeout_ms) return;
     if (thawed != NULL) MARK(switchover_thaws);
-    work_advance(w, is_to_retry(w) ? STEP_VERIFY : STEP_UNDO)->revoked =
+    work_advance(w, switchover_is_to_retry(w) ? STEP_VERIFY : STEP_UNDO)->revoked =
         work_is_done(w, acker, VERB_FOLLOW) ? FSM_BIT(acker) : 0;
 }

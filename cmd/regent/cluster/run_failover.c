@@ -1,4 +1,4 @@
-/* regent failover, switchover and adopt: show what would be done, and ask for confirmation, before the plan begins. */
+/* regent failover, switchover and adopt, also of sites: show what would be done, and ask, before the plan begins. */
 #include <unistd.h>
 
 #include "cmd/regent/follow.h"
@@ -43,14 +43,17 @@ enum client_code run_move(const struct cli *cli)
     struct client_request r;
     enum client_code code = take_request(cli, &r);
     if (code != CLIENT_OK) return code;
+    bool is_of_site = r.op == CLIENT_SITE_SWITCHOVER || r.op == CLIENT_SITE_FAILOVER;
+    if (is_of_site && r.cluster[0] == '\0') return refuse(CLIENT_USAGE, "name the standby site with --to");
     if (cli->dry_run) return dry_run(cli, &r, stdout);
     if (!cli->yes && !isatty(STDIN_FILENO)) {
         return refuse(CLIENT_USAGE, "no terminal to ask for confirmation: add --yes, or look first with --dry-run");
     }
-    /* The description names the loss. */
-    if (!cli->yes || (r.op == CLIENT_ADOPT && r.accept_loss)) code = dry_run(cli, &r, stderr);
+    bool names_loss = r.op == CLIENT_SITE_FAILOVER || (r.op == CLIENT_ADOPT && r.accept_loss);
+    if (!cli->yes || names_loss) code = dry_run(cli, &r, stderr);
     if (code != CLIENT_OK) return code;
-    const char *risk = cli->accept_loss ? ", and accept that acknowledged writes may be lost" : "";
-    if (!cli->yes && !question_confirm("Replace the master of", cli->args[0], risk)) return CLIENT_FAILED;
+    const char *risk = cli->accept_loss || names_loss ? ", and accept that acknowledged writes may be lost" : "";
+    const char *verb = is_of_site ? "Move the writes to site" : "Replace the master of";
+    if (!cli->yes && !question_confirm(verb, r.cluster, risk)) return CLIENT_FAILED;
     return ask_change(cli, &r);
 }

@@ -26,6 +26,7 @@ const struct command *command_named(const char *words);
 const char *second_word(const struct command *command, const char *words);
 /* True when 'command' takes that option; NULL: when every command does. */
 bool takes_option(const struct command *command, enum param option);
+bool needs_option(const struct command *command, enum param option);
 /* True when it takes any of its own. */
 bool takes_options(const struct command *command);
 /* What an option that it takes means to it. */

@@ -73,7 +73,7 @@ static void markdown_command(FILE *out, const struct command *c)
     add_synopsis(&t, c);
     add_required_options(&t, c);
     for (enum param o = 0; o < PARAMS_N; o++) {
-        if (!takes_option(c, o) || command_needs(c, o)) continue;
+        if (!takes_option(c, o) || needs_option(c, o)) continue;
         text_add(&t, " [");
         add_option(&t, o);
         text_add(&t, "]");

@@ -38,6 +38,11 @@ bool takes_option(const struct command *command, enum param option)
     return false;
 }
 
+bool needs_option(const struct command *command, enum param option)
+{
+    return command_needs(command, option) || (option == P_TO && command_needs(command, P_TO_SITE));
+}
+
 bool takes_options(const struct command *command)
 {
     for (enum param p = 0; p < PARAMS_N; p++)
@@ -87,7 +92,7 @@ void add_option(struct text *t, enum param option)
 void add_required_options(struct text *t, const struct command *command)
 {
     for (enum param o = 0; o < PARAMS_N; o++) {
-        if (!takes_option(command, o) || !command_needs(command, o)) continue;
+        if (!takes_option(command, o) || !needs_option(command, o)) continue;
         text_add(t, " ");
         add_option(t, o);
     }

@@ -71,6 +71,10 @@ enum { SERVERS_SIZE = 2 * FSM_NAME_SIZE + sizeof(" -> ") };
 static const char *servers_of(json_t *plan, char buffer[SERVERS_SIZE])
 {
     struct text t = text_on(buffer, SERVERS_SIZE);
+    if (json_object_get(plan, "site") != NULL) {
+        text_addf(&t, "%s -> %s", field(plan, "cluster"), field(plan, "site"));
+        return buffer;
+    }
     if (!replaces_master(plan) && json_object_get(plan, "server") != NULL) return cell_of(plan, "server");
     text_addf(&t, "%s -> %s", cell_of(plan, "from"), cell_of(plan, "to"));
     return buffer;
@@ -165,14 +169,16 @@ void render_plan(const struct style *s, json_t *plan)
     }
     fputc('\n', s->out);
     put_line(s->out, "reason:", field(plan, "reason"));
-    put_line(s->out, replaces_master(plan) ? "master:" : "server:", servers_of(plan, servers));
+    bool is_of_site = json_object_get(plan, "site") != NULL;
+    put_line(s->out, is_of_site ? "primary:" : replaces_master(plan) ? "master:" : "server:", servers_of(plan, servers));
     put_line(s->out, "epoch:", field(plan, "epoch"));
     put_line(s->out, "cause:", words_cause(field(plan, "verdict")));
     put_line(s->out, "begun by:", actor_of(plan, by));
     render_loss(s, plan);
     put_line(s->out, "fence:", words_fence(field(plan, "fence")));
     if (json_array_size(field_array(plan, "revoked")) > 0) {
-        put_safe_line(s->out, "           semi-sync IO thread stopped on ", field_names(plan, "revoked"));
+        put_safe_line(s->out, is_of_site ? "fenced:    " : "           semi-sync IO thread stopped on ",
+                      field_names(plan, "revoked"));
     }
     if (json_object_get(plan, "ackers") != NULL) put_line(s->out, "semi-sync:", field_names(plan, "ackers"));
     else put_line(s->out, "semi-sync:", field(plan, "acker"));

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "fsm/kind.h"
+#include "fsm/site_move.h"
 #include "fsm/words.h"
 #include "manager/ops/problems/private.h"
 #include "plan/broken.h"
@@ -213,8 +214,10 @@ static void find_move(const struct report_cluster *c, const struct fsm_plan *pla
 {
     const struct fsm_cluster *cluster = c->cluster;
     const char *from = name_of(cluster, plan->from), *to = name_of(cluster, plan->to);
-    enum problem_code code = plan->kind == PLAN_FAILOVER ? PROBLEM_FAILOVER : PROBLEM_SWITCHOVER;
-    if (plan->from == plan->to) problem_is(p, code, "The master %s is being made writable again.", to);
+    bool is_failover = plan->kind == PLAN_FAILOVER || plan->kind == PLAN_SITE_FAILOVER;
+    enum problem_code code = is_failover ? PROBLEM_FAILOVER : PROBLEM_SWITCHOVER;
+    if (fsm_plan_moves_site(plan)) problem_is(p, code, "%s is becoming the primary site.", plan->site);
+    else if (plan->from == plan->to) problem_is(p, code, "The master %s is being made writable again.", to);
     else problem_is(p, code, "%s is replacing %s as master.", to, from);
     problem_doing(p, "Regent is %s (plan %" PRIu64 ").",
                   words_doing(fsm_plan_kind_name(plan->kind), fsm_step_name(plan->step)), plan->token);
@@ -326,7 +329,7 @@ static enum report_state find_state(const struct report_cluster *c, struct probl
     uint8_t master = master_or_declared(cluster);
     problem_clear(p, master < cluster->servers_n ? cluster->servers[master].name : "");
     if (c->broken != NULL) return find_broken(c, plan, p, detail);
-    if (plan != NULL && fsm_plan_moves_master(plan) && plan->state == PLAN_STATE_RUNNING) {
+    if (plan != NULL && fsm_plan_moves_writes(plan) && plan->state == PLAN_STATE_RUNNING) {
         find_move(c, plan, p);
         return REPORT_FAILING_OVER;
     }

@@ -1,0 +1,226 @@
+/* Whether the primary site can be changed now, and what that would do: site_move.h. PURE. */
+#include <string.h>
+
+#include "plan/channels.h"
+#include "plan/dry_run.h"
+#include "plan/due/repair.h"
+#include "plan/privileged.h"
+#include "plan/promoted.h"
+#include "plan/site/move.h"
+#include "plan/switchover/switchover.h"
+
+static struct fsm_cmd_plan_begin *fill(const struct plan_input *in, const struct fsm_cluster *from,
+                                       enum fsm_plan_kind kind, const char *site, struct fsm_command *command)
+{
+    struct fsm_cmd_plan_begin *b = &command->u.plan_begin;
+    memset(command, 0, sizeof(*command));
+    command->kind = CMD_PLAN_BEGIN;
+    command->time = in->wall;
+    *b = (struct fsm_cmd_plan_begin){.kind = kind, .epoch = from->epoch, .removals = from->removals,
+                                     .from = from->master, .to = from->master, .acker = FSM_SERVER_NONE,
+                                     .by_operator = true, .verdict = "operator"};
+    (void)TEXT_COPY(b->cluster, from->name);
+    (void)TEXT_COPY(b->site, site);
+    return b;
+}
+
+/* 'to' is NULL for a cluster that is not observed. */
+static bool can_open(const struct work *to, const char *site, struct text *why)
+{
+    if (to == NULL || !work_reads(to, to->cluster->master)) {
+        text_addf(why, "the head of %s does not answer the leader: see regent status %s", site, site);
+        return false;
+    }
+    const struct view_channel *link = move_link(to, to->in->cluster);
+    unsigned replicas_n = fsm_set_count(work_select(to, fsm_site_to_fence(to->cluster), work_reads_replica));
+    if (link != NULL && link->sql_errno != 0) {
+        text_addf(why, "%s cannot execute what it has received (error %u): see regent site status", site,
+                  link->sql_errno);
+    } else if (to->cluster->durability == DURABILITY_LOSSLESS && replicas_n < fsm_acks(to->cluster->acks_n)) {
+        text_addf(why, "%s is lossless, and too few of its replicas answer: bring one back, or give it `durability: "
+                       "prefer-lossless`", site);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+static void describe_opening(const struct work *to, struct text *dry)
+{
+    if (fsm_site_channel(to->cluster)->difference.is_found) {
+        text_addf(dry, DRY_WARNING "a verification has found that the data of %s differs\n", to->cluster->name);
+    }
+    text_addf(dry, DRY_STEP(open) "%s becomes the primary site, in site epoch %llu; %s accepts writes\n",
+              to->cluster->name, (unsigned long long)to->cluster->site.epoch + 1, work_name(to, to->cluster->master));
+}
+
+/* --- switchover --- */
+
+static enum fsm_code check_follows(const struct work *to, struct text *why)
+{
+    struct channel_report channel;
+    enum fsm_code code = operator_check_cluster(to, why);
+    if (code != FSM_OK) return code;
+    channel_report(to->in, fsm_site_channel(to->cluster), &channel);
+    if (!channel.is_well) {
+        text_addf(why, "the channel to %s does not run: %s", to->cluster->name, channel.problem);
+        return text_equal(channel.state, "waiting") ? FSM_BUSY : FSM_UNSAFE;
+    }
+    const struct fsm_reign *reign = work_reign(to);
+    fsm_set awaited = fsm_reign_awaited(to->cluster, reign);
+    bool has_ackers = awaited == 0 || fsm_set_count(work_select(to, awaited, repair_is_attached)) >= reign->k;
+    if (has_ackers && to->cluster->reigns_n == 1) return FSM_OK;
+    text_addf(why, "%s needs a repair first: see regent status %s", to->cluster->name, to->cluster->name);
+    return FSM_BUSY;
+}
+
+static void describe_switchover(const struct work *w, const struct work *to, uint32_t kill_after_s, struct text *dry)
+{
+    const char *master = work_name(w, w->cluster->master), *site = to->cluster->name;
+    text_addf(dry, "%s takes over from %s as the primary site, and nothing is lost\n", site, w->cluster->name);
+    text_addf(dry, DRY_STEP(verify) "look for long transactions, DDL and locks on %s; ", master);
+    if (kill_after_s > 0) text_addf(dry, "wait %u s for them, then end their sessions\n", kill_after_s);
+    else text_add(dry, "list them and stop if there are any\n");
+    text_addf(dry, DRY_STEP(prepare) "wait until %s is close behind\n", site);
+    if (switchover_has_proxy(w)) text_add(dry, DRY_STEP(hold) "new connections wait at the proxy\n");
+    text_addf(dry, DRY_STEP(freeze) "%s takes no write of any account; %s executes the rest. A failure up to here is "
+                   "undone\n", master, site);
+    describe_opening(to, dry);
+    text_addf(dry, DRY_STEP(repoint) "all client sessions on %s are ended; %s follows %s as a standby site\n", master,
+              w->cluster->name, site);
+    privileged_add_warnings(w->in->view, dry);
+}
+
+enum fsm_code plan_operator_site_switchover(const struct plan_input *in, uint8_t place, uint32_t kill_after_s,
+                                            struct fsm_command *command, struct text *dry)
+{
+    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
+    const char *site = in->state->clusters[place].name;
+    struct ring_other room;
+    const struct work *to = ring_other(&w, place, &room);
+    enum fsm_code code = fsm_site_check_move(in->state, w.cluster, site, PLAN_SITE_SWITCHOVER, dry);
+    if (code != FSM_OK) return code;
+    if (!work_reads(&w, w.cluster->master)) {
+        text_addf(dry, "the master of %s does not answer the leader; if that site is lost: regent site failover --to "
+                       "%s", w.cluster->name, site);
+        return FSM_UNSAFE;
+    }
+    code = operator_check_cluster(&w, dry);
+    if (code != FSM_OK) return code;
+    if (promoted_refuses(&w, false, dry) || !switchover_is_ready(&w, dry) || !can_open(to, site, dry)) {
+        return FSM_UNSAFE;
+    }
+    code = check_follows(to, dry);
+    if (code != FSM_OK) return code;
+    describe_switchover(&w, to, kill_after_s, dry);
+    fill(in, w.cluster, PLAN_SITE_SWITCHOVER, site, command)->kill_after_s = kill_after_s;
+    return FSM_OK;
+}
+
+/* --- failover --- */
+
+static void describe_gap(const struct work *w, const struct work *to, struct text *dry)
+{
+    const char *old = w->cluster->name, *site = to->cluster->name;
+    struct site_gap gap = site_measure_gap(w->in, to->in->cluster);
+    if (gap.unreceived_n < 0) {
+        text_addf(dry, "how far %s is behind is not known: these managers have not seen %s since they started\n", site,
+                  old);
+    } else {
+        text_addf(dry, "%s is %lld transaction%s behind %s, as that was last seen %lld s ago\n", site,
+                  (long long)gap.unreceived_n, gap.unreceived_n == 1 ? "" : "s", old, (long long)gap.seen_ms / 1000);
+    }
+    text_addf(dry, DRY_WARNING "writes of %s that reach no standby site are lost, acknowledged ones too\n", old);
+    if (work_reads(w, w->cluster->master) && !facts_of(w, w->cluster->master)->read_only) {
+        text_addf(dry, DRY_WARNING "%s still takes writes: regent site switchover --to %s loses none\n", old, site);
+    }
+}
+
+/* Returns the servers without a fence. */
+static fsm_set describe_fences(const struct work *w, bool is_down, struct text *dry)
+{
+    static const char *const ways[fsm_fence_count] = {
+        [fsm_fence_none] = "cannot be fenced",
+        [FENCE_F2_CLOSED] = "can be fenced: made read-only, with all client sessions ended",
+        [FENCE_F3_LEASE] = "can be fenced if a confirmer stores the end of its lease",
+        [FENCE_F4_DEVICE] = "can be fenced: powered off by a device",
+    };
+    fsm_set by_fence[fsm_fence_count] = {0};
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(move_to_fence(w), i)) by_fence[move_choose_fence(w, i, is_down)] |= FSM_BIT(i);
+    }
+    for (enum fsm_fence fence = fsm_fence_none; fence < fsm_fence_count; fence++) {
+        if (by_fence[fence] == 0) continue;
+        text_add(dry, DRY_STEP(revoke));
+        work_names(dry, w->cluster, by_fence[fence]);
+        text_addf(dry, " of %s %s\n", w->cluster->name,
+                  fence == fsm_fence_none && is_down ? "will not be fenced: your word is recorded" : ways[fence]);
+    }
+    return by_fence[fsm_fence_none];
+}
+
+static enum fsm_code check_word(const struct work *w, fsm_set unfenced, bool is_down, struct text *dry)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const char *witness = fsm_set_has(unfenced, i) ? move_find_witness(w, i) : NULL;
+        if (witness == NULL) continue;
+        text_addf(dry, "%s still answers manager %s, and the leader cannot make it read-only: stop it first",
+                  work_name(w, i), witness);
+        return FSM_BUSY; /* That manager's next probe may fail too. */
+    }
+    if (unfenced == 0 || is_down) return FSM_OK;
+    text_addf(dry, "%s may only be cut off, and still take writes: make sure that its servers%s are down or out of "
+                   "reach of all clients, and stay so; then add --primary-is-down",
+              w->cluster->name, w->in->state->generation > 0 ? " and the managers from before the recovery" : "");
+    return FSM_UNSAFE;
+}
+
+static void describe_failover(const struct work *w, const struct work *to, struct text *dry)
+{
+    const char *site = to->cluster->name;
+    uint8_t donor = move_find_donor(w, to->in->cluster);
+    text_addf(dry, DRY_STEP(apply) "%s executes all that it has received", site);
+    if (donor != RING_NONE) text_addf(dry, ", and fetches from %s, which has more", w->in->state->clusters[donor].name);
+    text_add(dry, "\n");
+    describe_opening(to, dry);
+    text_addf(dry, DRY_STEP(repoint) "%s returns as a standby site; what it had not sent is saved and undone, or it is "
+                   "rebuilt\n", w->cluster->name);
+}
+
+enum fsm_code plan_operator_site_failover(const struct plan_input *in, uint8_t place, bool is_down,
+                                          struct fsm_command *command, struct text *dry)
+{
+    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
+    const char *site = in->state->clusters[place].name;
+    struct ring_other room;
+    const struct work *to = ring_other(&w, place, &room);
+    enum fsm_code code = fsm_site_check_move(in->state, w.cluster, site, PLAN_SITE_FAILOVER, dry);
+    if (code != FSM_OK) return code;
+    if (!can_open(to, site, dry)) return FSM_UNSAFE;
+    describe_gap(&w, to, dry);
+    code = check_word(&w, describe_fences(&w, is_down, dry), is_down, dry);
+    if (code != FSM_OK) return code;
+    describe_failover(&w, to, dry);
+    struct fsm_cmd_plan_begin *b = fill(in, w.cluster, PLAN_SITE_FAILOVER, site, command);
+    b->accept_loss = is_down;
+    return FSM_OK;
+}
+
+/* The plan runs on the site that is waited for, since the primary needs its own plans to open. */
+enum fsm_code plan_operator_site_stop_waiting(const struct plan_input *in, bool accept_loss,
+                                              struct fsm_command *command, struct text *dry)
+{
+    const struct fsm_cluster *primary = &in->state->clusters[in->cluster];
+    const struct fsm_cluster *source = fsm_cluster_find(in->state, fsm_site_channel(primary)->spec.from);
+    if (!accept_loss) {
+        text_addf(dry, "%s is the primary site already, and may wait for transactions of %s: to give them up, add "
+                       "--accept-loss", primary->name, source->name);
+        return FSM_UNSAFE;
+    }
+    text_addf(dry, DRY_LOSS_ACCEPTED "%s becomes writable without what it has not received from %s\n", primary->name,
+              source->name);
+    struct fsm_cmd_plan_begin *b = fill(in, source, PLAN_SITE_FAILOVER, primary->name, command);
+    b->accept_loss = true;
+    (void)TEXT_COPY(b->verdict, FSM_SITE_STOPS_WAITING);
+    return FSM_OK;
+}
