@@ -4,11 +4,12 @@
 #include "config/config.h"
 #include "config/types.h"
 #include "fsm/channel.h"
+#include "fsm/verify.h"
 #include "lib/yaml/schema.h"
 #include "lib/yaml/yaml.h"
 
 struct channel_file {
-    uint32_t timeout_ms;
+    uint32_t timeout_ms, verify_every_ms;
     bool asks, merges;
     uint8_t entries_n;
     struct fsm_channel_spec entries[FSM_CHANNEL_SPECS_MAX];
@@ -25,6 +26,7 @@ static const struct schema_key file_keys[] = {
     ROW(channel_file, "cluster_timeout", DURATION(FSM_LOST_MIN_MS, FSM_LOST_MAX_MS), timeout_ms, "10s"),
     ROW(channel_file, "on_cluster_lost", EITHER("heal", "ask"), asks, "heal"),
     ROW(channel_file, "on_cluster_back", EITHER("ask", "merge"), merges, "ask"),
+    SCHEMA_KEY(channel_file, "verify", "every", DURATION(0, FSM_VERIFY_EVERY_MAX_MS), verify_every_ms, "0s"),
 };
 
 static const struct schema_key entry_keys[] = {
@@ -72,6 +74,7 @@ static int take_channels(struct fsm_cmd_channels *to, struct yaml_file *file, st
 
         *spec = read.entries[to->specs_n];
         spec->timeout_ms = read.timeout_ms;
+        spec->verify_every_ms = read.verify_every_ms;
         spec->asks = read.asks;
         spec->merges = read.merges;
     }

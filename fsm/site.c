@@ -206,6 +206,8 @@ void fsm_site_set_primary(struct fsm_apply *a, struct fsm_cluster *to, const cha
         if (c != to) FSM_TEXT_SET(c->site.due, "");
         fsm_site_connect(a, c);
     }
+    /* The two differ whichever is primary, and the channel that knows it is about to go. */
+    fsm_apply_cluster(a, old->name)->channels[0].difference = to->channels[0].difference;
     if (donor != NULL) lead_channel(a, to, donor->name);
     FSM_RECORD(a, to, site_primary, to->name, old->name, PHRASE_NUMBER(to->site.epoch));
 }

@@ -20,7 +20,7 @@ struct link {
     uint64_t number;
     uint64_t ticket; /* 0: no reader is expected. */
     bool is_asked;   /* So that a reader cannot fill the worker's queue. */
-    char server[FSM_NAME_SIZE];
+    struct link_target target;
 };
 
 /* Of one worker. */
@@ -28,7 +28,6 @@ struct relay {
     struct relays *owner;
     struct conn *conn; /* NULL: the place is free. */
     struct stream *stream;
-    char cluster[FSM_NAME_SIZE];
     struct link links[FSM_SERVERS_MAX];
 };
 
@@ -76,7 +75,8 @@ static struct link *find_link(struct relays *relays, uint64_t ticket, const char
 {
     for (struct relay *r = relays->all; ticket != 0 && r < relays->all + RELAYS_MAX; r++) {
         for (struct link *link = r->links; link < r->links + FSM_SERVERS_MAX; link++)
-            if (link->ticket == ticket && host_is_named(agent, r->cluster, link->server)) return link;
+            if (link->ticket == ticket && host_is_named(agent, link->target.cluster, link->target.server))
+                return link;
     }
     return NULL;
 }
@@ -134,8 +134,9 @@ static void open_link(struct link *link, const struct frame_header *h, const uin
     close_link(link);
     link->number = h->request;
     link->ticket = clock_random() | 1;
-    if (h->body_size < sizeof link->server) memcpy(link->server, body, h->body_size);
-    if (agents_call_reader(link->relay->owner->agents, link->relay->cluster, link->server, link->ticket)) return;
+    if (h->body_size == sizeof link->target) memcpy(&link->target, body, h->body_size);
+    link->target.cluster[FSM_NAME_SIZE - 1] = link->target.server[FSM_NAME_SIZE - 1] = '\0';
+    if (agents_call_reader(link->relay->owner->agents, link->target.cluster, link->target.server, link->ticket)) return;
     close_link(link);
     tell_worker(link, LINK_CLOSE, NULL, 0);
 }
@@ -195,7 +196,7 @@ static bool take_socket(struct relays *relays, struct relay *relay, int fd)
     return relay->conn != NULL;
 }
 
-int relays_open(struct relays *relays, const char *cluster)
+int relays_open(struct relays *relays)
 {
     struct relay *relay = relays->all;
     uint8_t preamble[FRAME_PREAMBLE_SIZE];
@@ -211,7 +212,6 @@ int relays_open(struct relays *relays, const char *cluster)
         return -ENOMEM;
     }
     relay->owner = relays;
-    (void)TEXT_COPY(relay->cluster, cluster);
     return pair[1];
 }
 

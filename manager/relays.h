@@ -14,8 +14,8 @@ struct relays;
 
 /* Borrows both. NULL when memory is out. */
 struct relays *relays_new(struct conn_net *net, struct agents *agents);
-/* For a new worker of that cluster: returns its end of a socket, or negative errno. The rest ends with that. */
-int relays_open(struct relays *relays, const char *cluster) MUST_CHECK;
+/* For a new worker: returns its end of a socket, or negative errno. The rest ends with that. */
+int relays_open(struct relays *relays) MUST_CHECK;
 /* Takes an accepted connection that speaks FRAME_READER. */
 void relays_accept(struct relays *relays, struct conn *conn);
 /* Closes all connections. */

@@ -291,10 +291,10 @@ void shell_upgrade(struct shell *s, const struct raft_node_status *status)
     upgrade_run(&s->upgrade, &s->ports, &view);
 }
 
-static const char *verify_progress(void *ctx, uint8_t cluster)
+static const char *verify_progress(void *ctx, uint8_t cluster, uint64_t id)
 {
     struct shell *s = ctx;
-    return verifier_progress(s->verifier, cluster);
+    return verifier_progress(s->verifier, cluster, id);
 }
 
 void shell_world(void *arg, struct answer_world *world)

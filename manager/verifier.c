@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "fsm/invariant.h"
+#include "fsm/verify.h"
 #include "fsm/version.h"
 #include "lib/clock.h"
 #include "lib/json.h"
@@ -26,9 +27,11 @@ enum {
     RETRY_MS = 1000,     /* After a check that did not finish; then it doubles, */
     DOUBLINGS_MAX = 6,   /* up to a minute. */
     WHOLE = FSM_SERVERS_MAX, /* The place of a cluster's verification, behind the checks of its servers. */
+    FIRST_CHANNEL,           /* Then come those of its channels. */
+    PLACES_N = FIRST_CHANNEL + FSM_CHANNELS_MAX,
 };
 
-/* The verification of one cluster, or the check of one server; made when it is first needed. */
+/* The verification of one cluster or channel, or the check of one server; made when it is first needed. */
 struct task {
     struct verifier *owner;
     uint8_t cluster, server;
@@ -49,7 +52,7 @@ struct verifier {
     const struct ports *ports;
     struct relays *relays;
     struct driver *driver;
-    struct task *tasks[FSM_CLUSTERS_MAX][WHOLE + 1];
+    struct task *tasks[FSM_CLUSTERS_MAX][PLACES_N];
     bool is_busy[FSM_CLUSTERS_MAX]; /* One of its tasks has something to do. */
     uint64_t index;        /* Of the state at the last search for a verification that is due, */
     struct mono search_at; /* and the time of the next one. */
@@ -74,6 +77,22 @@ static const struct fsm_state *state_of(const struct verifier *v)
 static const struct fsm_cluster *cluster_of(const struct task *t)
 {
     return &state_of(t->owner)->clusters[t->cluster];
+}
+
+/* NULL: that is not the place of a channel. One that does not exist is all zero. */
+static const struct fsm_channel *channel_at(const struct fsm_cluster *cluster, uint8_t place)
+{
+    return place >= FIRST_CHANNEL ? &cluster->channels[place - FIRST_CHANNEL] : NULL;
+}
+
+static const struct fsm_channel *channel_of(const struct task *t)
+{
+    return channel_at(cluster_of(t), t->server);
+}
+
+static const struct fsm_verify *verify_of(const struct task *t)
+{
+    return fsm_verify_of(cluster_of(t), channel_of(t));
 }
 
 /* --- commands. One whose outcome is not known is proposed again while the state still asks for it. --- */
@@ -101,6 +120,7 @@ static struct fsm_cmd_verify *begin_command(const struct task *t, enum fsm_verif
 {
     struct fsm_command *command = new_command(t, CMD_VERIFY);
     (void)TEXT_COPY(command->u.verify.cluster, cluster_of(t)->name);
+    if (channel_of(t) != NULL) (void)TEXT_COPY(command->u.verify.channel, channel_of(t)->spec.name);
     command->u.verify.act = act;
     command->u.verify.id = t->id;
     command->u.verify.epoch = t->epoch;
@@ -146,14 +166,14 @@ static void give_up(struct task *t, const char *why)
     struct fsm_cmd_verify *c = begin_command(t, VERIFY_ACT_END);
     c->state = VERIFY_FAILED;
     (void)TEXT_COPY(c->text, why);
-    (void)TEXT_COPY(c->report, cluster_of(t)->verify.report); /* What was found before a repair. */
+    (void)TEXT_COPY(c->report, verify_of(t)->report); /* What was found before a repair. */
     propose(t);
 }
 
 static void add_mark(const struct task *t, json_t *mark, struct fsm_cmd_verify *c)
 {
     const struct fsm_cluster *cluster = cluster_of(t);
-    uint8_t server = fsm_server_find(cluster, text_at(mark, "server"));
+    uint8_t server = channel_of(t) != NULL ? cluster->master : fsm_server_find(cluster, text_at(mark, "server"));
     if (server == FSM_SERVER_NONE || c->servers_n == FSM_SERVERS_MAX) return;
     const struct fsm_job *job = &cluster->servers[server].job;
     if (job->rebuilt.us >= t->began.us && job->state != PLAN_STATE_FAILED) return; /* It has other data now. */
@@ -203,7 +223,10 @@ static void permit(struct task *t, const struct plan_input *input)
     const struct fsm_cluster *cluster = cluster_of(t);
     uint8_t server = fsm_server_find(cluster, text_at(t->asked, "ask"));
     const char *problem = NULL;
-    if (server == FSM_SERVER_NONE) problem = "it was renamed or removed";
+    bool is_own = text_equal(text_at(t->asked, "cluster"), cluster->name);
+    if (!is_own) problem = channel_of(t) != NULL ? verify_source_problem(input, channel_of(t)) : NULL;
+    else if (channel_of(t) != NULL) problem = verify_channel_problem(input, channel_of(t));
+    else if (server == FSM_SERVER_NONE) problem = "it was renamed or removed";
     else if (flag_at(t->asked, "repairs")) problem = verify_repair_problem(input, server);
     else if (server != cluster->master && t->check != CHECK_ACCESS) problem = verify_problem(input, server);
     if (waits_out(t, problem != NULL)) return;
@@ -245,7 +268,7 @@ static bool has_room_for(const struct task *t)
 {
     unsigned n = 0;
     for (unsigned i = 0; i < FSM_CLUSTERS_MAX; i++) {
-        for (unsigned place = 0; place <= WHOLE; place++) {
+        for (unsigned place = 0; place < PLACES_N; place++) {
             const struct task *other = t->owner->tasks[i][place];
             n += other != NULL && other->child.process.pid != 0 && reads_all(other) == reads_all(t);
         }
@@ -256,18 +279,18 @@ static bool has_room_for(const struct task *t)
 static void start_worker(struct task *t, const struct plan_input *input)
 {
     struct err e = {0};
-    bool has_problem = false;
+    const struct fsm_channel *channel = channel_of(t);
+    bool has_problem = channel != NULL && verify_channel_problem(input, channel) != NULL;
     if (mono_before(clock_mono(), t->start_at)) return;
     bool has_room = has_room_for(t);
     (void)TEXT_COPY(t->progress, has_room ? "begins" : "waits for the verifications of other clusters");
     if (!has_room) return;
-    for (uint8_t i = 0; i < cluster_of(t)->servers_n; i++)
+    for (uint8_t i = 0; channel == NULL && i < cluster_of(t)->servers_n; i++)
         has_problem |= i != cluster_of(t)->master && verify_problem(input, i) != NULL;
     if (waits_out(t, has_problem)) return;
     t->began = input->wall;
-    json_t *order = order_for_verification(input, &e);
-    if (order == NULL || child_start(&t->child, order, t->owner->relays, cluster_of(t)->name, &e) != 0)
-        give_up(t, e.text);
+    json_t *order = channel != NULL ? order_for_channel(input, channel, &e) : order_for_verification(input, &e);
+    if (order == NULL || child_start(&t->child, order, t->owner->relays, &e) != 0) give_up(t, e.text);
 }
 
 /* Also a result waits for calm: the master that it rests on may just have been lost. */
@@ -315,13 +338,21 @@ static void begin_scheduled(struct task *t)
     propose(t);
 }
 
+static bool is_a_master_moved(const struct task *t)
+{
+    const struct fsm_state *state = state_of(t->owner);
+    if (verify_is_in_the_way(state, cluster_of(t))) return true;
+    return channel_of(t) != NULL && verify_is_in_the_way(state, fsm_cluster_find(state, channel_of(t)->spec.from));
+}
+
 /* 'term' is 0 unless this manager leads. Returns whether the task has to be looked at again soon. */
 static bool run_task(struct task *t, uint64_t term, bool is_due)
 {
     const struct fsm_cluster *c = cluster_of(t);
-    bool runs = term != 0 && c->used && c->verify.state == VERIFY_RUNNING;
-    bool is_same = t->id == c->verify.id && t->epoch == c->epoch && t->term == term;
-    bool is_in_the_way = runs && verify_is_in_the_way(state_of(t->owner), c);
+    bool runs = term != 0 && c->used && verify_of(t)->state == VERIFY_RUNNING;
+    uint64_t epoch = runs ? fsm_verify_epoch(state_of(t->owner), c, channel_of(t)) : 0;
+    bool is_same = t->id == verify_of(t)->id && t->epoch == epoch && t->term == term;
+    bool is_in_the_way = runs && is_a_master_moved(t);
     if (runs && is_same && !is_in_the_way && !t->child.is_killed) {
         carry_on(t);
         return true;
@@ -330,13 +361,13 @@ static bool run_task(struct task *t, uint64_t term, bool is_due)
     if (is_due) begin_scheduled(t);
     if (!runs) return false;
     struct plan_input input;
-    bool is_settled = !is_in_the_way && t->id != c->verify.id &&
+    bool is_settled = !is_in_the_way && t->id != verify_of(t)->id &&
                       driver_input(t->owner->driver, t->cluster, &input) && input.led_ms > SETTLE_MS;
     t->start_at = is_settled ? MONO_NEVER : mono_add_ms(clock_mono(), SETTLE_MS);
     t->calm_at = clock_mono();
     t->doubt_at = MONO_NEVER;
-    t->id = c->verify.id;
-    t->epoch = c->epoch;
+    t->id = verify_of(t)->id;
+    t->epoch = epoch;
     t->term = term;
     (void)TEXT_COPY(t->progress, is_settled ? "begins" : "begins again after a change of the master or the leader");
     return true;
@@ -353,8 +384,7 @@ static void start_check(struct task *t, const struct plan_input *input)
     if (is_lasting) propose_outcome(t, OUTCOME_NOT_BEGUN, problem, "");
     if (problem != NULL || mono_before(clock_mono(), t->start_at) || !has_room_for(t)) return;
     json_t *order = order_for_check(input, t->server, t->check, &e);
-    if (order == NULL || child_start(&t->child, order, t->owner->relays, cluster_of(t)->name, &e) != 0)
-        retry(t, e.text);
+    if (order == NULL || child_start(&t->child, order, t->owner->relays, &e) != 0) retry(t, e.text);
 }
 
 static void carry_on_check(struct task *t, const struct plan_input *input)
@@ -427,13 +457,26 @@ static bool run_checks(struct verifier *v, uint8_t cluster, uint64_t term, bool 
     return is_busy;
 }
 
-static bool run_verification(struct verifier *v, uint8_t cluster, uint64_t term)
+/* A channel that does not run has its own alarm, and is compared as soon as it does. */
+static bool is_scheduled_now(struct verifier *v, uint8_t cluster, const struct fsm_channel *channel)
 {
     const struct fsm_cluster *c = &state_of(v)->clusters[cluster];
-    bool leads = term != 0 && c->used;
-    bool is_due = leads && verify_is_due(c, v->ports->clock.wall(v->ports->ctx)) &&
-                  fsm_cluster_invariant(state_of(v), c) == NULL;
-    struct task *t = find_task(v, cluster, WHOLE, is_due || (leads && c->verify.state == VERIFY_RUNNING));
+    struct wall now = v->ports->clock.wall(v->ports->ctx);
+    struct plan_input input;
+    bool is_due = channel != NULL ? verify_channel_is_due(c, channel, now) : verify_is_due(c, now);
+    if (!is_due || fsm_cluster_invariant(state_of(v), c) != NULL) return false;
+    if (channel == NULL) return true;
+    return driver_input(v->driver, cluster, &input) && verify_source_problem(&input, channel) == NULL;
+}
+
+static bool run_verification(struct verifier *v, uint8_t cluster, uint8_t place, uint64_t term)
+{
+    const struct fsm_cluster *c = &state_of(v)->clusters[cluster];
+    const struct fsm_channel *channel = channel_at(c, place);
+    bool leads = term != 0 && c->used && place < FIRST_CHANNEL + c->channels_n;
+    bool is_due = leads && is_scheduled_now(v, cluster, channel);
+    bool runs = leads && fsm_verify_of(c, channel)->state == VERIFY_RUNNING;
+    struct task *t = find_task(v, cluster, place, is_due || runs);
     return t != NULL && run_task(t, term, is_due);
 }
 
@@ -449,21 +492,26 @@ void verifier_run(struct verifier *v)
     v->index = state->index;
     for (uint8_t i = 0; i < FSM_CLUSTERS_MAX; i++) {
         if (!v->is_busy[i] && (!searches || !state->clusters[i].used)) continue;
-        bool polls = run_verification(v, i, term);
+        bool polls = false;
+        for (uint8_t place = WHOLE; place < PLACES_N; place++) polls |= run_verification(v, i, place, term);
         v->is_busy[i] = run_checks(v, i, term, &polls) || polls;
         if (polls) p->clock.wake_at(p->ctx, mono_add_ms(p->clock.now(p->ctx), POLL_MS));
     }
 }
 
-const char *verifier_progress(const struct verifier *v, uint8_t cluster)
+const char *verifier_progress(const struct verifier *v, uint8_t cluster, uint64_t id)
 {
-    return v->tasks[cluster][WHOLE] != NULL ? v->tasks[cluster][WHOLE]->progress : "";
+    for (unsigned place = WHOLE; place < PLACES_N; place++) {
+        const struct task *t = v->tasks[cluster][place];
+        if (t != NULL && t->id == id) return t->progress;
+    }
+    return "";
 }
 
 void verifier_free(struct verifier *v)
 {
     for (unsigned i = 0; v != NULL && i < FSM_CLUSTERS_MAX; i++) {
-        for (unsigned place = 0; place <= WHOLE; place++) {
+        for (unsigned place = 0; place < PLACES_N; place++) {
             struct task *t = v->tasks[i][place];
             if (t == NULL) continue;
             (void)child_end(&t->child, true);

@@ -16,8 +16,8 @@ struct verifier;
 struct verifier *verifier_new(const struct ports *ports, struct relays *relays, struct driver *driver);
 /* Once a round. */
 void verifier_run(struct verifier *verifier);
-/* What the running verification of a cluster does now. Borrowed until the next round. */
-const char *verifier_progress(const struct verifier *verifier, uint8_t cluster);
+/* What a running verification of a cluster or its channels does now. Borrowed until the next round. */
+const char *verifier_progress(const struct verifier *verifier, uint8_t cluster, uint64_t id);
 /* Kills the workers. After the loop has ended; NULL is accepted. */
 void verifier_free(struct verifier *verifier);
 

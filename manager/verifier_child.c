@@ -10,9 +10,9 @@
 
 _Static_assert((int)WORKER_RELAY_FD == (int)SUBPROCESS_EXTRA_FD, "the worker finds its second socket there");
 
-int child_start(struct child *c, json_t *order, struct relays *relays, const char *cluster, struct err *e)
+int child_start(struct child *c, json_t *order, struct relays *relays, struct err *e)
 {
-    int pair[2], relay_fd = relays_open(relays, cluster);
+    int pair[2], relay_fd = relays_open(relays);
     int rv = relay_fd < 0 ? -relay_fd : socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0 ? 0 : errno;
     if (rv == 0) {
         /* The program is this one, also after an upgrade has replaced its file. */

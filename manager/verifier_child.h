@@ -22,7 +22,7 @@ struct child {
 };
 
 /* Releases 'order'. */
-int child_start(struct child *c, json_t *order, struct relays *relays, const char *cluster, struct err *e) MUST_CHECK;
+int child_start(struct child *c, json_t *order, struct relays *relays, struct err *e) MUST_CHECK;
 /* Its next line, to be released; NULL: there is none yet. */
 json_t *child_read(struct child *c);
 /* Releases 'line'. */

@@ -4,10 +4,15 @@
 #include <errno.h>
 #include <string.h>
 
+#include "fsm/site.h"
 #include "fsm/verify.h"
+#include "lib/json.h"
 #include "manager/credentials.h"
 #include "manager/ops/report.h"
+#include "manager/verify/worker.h"
+#include "model/traits.h"
 #include "plan/doubt.h"
+#include "plan/ring_graph.h"
 #include "plan/verify.h"
 
 /* Without a group of its own, the probe account is each other account too. NULL: 'e' says why. */
@@ -26,42 +31,95 @@ static json_t *read_account(const struct fsm_cluster *cluster, const char *suffi
     return out;
 }
 
-static void add_server(json_t *list, const struct fsm_server *s, const char *problem)
+/* 'known': what earlier runs have found. */
+static void add_server_with(json_t *list, const struct fsm_cluster *c, const struct fsm_server *s, const char *problem,
+                            const struct fsm_difference *known)
 {
-    json_t *one = json_pack("{s:s, s:s, s:o, s:s?, s:b, s:o}", "name", s->name, "address", s->address, "identity",
-                            report_string(s->identity), "problem", problem, "differs", s->difference.is_found,
-                            "differs_in", report_string(s->difference.table));
+    json_t *one = json_pack("{s:s, s:s, s:s, s:o, s:s?, s:b, s:o}", "cluster", c->name, "name", s->name, "address",
+                            s->address, "identity", report_string(s->identity), "problem", problem, "differs",
+                            known->is_found, "differs_in", report_string(known->table));
     MUST(json_array_append_new(list, one) == 0);
+}
+
+static void add_server(json_t *list, const struct fsm_cluster *c, const struct fsm_server *s, const char *problem)
+{
+    add_server_with(list, c, s, problem, &s->difference);
+}
+
+/* Each server is read with the account of its own cluster. */
+static bool add_accounts(const struct fsm_state *state, json_t *servers, struct err *e)
+{
+    for (size_t i = 0; i < json_array_size(servers); i++) {
+        json_t *server = json_array_get(servers, i);
+        json_t *probe = read_account(fsm_cluster_find(state, text_at(server, "cluster")), "", e);
+        if (probe == NULL) return false;
+        MUST(json_object_set_new(server, "probe", probe) == 0);
+    }
+    return true;
 }
 
 /* What all orders have. Takes 'servers'. */
 static json_t *begin_order(const struct plan_input *input, json_t *servers, struct err *e)
 {
     const struct fsm_cluster *c = &input->state->clusters[input->cluster];
-    json_t *probe = read_account(c, "", e), *control = probe != NULL ? read_account(c, "-control", e) : NULL;
+    json_t *control = add_accounts(input->state, servers, e) ? read_account(c, "-control", e) : NULL;
     if (control == NULL) {
-        json_decref(probe);
         json_decref(servers);
         return NULL;
     }
-    return json_pack("{s:s, s:o, s:o, s:o, s:I, s:o}", "flavour", fsm_flavour_name(c->flavour), "probe", probe,
-                     "control", control, "servers", servers, "led_ms", (json_int_t)input->led_ms, "filters",
-                     report_string(c->filters));
+    return json_pack("{s:s, s:o, s:o, s:I, s:o}", "flavour", fsm_flavour_name(c->flavour), "control", control,
+                     "servers", servers, "led_ms", (json_int_t)input->led_ms, "filters", report_string(c->filters));
 }
 
 json_t *order_for_verification(const struct plan_input *input, struct err *e)
 {
     const struct fsm_cluster *c = &input->state->clusters[input->cluster];
     json_t *servers = json_array();
-    add_server(servers, &c->servers[c->master], NULL);
+    add_server(servers, c, &c->servers[c->master], NULL);
     for (uint8_t i = 0; i < c->servers_n; i++)
-        if (i != c->master) add_server(servers, &c->servers[i], verify_problem(input, i));
+        if (i != c->master) add_server(servers, c, &c->servers[i], verify_problem(input, i));
     json_t *order = begin_order(input, servers, e);
     if (order == NULL) return NULL;
     bool has_policy = !c->verify.repairs && c->verify_spec.policy != REMEDY_REPORT;
     json_t *more = json_pack("{s:I, s:o, s:s, s:b, s:s?}", "id", (json_int_t)c->verify.id, "table",
                              report_string(c->verify.table), "remedy", fsm_remedy_name(verify_remedy(c)), "by_operator",
                              c->verify.repairs, "hindrance", has_policy ? verify_policy_hindrance(c) : NULL);
+    MUST(json_object_update_new(order, more) == 0);
+    return order;
+}
+
+/* For each server of these clusters the text by which its GTIDs are known. */
+static json_t *list_origins(const struct fsm_state *state, ring_set clusters)
+{
+    json_t *list = json_array();
+    RING_EACH(place, clusters) {
+        const struct fsm_cluster *c = &state->clusters[place];
+        for (const struct fsm_server *s = c->servers; s < c->servers + c->servers_n; s++) {
+            bool has_domains = traits_of(c)->has_gtid_domains;
+            if (has_domains) MUST(json_array_append_new(list, json_sprintf("-%u-", s->server_id)) == 0);
+            else if (s->uuid[0] != '\0') MUST(json_array_append_new(list, report_string(s->uuid)) == 0);
+        }
+    }
+    return list;
+}
+
+json_t *order_for_channel(const struct plan_input *input, const struct fsm_channel *channel, struct err *e)
+{
+    const struct fsm_state *state = input->state;
+    const struct fsm_cluster *to = &state->clusters[input->cluster];
+    const struct fsm_cluster *from = fsm_cluster_find(state, channel->spec.from);
+    ring_set upstream = ring_upstream(state, fsm_cluster_index(state, from));
+    enum reader_kind reader = ring_has(upstream, input->cluster) ? READER_MUTUAL : READER_ONE_WAY;
+    if (fsm_site_stays_closed(to)) reader = READER_STANDBY;
+    json_t *servers = json_array();
+    add_server(servers, from, &from->servers[from->master], NULL);
+    add_server_with(servers, to, &to->servers[to->master], verify_channel_problem(input, channel),
+                    &channel->difference);
+    json_t *order = begin_order(input, servers, e);
+    if (order == NULL) return NULL;
+    json_t *more = json_pack("{s:I, s:o, s:s, s:i, s:o}", "id", (json_int_t)channel->verify.id, "table",
+                             report_string(channel->verify.table), "channel", channel->spec.name, "reader", (int)reader,
+                             "origins", list_origins(state, reader == READER_ONE_WAY ? upstream : RING_EMPTY));
     MUST(json_object_update_new(order, more) == 0);
     return order;
 }
@@ -76,8 +134,8 @@ json_t *order_for_check(const struct plan_input *input, uint8_t server, enum fsm
     bool compares = check != CHECK_FLUSH && check != CHECK_SHUTDOWN;
     uint8_t last = compares && server == c->master ? doubt_find_witness(input) : server;
     MUST(last != FSM_SERVER_NONE); /* doubt_check_problem() */
-    if (compares) add_server(servers, &c->servers[c->master], NULL);
-    add_server(servers, &c->servers[last], NULL);
+    if (compares) add_server(servers, c, &c->servers[c->master], NULL);
+    add_server(servers, c, &c->servers[last], NULL);
     uint32_t causes = doubt->causes;
     json_t *order = begin_order(input, servers, e);
     json_t *more = json_pack("{s:s, s:b, s:b, s:I, s:o}", "check", fsm_check_name(check), "copy",

@@ -7,6 +7,8 @@
 
 /* True when the schedule of the cluster asks for a run now. */
 bool verify_is_due(const struct fsm_cluster *cluster, struct wall now);
+/* The same for a channel that leads to it. */
+bool verify_channel_is_due(const struct fsm_cluster *cluster, const struct fsm_channel *channel, struct wall now);
 /* True while a plan moves the master: no session of a verification may exist then. */
 bool verify_is_in_the_way(const struct fsm_state *state, const struct fsm_cluster *cluster);
 /* True when no plan runs, and the leader reads the master. */
@@ -17,6 +19,11 @@ const char *verify_problem(const struct plan_input *input, uint8_t server);
 const char *verify_repair_problem(const struct plan_input *input, uint8_t server);
 /* Those of the reasons against a comparison that lie in how the replica is set up. */
 const char *verify_lasting_problem(const struct plan_input *input, uint8_t server);
+
+/* Why the clusters of a channel that leads to input->cluster cannot be compared now: a static text, or NULL. */
+const char *verify_channel_problem(const struct plan_input *input, const struct fsm_channel *channel);
+/* Likewise why its source would not catch up with the updates of other clusters. */
+const char *verify_source_problem(const struct plan_input *input, const struct fsm_channel *channel);
 
 /* Why the policy is not followed, so that differences are only reported: a static text, or NULL. */
 const char *verify_policy_hindrance(const struct fsm_cluster *cluster);

@@ -549,21 +549,21 @@ COMMAND(RUN(run_channel_change), "channel return", "CLUSTER", "take a lost clust
         .op = CLIENT_CHANNEL_RETURN, .role = USER_OPERATOR, .needs = {P_CLUSTER}, .takes = {P_DRY_RUN, P_POLICY},
         .end = END_OF_RING, .example = "east --policy merge")
 
-CHANGE(VERIFY, 45, OP_CLUSTER | OP_NEEDS_MASTER, answer_verify, say_verifying)
-COMMAND(PLAIN, "verify", "CLUSTER", "compare the data of the replicas with the master's",
+CHANGE(VERIFY, 45, OP_ANY_CLUSTER | OP_NEEDS_MASTER, answer_verify, say_verifying)
+COMMAND(PLAIN, "verify", "[CLUSTER]", "compare the data of the replicas, or of two clusters",
         "Names the rows that differ, while the cluster works. Exit code 1 when differences remain, 4 when none was "
         "found but something was left out. The leader continues when the command is interrupted. See "
         "docs/operate/verify.md.",
-        .op = CLIENT_VERIFY, .role = USER_OPERATOR, .needs = {P_CLUSTER}, .takes = {P_TABLE, P_REPAIR},
+        .op = CLIENT_VERIFY, .role = USER_OPERATOR, .takes = {P_CLUSTER, P_OF_CHANNEL, P_TABLE, P_REPAIR},
         .end = END_OF_VERIFICATION, .example = "shop --table shop.orders")
 
-READ(VERIFY_SHOW, 46, OP_CLUSTER | OP_FRESH, answer_verification)
-COMMAND(SHOW(render_verification), "verification show", "CLUSTER", "show the running or the last verification", "",
-        .op = CLIENT_VERIFY_SHOW, .needs = {P_CLUSTER}, .example = "shop")
+READ(VERIFY_SHOW, 46, OP_ANY_CLUSTER | OP_FRESH, answer_verification)
+COMMAND(SHOW(render_verification), "verification show", "[CLUSTER]", "show the running or the last verification", "",
+        .op = CLIENT_VERIFY_SHOW, .takes = {P_CLUSTER, P_OF_CHANNEL}, .example = "shop")
 
-CHANGE(VERIFY_CANCEL, 47, OP_CLUSTER | OP_LEADS_OUT, answer_verify, say_verify_cancelled)
-COMMAND(PLAIN, "verification cancel", "CLUSTER", "end the running verification", "",
-        .op = CLIENT_VERIFY_CANCEL, .role = USER_OPERATOR, .needs = {P_CLUSTER}, .example = "shop")
+CHANGE(VERIFY_CANCEL, 47, OP_ANY_CLUSTER | OP_LEADS_OUT, answer_verify, say_verify_cancelled)
+COMMAND(PLAIN, "verification cancel", "[CLUSTER]", "end the running verification", "",
+        .op = CLIENT_VERIFY_CANCEL, .role = USER_OPERATOR, .takes = {P_CLUSTER, P_OF_CHANNEL}, .example = "shop")
 
 READ(SALVAGE_LIST, 27, 0, answer_salvages)
 COMMAND(SHOW(render_salvages), "salvage list", "[CLUSTER]", "list the saved unreplicated transactions of old masters",

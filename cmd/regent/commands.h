@@ -41,7 +41,7 @@ struct cli {
     bool discard, rebuild;
     const char *from, *name, *master, *slave, *cluster;
     bool dump, all, create_index;
-    const char *table;
+    const char *table, *channel;
     bool repair;
     const char *mail, *mail_from, *mail_server, *deb, *ssh;
     enum fsm_policy policy;

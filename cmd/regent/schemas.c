@@ -91,7 +91,7 @@ static const struct schema {
     {"ring", "clusters:ring_cluster[] channels:channel[] stale:boolean"},
     {"ring_cluster", "name master state problem"},
     {"channel", "name from to position source sink cluster_timeout_ms:integer on_cluster_lost on_cluster_back "
-                "epoch:integer state "
+                "verify:object verification:verification difference? epoch:integer state "
                 "source_cluster source_server sink_server lag_ms:integer? behind:integer? problem"},
 
     {"members", "leader? term:integer index:integer group_version:integer stale:boolean from group "

@@ -15,6 +15,7 @@
     X(FAILOVER_BUDGET, "failover_budget", "warning", "cluster", SLOW_FAILOVER)                                        \
     X(DISK, "disk", "warning", "server", DISK_LOW)                                                                    \
     X(CHANNEL, "channel", "warning", "channel", CHANNEL)                                                              \
+    X(CHANNEL_DATA, "channel_data", "warning", "channel", CLUSTERS_DIFFER)                                            \
     X(HOOK, "hook", "warning", "cluster", HOOK)                                                                       \
     X(VERIFY, "verify", "warning", "cluster", VERIFY)                                                                 \
     X(PASSWORD, "password", "warning", "cluster", PASSWORD)                                                           \

@@ -43,8 +43,8 @@ struct answer_world {
     /* The answer of `alarm list`, and the history of a declared server, as new objects. */
     json_t *(*alarms)(void *ctx);
     json_t *(*history)(void *ctx, const char *cluster, const char *server);
-    /* What the running verification of a cluster does now; borrowed. */
-    const char *(*verify_progress)(void *ctx, uint8_t cluster);
+    /* What a running verification of a cluster or its channels does now; borrowed. */
+    const char *(*verify_progress)(void *ctx, uint8_t cluster, uint64_t id);
 };
 
 enum answer_kind { ANSWER_NOW = 0, ANSWER_PROPOSE, ANSWER_FOLLOW, ANSWER_TRANSFER };

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "fsm/apply.h"
+#include "fsm/verify.h"
 #include "manager/ops/answer_private.h"
 #include "mysql/outline.h"
 #include "plan/channels.h"
@@ -40,6 +41,16 @@ static json_t *number_or_null(int64_t n)
 static const char *master_of(const struct fsm_cluster *cluster)
 {
     return cluster->master < cluster->servers_n ? cluster->servers[cluster->master].name : "";
+}
+
+static json_t *with_verification(json_t *out, const struct fsm_cluster *to, const struct fsm_channel *channel)
+{
+    const struct fsm_difference *d = &channel->difference;
+    json_t *more = json_pack("{s:{s:I}, s:o, s:o}", "verify", "every_ms", (json_int_t)fsm_verify_every_ms(to, channel),
+                             "verification", report_verification(&channel->verify, false),
+                             "difference", d->is_found ? report_string(d->first) : json_null());
+    MUST(json_object_update_new(out, more) == 0);
+    return out;
 }
 
 static json_t *describe_channel(const struct plan_input *in, const struct fsm_channel *channel)
@@ -82,7 +93,8 @@ enum answer_kind answer_channel_list(const struct answer_world *w, const struct 
         if (cluster->ring.absence == fsm_absence_none && !fsm_cluster_is_linked(w->state, cluster)) continue;
         MUST(json_array_append_new(clusters, describe_cluster(turn_to(&in, c))) == 0);
         for (uint8_t i = 0; i < cluster->channels_n; i++) {
-            MUST(json_array_append_new(channels, describe_channel(&in, &cluster->channels[i])) == 0);
+            json_t *one = describe_channel(&in, &cluster->channels[i]);
+            MUST(json_array_append_new(channels, with_verification(one, cluster, &cluster->channels[i])) == 0);
         }
     }
     return answer_give(w, a, json_pack("{s:o, s:o, s:b}", "clusters", clusters, "channels", channels, "stale",

@@ -369,7 +369,7 @@ static json_t *status_cluster(const struct report_cluster *c, uint64_t quiet_eve
     put_number(out, "acks", fsm_reign_awaited(cluster, reign) != 0 ? reign->k : 0);
     set_at(out, "possible_loss", possible_loss(c));
     set_at(out, "failover", failover_now(c));
-    set_at(out, "verification", report_verification(cluster, false));
+    set_at(out, "verification", report_verification(&cluster->verify, false));
     set_at(out, "plan", plan_brief(cluster->plan != 0 ? fsm_plan_find(c->state, cluster->plan) : NULL));
     put_name(out, "verdict", c->diagnosis != NULL ? diagnosis_name(c->diagnosis->row) : NULL);
     json_t *servers = json_array();

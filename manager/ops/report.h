@@ -163,7 +163,7 @@ void report_add_agent(json_t *to, const struct fsm_cluster *cluster, uint8_t ser
 json_t *report_stray_agent(const struct host_view *host);
 
 /* report_verify.c. The running or the last verification, or null; 'whole': with its report. */
-json_t *report_verification(const struct fsm_cluster *cluster, bool whole);
+json_t *report_verification(const struct fsm_verify *v, bool whole);
 /* Appends what is known against the data of a server, and what to do. False: nothing. */
 bool report_difference(const struct report_cluster *c, uint8_t server, struct text *text);
 /* The doubt about a server's data, or null. */

@@ -3,9 +3,8 @@
 #include "manager/ops/report.h"
 #include "plan/verify.h"
 
-json_t *report_verification(const struct fsm_cluster *cluster, bool whole)
+json_t *report_verification(const struct fsm_verify *v, bool whole)
 {
-    const struct fsm_verify *v = &cluster->verify;
     if (v->id == 0) return json_null();
     json_t *out = json_pack("{s:I, s:s, s:o, s:o, s:b, s:o, s:o}", "id", (json_int_t)v->id, "state",
                             fsm_verify_state_name(v->state), "text", report_string(PHRASE_SHOWN(v->text)), "table",

@@ -60,15 +60,15 @@ static bool has_line(const struct table *t, const char *line)
 }
 
 /* The first line that differs. */
-static void add_definitions(const struct table *ours, const struct table *theirs, struct text *text)
+static void add_definitions(const char *source, const struct table *ours, const struct table *theirs, struct text *text)
 {
     size_t i = 0;
     while (json_equal(json_array_get(ours->definition, i), json_array_get(theirs->definition, i))) i++;
     const char *our = json_string_value(json_array_get(ours->definition, i));
     const char *their = json_string_value(json_array_get(theirs->definition, i));
-    if (has_line(theirs, our) && !has_line(ours, their)) text_addf(text, "%.100s, which the master lacks", their);
+    if (has_line(theirs, our) && !has_line(ours, their)) text_addf(text, "%.100s, which %s lacks", their, source);
     else if (has_line(ours, their) && !has_line(theirs, our)) text_addf(text, "it lacks %.100s", our);
-    else text_addf(text, "%.100s, the master has %.100s", their, our);
+    else text_addf(text, "%.100s, %s has %.100s", their, source, our);
 }
 
 static void record(struct run *run, struct server *replica, const struct table *ours, const struct table *theirs)
@@ -78,8 +78,10 @@ static void record(struct run *run, struct server *replica, const struct table *
     struct text text = TEXT_ON(buffer);
     if (!table_exists(theirs)) d.kind = DIFFERENCE_NO_TABLE;
     else if (!table_exists(ours)) d.kind = DIFFERENCE_EXTRA_TABLE;
-    else add_definitions(ours, theirs, &text);
-    result_add(run, replica, d, buffer);
+    else add_definitions(run_source_name(run), ours, theirs, &text);
+    bool is_its_own = d.kind == DIFFERENCE_EXTRA_TABLE && run->reader == READER_ONE_WAY;
+    if (is_its_own) result_note(run, "%s: only %s has this table, which counts as its own", ours->label, replica->name);
+    else result_add(run, replica, d, buffer);
     replica->is_in_table = false;
 }
 
@@ -101,7 +103,7 @@ static bool compare_definition(struct run *run, struct server *replica, const st
     bool is_alike = json_equal(ours->definition, theirs->definition), is_known = true;
     for (unsigned i = 0; !is_alike && is_known && i < LOOKS_N; i++) {
         run_pause_ms(PAUSE_MS + (unsigned)(clock_random() % PAUSE_MS));
-        is_known = is_unchanged(run, run->servers, ours) && point_read(run) && point_await(run, replica) &&
+        is_known = is_unchanged(run, run->servers, ours) && point_exchange(run, replica) &&
                    is_unchanged(run, replica, theirs);
     }
     if (!is_alike && is_known) record(run, replica, ours, theirs);
@@ -154,6 +156,7 @@ static void compare_table(struct run *run, const char *schema, const char *name)
     result_begin_table(run, label);
     for (unsigned tries_n = 1; !is_done && run_replicas_in_table_n(run) > 0; tries_n++) {
         table_free(t);
+        run->own_rows_n = 0;
         t = table_read(&run->servers[0].session, schema, name);
         is_done = t != NULL ? compare_once(run, t) : run_blame(run, run->servers);
         if (is_done) break;
@@ -162,6 +165,10 @@ static void compare_table(struct run *run, const char *schema, const char *name)
     }
     FOR_REPLICAS(r, run) is_named |= r->table_found_n > 0;
     run->tables_n += is_named || (is_done && table_exists(t) && run_replicas_in_table_n(run) > 0);
+    if (run->own_rows_n > 0) {
+        result_note(run, "%s: only %s has %llu of its rows, which count as its own", label, run->servers[1].name,
+                    (unsigned long long)run->own_rows_n);
+    }
     judge_master(run);
     if (!is_named) table_free(t); /* Else its differences keep it. */
 }

@@ -7,8 +7,14 @@
 #ifndef REGENT_MANAGER_VERIFY_FRAMES_H
 #define REGENT_MANAGER_VERIFY_FRAMES_H
 
+#include "fsm/state.h"
+
+struct link_target {
+    char cluster[FSM_NAME_SIZE], server[FSM_NAME_SIZE];
+};
+
 enum link_frame {
-    LINK_OPEN = 1, /* Worker: the server's name. Reader, first: 'request' is its ticket. Leader: the link is open. */
+    LINK_OPEN = 1, /* Worker: a link_target. Reader, first: 'request' is its ticket. Leader: the link is open. */
     LINK_CLOSE,    /* Worker: it ends the reader's session. Leader: the link has ended, or there is no agent. */
     LINK_QUERY,    /* Both as in manager/verify/packed.h, one at a time. */
     LINK_ANSWER,

@@ -32,7 +32,8 @@ bool leader_ask(const struct server *server, bool repairs, struct permit *permit
 {
     json_int_t token, term;
     const char *problem;
-    leader_write(json_pack("{s:s, s:b}", "ask", server->name, "repairs", repairs));
+    leader_write(json_pack("{s:s, s:s, s:b}", "ask", server->declared_name, "cluster", server->cluster,
+                           "repairs", repairs));
     json_t *answer = leader_read();
     MUST(json_unpack(answer, "{s:s, s:I, s:I}", "problem", &problem, "token", &token, "term", &term) == 0);
     *permit = (struct permit){.token = (uint64_t)token, .term = (uint64_t)term};

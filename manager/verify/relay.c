@@ -18,7 +18,7 @@ enum { OPEN_MS = 3000, READ_SIZE = 64 << 10 };
 
 struct relay {
     struct session *session;
-    const char *server;
+    struct link_target target;
     uint64_t number;
     bool is_open;
     bool is_awaited; /* The session is busy with this link, not with its own connection. */
@@ -39,7 +39,7 @@ static void write_all(const void *data, size_t size)
     }
 }
 
-static void write_frame(const struct relay *r, enum link_frame type, const char *body, size_t size)
+static void write_frame(const struct relay *r, enum link_frame type, const void *body, size_t size)
 {
     uint8_t head[FRAME_HEADER_SIZE];
     frame_header_write(head, &(struct frame_header){(uint32_t)size, (uint16_t)type, (uint16_t)(r - relays), r->number});
@@ -103,7 +103,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     for (; frame_reader_peek(&reader, &h, &body) == 1; frame_reader_pop(&reader)) take(&h, body);
 }
 
-void relay_attach(struct session *s, const char *server)
+void relay_attach(struct session *s, const char *cluster, const char *server)
 {
     static uv_poll_t poll;
     MUST(relays_n < FSM_SERVERS_MAX);
@@ -113,7 +113,9 @@ void relay_attach(struct session *s, const char *server)
     }
     s->relay = &relays[relays_n++];
     s->drop_relay = relay_close;
-    *s->relay = (struct relay){.session = s, .server = server, .timer.data = s->relay};
+    *s->relay = (struct relay){.session = s, .timer.data = s->relay};
+    (void)TEXT_COPY(s->relay->target.cluster, cluster);
+    (void)TEXT_COPY(s->relay->target.server, server);
     MUST(uv_timer_init(uv_default_loop(), &s->relay->timer) == 0);
 }
 
@@ -132,7 +134,7 @@ void relay_send(struct relay *r, const struct query *q, uint32_t deadline_ms)
     if (!session_begin(r->session, &body)) return;
     r->lacks_agent = false;
     if (!r->is_open) {
-        write_frame(r, LINK_OPEN, r->server, strlen(r->server));
+        write_frame(r, LINK_OPEN, &r->target, sizeof r->target);
         begin_wait(r, OPEN_MS);
         (void)session_await(r->session);
     }

@@ -84,7 +84,7 @@ static bool read_master(struct repair *x)
 {
     struct session *s = &x->run->servers[0].session;
     struct text insert = TEXT_ON(x->insert);
-    if (!point_lock(x->run, x->t, &x->scope, QUERY_LOCK_VALUES)) return fail(x, s);
+    if (!point_lock(x->run, x->run->servers, x->t, &x->scope, QUERY_LOCK_VALUES)) return fail(x, s);
     if (!table_add_insert(x->t, s, &insert)) return refuse(x, "a row of the master is too large to be fetched");
     struct text sql = session_sql();
     table_add_listing(x->t, &x->scope, &sql);
@@ -98,7 +98,7 @@ static bool read_master(struct repair *x)
 /* An idle session is ended, so that a frozen worker does not hold up the applier. */
 static bool hold_replica(struct repair *x)
 {
-    if (!point_join(x->run, x->replica)) return fail(x, &x->run->failed->session);
+    if (!point_join(x->run, x->run->servers, x->replica)) return fail(x, &x->run->failed->session);
     struct text sql = session_sql(), undo = TEXT_ON(x->undo);
     text_add(&sql, "SET SESSION wait_timeout = 2; BEGIN;\n");
     add_guard(x, " LOCK IN SHARE MODE", &sql);
@@ -117,7 +117,7 @@ static bool hold_replica(struct repair *x)
 static bool meet(struct repair *x)
 {
     bool is_held = read_master(x) && hold_replica(x);
-    bool was_locked = point_unlock(x->run);
+    bool was_locked = point_unlock(x->run, x->run->servers);
     return is_held && (was_locked || fail(x, &x->run->servers[0].session));
 }
 

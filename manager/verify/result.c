@@ -32,6 +32,17 @@ void result_leave_table(struct run *run, struct server *server, const char *labe
     }
 }
 
+void result_leave_row(struct run *run, struct server *replica, const struct table *t, const char *key)
+{
+    char why[2 * FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(why);
+    text_add(&text, t->index != NULL ? "the row " : "it");
+    if (t->index != NULL) table_show_key(t, key, &text);
+    text_add(&text, " is written faster than the channel carries it: verify it in a quiet moment");
+    leave_out(run, replica, t->label, why);
+    replica->has_gap |= replica->differed_in[0] == '\0' || was_found_in(replica, t->label);
+}
+
 void result_leave_server(struct run *run, struct server *replica, const char *why)
 {
     leave_out(run, replica, NULL, why);

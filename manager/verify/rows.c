@@ -6,7 +6,11 @@
  *
  * Some rows cannot be locked: those of engines without row locks, and a large table without a key. They differ when
  * they stay as they are on both servers for several looks, with no write to them under way. Without row locks a write
- * is logged before a reader sees it, so there a look also counts when no write falls into it. */
+ * is logged before a reader sees it, so there a look also counts when no write falls into it.
+ *
+ * Across a channel both servers may take writes, and may be seconds apart, so a lock on one proves no difference.
+ * There a row differs when it stays as it is on the source while the two catch up with each other again and again,
+ * and the reader never has it so. Locks serve to find a row equal that is written all the time. */
 #include <stdlib.h>
 
 #include "lib/clock.h"
@@ -21,6 +25,8 @@ enum {
     QUIET_TRIES_MAX = 200,
     QUIET_PAUSE_MS = 20,
     QUIET_MS = 20000,
+    EXCHANGES_N = 12, /* So many, because a write that is taken back between two looks is not seen. */
+    EXCHANGE_PAUSE_MS = 25,
     KEYLESS_LOCKED_MAX = 5000, /* Rows. */
     LOCKED_DEADLINE_MS = 400,
 };
@@ -69,6 +75,12 @@ static bool is_alike(json_t *a, json_t *b, const char *key)
     return in_a == in_b || json_equal(in_a, in_b);
 }
 
+/* A one-way reader may have rows of its own. */
+static bool is_readers_own(const struct search *x, const char *key)
+{
+    return x->run->reader == READER_ONE_WAY && json_object_get(x->ours, key) == NULL;
+}
+
 static void suspect(struct search *x, json_t *rows, uint64_t place)
 {
     const char *key;
@@ -76,6 +88,8 @@ static void suspect(struct search *x, json_t *rows, uint64_t place)
     json_object_foreach(rows, key, checksum)
     {
         place++;
+        x->run->own_rows_n += is_readers_own(x, key);
+        if (is_readers_own(x, key)) continue;
         if (is_alike(x->ours, x->theirs, key) || json_object_get(x->places, key) != NULL) continue;
         MUST(json_object_set_new_nocheck(x->places, key, json_integer((json_int_t)place)) == 0);
     }
@@ -86,7 +100,7 @@ static unsigned sift(const struct search *x, const char **keys, unsigned keys_n)
 {
     unsigned kept_n = 0;
     for (unsigned i = 0; i < keys_n; i++)
-        if (!is_alike(x->ours, x->theirs, keys[i])) keys[kept_n++] = keys[i];
+        if (!is_alike(x->ours, x->theirs, keys[i]) && !is_readers_own(x, keys[i])) keys[kept_n++] = keys[i];
     return kept_n;
 }
 
@@ -100,22 +114,38 @@ static void record(struct search *x, const char *key)
     if (is_alike(x->ours, x->theirs, key)) return;
     d.kind = ours == NULL ? DIFFERENCE_EXTRA : theirs == NULL ? DIFFERENCE_MISSING : DIFFERENCE_CHANGED;
     if (x->t->index == NULL && ours != NULL && theirs != NULL) {
+        if (x->run->reader == READER_ONE_WAY && atoll(theirs) > atoll(ours)) {
+            result_leave_table(x->run, x->replica, x->t->label, "it has more rows, and no key by which its own could "
+                               "be told from the others: give it a primary key", true);
+            return;
+        }
         d.kind = DIFFERENCE_CONTENT;
-        text_addf(&t, "%lld rows, the master has %lld; no key names them", atoll(theirs), atoll(ours));
+        text_addf(&t, "%lld rows, %s has %lld; no key names them", atoll(theirs), run_source_name(x->run),
+                  atoll(ours));
     }
     result_add(x->run, x->replica, d, d.kind == DIFFERENCE_CONTENT ? counts : key);
 }
 
 /* --- under locks --- */
 
+static bool can_lock(const struct search *x)
+{
+    const char *all = json_string_value(json_object_get(x->ours, ""));
+    return table_has_row_locks(x->t) && (x->t->index != NULL || (all != NULL && atoll(all) <= KEYLESS_LOCKED_MAX));
+}
+
+static bool look_locked_on(struct search *x, struct server *holder, const struct scope *scope)
+{
+    struct server *other = holder == x->master ? x->replica : x->master;
+    bool is_read = point_lock(x->run, holder, x->t, scope, QUERY_LOCK);
+    if (is_read) replace(holder == x->master ? &x->ours : &x->theirs, &holder->session);
+    is_read = is_read && point_join(x->run, holder, other) && list(x, other, QUERY_LISTING, scope, LOCKED_DEADLINE_MS);
+    return point_unlock(x->run, holder) && is_read;
+}
+
 static bool look_locked(struct search *x, const struct scope *scope)
 {
-    if (!point_read(x->run) || !point_await(x->run, x->replica)) return false;
-    bool is_read = point_lock(x->run, x->t, scope, QUERY_LOCK);
-    if (is_read) replace(&x->ours, &x->master->session);
-    is_read = is_read && point_join(x->run, x->replica) &&
-              list(x, x->replica, QUERY_LISTING, scope, LOCKED_DEADLINE_MS);
-    return point_unlock(x->run) && is_read;
+    return point_read(x->run) && point_await(x->run, x->replica) && look_locked_on(x, x->master, scope);
 }
 
 static bool settle_one(struct search *x, const char *key)
@@ -192,16 +222,84 @@ static bool settle_by_time(struct search *x, const char **keys, unsigned keys_n)
     return is_read;
 }
 
-/* --- a chunk --- */
+/* --- across a channel --- */
 
-static bool can_lock(const struct search *x)
+struct batch {
+    const char *keys[RUN_BATCH_ROWS];
+    unsigned n;
+};
+
+static struct scope scope_of(const struct batch *b)
 {
-    const char *all = json_string_value(json_object_get(x->ours, ""));
-    return table_has_row_locks(x->t) && (x->t->index != NULL || (all != NULL && atoll(all) <= KEYLESS_LOCKED_MAX));
+    return (struct scope){.keys = b->keys, .keys_n = b->n};
 }
+
+/* A commit that waits for its acknowledgement may be in the position already, and only a dirty read shows it. */
+static bool look_across(struct search *x, struct batch *b, bool is_dirty)
+{
+    enum query_kind kind = is_dirty ? QUERY_DIRTY_LISTING : QUERY_LISTING;
+    const struct scope scope = scope_of(b);
+    if (!point_exchange(x->run, x->replica)) return false;
+    if (!list(x, x->master, kind, &scope, SESSION_DEADLINE_MS)) return false;
+    if (!list(x, x->replica, kind, &scope, SESSION_DEADLINE_MS)) return false;
+    b->n = sift(x, b->keys, b->n);
+    return true;
+}
+
+/* Drops the rows that are seen equal, and moves those that change on the source to 'busy'. */
+static bool keep_steady(struct search *x, struct batch *b, struct batch *busy)
+{
+    bool is_read = look_across(x, b, false);
+    json_t *first = json_incref(x->ours);
+    for (unsigned i = 1; i <= EXCHANGES_N && is_read && b->n > 0; i++) {
+        struct batch steady = {0};
+        run_pause_ms(EXCHANGE_PAUSE_MS + (unsigned)(clock_random() % EXCHANGE_PAUSE_MS));
+        is_read = look_across(x, b, i % 2 == 1);
+        for (unsigned k = 0; is_read && k < b->n; k++) {
+            struct batch *to = is_alike(first, x->ours, b->keys[k]) ? &steady : busy;
+            to->keys[to->n++] = b->keys[k];
+        }
+        *b = steady;
+    }
+    json_decref(first);
+    return is_read;
+}
+
+/* Holds the row still where it may be written. False: that has shown nothing, as when the channel lags. */
+static bool settle_busy(struct search *x, const char *key)
+{
+    const struct scope scope = {.keys = &key, .keys_n = 1};
+    if (!can_lock(x)) return false;
+    bool is_read = look_locked_on(x, x->master, &scope);
+    if (is_read && x->run->reader == READER_STANDBY) { /* As exact as for a replica. */
+        record(x, key);
+        return true;
+    }
+    if (is_read && sift(x, &key, 1) == 0) return true;
+    return x->run->reader == READER_MUTUAL && look_locked_on(x, x->replica, &scope) && sift(x, &key, 1) == 0;
+}
+
+static bool settle_across(struct search *x, const char **keys, unsigned keys_n)
+{
+    struct batch open = {0};
+    for (; open.n < keys_n; open.n++) open.keys[open.n] = keys[open.n];
+    for (unsigned tries_n = 0; tries_n < TRIES_MAX && open.n > 0; tries_n++) {
+        struct batch busy = {0};
+        if (!keep_steady(x, &open, &busy)) return false;
+        for (unsigned k = 0; k < open.n; k++) record(x, open.keys[k]);
+        open.n = 0;
+        for (unsigned k = 0; k < busy.n; k++)
+            if (!settle_busy(x, busy.keys[k])) open.keys[open.n++] = busy.keys[k];
+    }
+    for (unsigned k = 0; k < open.n; k++) result_leave_row(x->run, x->replica, x->t, open.keys[k]);
+    return true;
+}
+
+/* --- a chunk --- */
 
 static bool settle(struct search *x, const char **keys, unsigned keys_n)
 {
+    if (x->run->reader != READER_NONE) return settle_across(x, keys, keys_n);
     for (unsigned i = 0; i < LOOKS_N && keys_n > 0; i++) {
         if (!look(x, QUERY_LISTING, &(struct scope){.keys = keys, .keys_n = keys_n})) return false;
         keys_n = sift(x, keys, keys_n);

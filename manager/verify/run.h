@@ -6,6 +6,7 @@
 
 #include "fsm/doubt.h"
 #include "manager/verify/query.h"
+#include "manager/verify/worker.h"
 
 enum {
     RUN_TABLE_ROWS_MAX = 1000,   /* After so many differences a table is compared no further on that replica, */
@@ -39,7 +40,8 @@ static inline bool difference_has_key(const struct difference *d)
 }
 
 struct server {
-    const char *name, *identity;
+    const char *name; /* In the result. Across a channel it is that of the cluster. */
+    const char *cluster, *declared_name, *identity;
     struct db_endpoint endpoint;
     struct session session;
     bool is_out; /* It takes no further part in the run. */
@@ -76,6 +78,10 @@ struct run {
     bool is_partial;       /* Of InnoDB's tables only the touched rows are compared, */
     bool has_catalogue;    /* but the definitions of all. */
     bool is_hopeless;      /* Another run would fail, too. */
+    const char *channel;   /* Across it the reader's master is "the replica". Empty: one cluster is verified. */
+    enum reader_kind reader;
+    json_t *origins;       /* READER_ONE_WAY: a GTID with one of these texts is of a cluster that feeds the source. */
+    uint64_t own_rows_n;   /* READER_ONE_WAY: of the table that is being compared, those that only the reader has. */
     struct mono agents_at; /* Until then an agent may still be looking for this leader. */
     unsigned touched_n;
     struct touched_file touched[2];
@@ -94,6 +100,12 @@ struct run {
 };
 
 #define FOR_REPLICAS(r, run) for (struct server *r = (run)->servers + 1; r < (run)->servers + (run)->servers_n; r++)
+
+/* What a replica is compared with, in a sentence. */
+static inline const char *run_source_name(const struct run *run)
+{
+    return run->reader != READER_NONE ? run->servers[0].name : "the master";
+}
 
 /* Returns false. */
 static inline bool run_blame(struct run *run, struct server *server)
@@ -137,13 +149,17 @@ json_t *leader_string(const char *text);
 bool point_read(struct run *run);
 /* Waits until the replica has executed that. One that will not is taken out of the run. */
 bool point_await(struct run *run, struct server *replica);
-/* Asks the master one of the queries that lock; its session has the rows. point_unlock() follows, also after a
+/* Both of these; and across a channel it then waits until the master has all that it will get of what the replica has
+ * now. */
+bool point_exchange(struct run *run, struct server *replica);
+/* Asks 'holder', a master, one of the queries that lock; its session has the rows. point_unlock() follows, also after a
  * failure. */
-bool point_lock(struct run *run, const struct table *t, const struct scope *scope, enum query_kind kind);
-/* While rows are locked: reads the position, and gives the replica a moment to reach it. */
-bool point_join(struct run *run, struct server *replica);
+bool point_lock(struct run *run, struct server *holder, const struct table *t, const struct scope *scope,
+                enum query_kind kind);
+/* While rows are locked: reads the position, and gives the other server a moment to reach it. */
+bool point_join(struct run *run, struct server *holder, struct server *other);
 /* True when the locks were held until now. */
-bool point_unlock(struct run *run);
+bool point_unlock(struct run *run, struct server *holder);
 
 /* --- catalog.c, chunks.c, rows.c, sequence.c, repair.c --- */
 
@@ -188,6 +204,8 @@ void result_add(struct run *run, struct server *replica, struct difference diffe
 void result_forget_table(struct run *run);
 /* Takes a replica out of the table; the master: all of them. 'is_always': no run could compare that table. */
 void result_leave_table(struct run *run, struct server *server, const char *label, const char *why, bool is_always);
+/* Names one row that could not be compared; the rest of its table is. */
+void result_leave_row(struct run *run, struct server *replica, const struct table *t, const char *key);
 void result_leave_server(struct run *run, struct server *replica, const char *why);
 /* After a failure: pauses, and asks the leader. False: run->failed is out of the table now, or out of the run. */
 bool result_may_retry(struct run *run, const char *label, bool has_tries_left);

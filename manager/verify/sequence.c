@@ -34,14 +34,14 @@ static bool compare_with(struct run *run, const struct table *t, struct server *
     struct text text = TEXT_ON(buffer);
     for (unsigned i = 0; i < LOOKS_N; i++) {
         run_pause_ms(i * PAUSE_MS);
-        if (!read_sequence(run, run->servers, t, &none, &ours) || !point_read(run)) return false;
-        if (!point_await(run, replica)) return true; /* It is out. */
+        if (!read_sequence(run, run->servers, t, &none, &ours)) return false;
+        if (!point_exchange(run, replica)) return replica->is_out;
         if (!read_sequence(run, replica, t, &ours, &theirs)) return false;
         if (text_equal(ours.settings, theirs.settings) && !theirs.is_behind) return true;
     }
     bool is_alike = text_equal(ours.settings, theirs.settings);
-    if (is_alike) text_addf(&text, "its next value is %s, the master's is %s", theirs.next, ours.next);
-    else text_addf(&text, "%s, the master has %s", theirs.settings, ours.settings);
+    if (is_alike) text_addf(&text, "its next value is %s, %s's is %s", theirs.next, run_source_name(run), ours.next);
+    else text_addf(&text, "%s, %s has %s", theirs.settings, run_source_name(run), ours.settings);
     enum difference_kind kind = is_alike ? DIFFERENCE_CONTENT : DIFFERENCE_DEFINITION;
     result_add(run, replica, (struct difference){.table = t, .kind = kind}, buffer);
     return true;

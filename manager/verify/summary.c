@@ -156,8 +156,24 @@ static bool is_master_cleared(const struct run *run)
     return same_n > 0 && has_covered_old(run, run->servers);
 }
 
+/* The status names a row, and in which cluster it was found: sites may change their roles afterwards. */
+static json_t *marks_of_channel(const struct run *run)
+{
+    const struct server *reader = &run->servers[1];
+    json_t *news = mark_of_replica(run, reader);
+    char first[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(first);
+    if (reader->differences_n > 0) {
+        text_addf(&text, "%s differs from %s in ", reader->name, run->servers[0].name);
+        result_describe(reader, &text);
+        MUST(json_object_set_new(news, "first", leader_string(first)) == 0);
+    }
+    return json_pack("[o*]", news);
+}
+
 static json_t *marks(const struct run *run)
 {
+    if (run->reader != READER_NONE) return marks_of_channel(run);
     json_t *list = json_array();
     if (is_master_cleared(run)) MUST(json_array_append_new(list, mark(run->servers, false, "", false)) == 0);
     for (unsigned i = 1; i < run->servers_n; i++) {
@@ -187,7 +203,7 @@ static enum fsm_verify_state describe(const struct run *run, struct text *text)
     if (state == VERIFY_SAME && same_n == 0) {
         json_t *first = json_array_get(run->left_out, 0);
         const char *name = json_string_value(json_object_get(first, "server"));
-        text_add(text, "no replica could be compared");
+        text_addf(text, "%s could be compared", run->reader != READER_NONE ? "nothing" : "no replica");
         if (name != NULL) text_addf(text, "; %s: %s", name, json_string_value(json_object_get(first, "reason")));
         return VERIFY_FAILED;
     }
@@ -196,8 +212,9 @@ static enum fsm_verify_state describe(const struct run *run, struct text *text)
                   run->tables_n == 1 ? "" : "s", (unsigned long long)run->rows_n);
     }
     if (run->left_out_n == 0) return state;
-    text_addf(text, "; %llu %s left out", (unsigned long long)run->left_out_n,
-              run->left_out_n == 1 ? "table or replica was" : "tables or replicas were");
+    const char *part = run->reader != READER_NONE ? "row" : "replica";
+    if (run->left_out_n == 1) text_addf(text, "; 1 table or %s was left out", part);
+    else text_addf(text, "; %llu tables or %ss were left out", (unsigned long long)run->left_out_n, part);
     if (run->memory_n > 0) text_addf(text, ", such as the MEMORY table %s", run->memory_first);
     return state == VERIFY_DIFFERS ? state : VERIFY_INCOMPLETE;
 }
@@ -208,6 +225,7 @@ json_t *summary_line(const struct run *run, bool is_final)
     struct text text = TEXT_ON(buffer);
     enum fsm_verify_state state = run->failure[0] != '\0' ? VERIFY_FAILED : describe(run, &text);
     text_add(&text, run->failure);
+    if (run->reader != READER_NONE) text_addf(&text, " (channel %s)", run->channel); /* For the event. */
     return json_pack("{s:s, s:o, s:o, s:o}", "state", fsm_verify_state_name(is_final ? state : VERIFY_RUNNING), "text",
                      leader_string(buffer), "report", report(run), "marks", marks(run));
 }

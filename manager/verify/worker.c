@@ -32,14 +32,16 @@ static void read_account(json_t *account, struct db_endpoint *to)
         to->password[i] = (char)json_integer_value(json_array_get(bytes, i));
 }
 
-static void read_server(struct run *run, json_t *order, json_t *given)
+static void read_server(struct run *run, json_t *given)
 {
     struct server *s = &run->servers[run->servers_n++];
-    s->name = text_at(given, "name");
+    s->cluster = text_at(given, "cluster");
+    s->declared_name = text_at(given, "name");
+    s->name = run->reader != READER_NONE ? s->cluster : s->declared_name;
     s->identity = text_at(given, "identity");
     s->differed = json_is_true(json_object_get(given, "differs"));
     s->differed_in = text_at(given, "differs_in");
-    read_account(json_object_get(order, "probe"), &s->endpoint);
+    read_account(json_object_get(given, "probe"), &s->endpoint);
     MUST(address_split(text_at(given, "address"), s->endpoint.host, sizeof s->endpoint.host, &s->endpoint.port) == 0);
     s->endpoint.init_sql = query_settings(run->flavour);
     session_open(&s->session, &s->endpoint, run->flavour);
@@ -57,6 +59,9 @@ static void read_order(struct run *run, json_t *order)
     run->remedy = fsm_remedy_parse(text_at(order, "remedy"));
     run->is_by_operator = json_is_true(json_object_get(order, "by_operator"));
     run->hindrance = json_string_value(json_object_get(order, "hindrance"));
+    run->channel = text_at(order, "channel");
+    run->reader = (enum reader_kind)json_integer_value(json_object_get(order, "reader"));
+    run->origins = json_object_get(order, "origins");
     run->left_out = json_array();
     run->notes = json_array();
     read_account(json_object_get(order, "control"), &run->control);
@@ -66,7 +71,7 @@ static void read_order(struct run *run, json_t *order)
     run->has_catalogue = json_is_true(json_object_get(order, "copy"));
     run->agents_at = mono_add_ms(clock_mono(), AGENTS_MS - json_integer_value(json_object_get(order, "led_ms")));
     MUST(json_array_size(servers) >= 1 && json_array_size(servers) <= FSM_SERVERS_MAX);
-    for (size_t i = 0; i < json_array_size(servers); i++) read_server(run, order, json_array_get(servers, i));
+    for (size_t i = 0; i < json_array_size(servers); i++) read_server(run, json_array_get(servers, i));
     if (run->servers[0].differed && !run->is_by_operator)
         run->doubt = "the master's own data differed when it was a replica";
 }
@@ -90,7 +95,7 @@ static bool turn_to_agent(struct run *run, struct server *server)
     char account[FSM_TEXT_SIZE], why[FSM_TEXT_SIZE];
     struct text text = TEXT_ON(why);
     (void)TEXT_COPY(account, session_cell(s, 0, 2));
-    relay_attach(s, server->name);
+    relay_attach(s, server->cluster, server->declared_name);
     while (!query_ask(s, &(struct query){.kind = QUERY_ACCESS}) && relay_lacks_agent(s) &&
            mono_before(clock_mono(), run->agents_at)) run_pause_ms(100);
     if (s->is_ok && is_that_server(server) && may_read(s)) return true;

@@ -6,15 +6,22 @@
 #include "fsm/verify.h"
 #include "plan/evidence.h"
 #include "plan/rules/filter.h"
+#include "plan/rules/ring.h"
+
+bool verify_channel_is_due(const struct fsm_cluster *cluster, const struct fsm_channel *channel, struct wall now)
+{
+    const struct fsm_verify *v = fsm_verify_of(cluster, channel);
+    int64_t every_ms = fsm_verify_every_ms(cluster, channel);
+    if (every_ms == 0 || cluster->epoch == 0 || cluster->paused) return false;
+    if (v->state == VERIFY_RUNNING) return false;
+    /* Also backwards: one run under a clock that was far ahead must not end the schedule. */
+    int64_t apart_ms = now.us / 1000 - v->all_ended.us / 1000;
+    return apart_ms >= every_ms || -apart_ms >= every_ms;
+}
 
 bool verify_is_due(const struct fsm_cluster *cluster, struct wall now)
 {
-    const struct fsm_verify *v = &cluster->verify;
-    if (cluster->verify_spec.every_ms == 0 || cluster->epoch == 0 || cluster->paused) return false;
-    if (v->state == VERIFY_RUNNING) return false;
-    /* Also backwards: one run under a clock that was far ahead must not end the schedule. */
-    int64_t apart_ms = now.us / 1000 - v->all_ended.us / 1000, every_ms = cluster->verify_spec.every_ms;
-    return apart_ms >= every_ms || -apart_ms >= every_ms;
+    return verify_channel_is_due(cluster, NULL, now);
 }
 
 bool verify_is_in_the_way(const struct fsm_state *state, const struct fsm_cluster *cluster)
@@ -67,6 +74,38 @@ const char *verify_repair_problem(const struct plan_input *input, uint8_t server
     if (fsm_job_runs(&s->job)) return "its agent has a job";
     const struct view_facts *master = &evidence_self(input->view, cluster->master)->facts;
     return evidence_is_serving(cluster, master) ? NULL : "its master is not writable";
+}
+
+static bool link_runs(const struct view_channel *link)
+{
+    return link != NULL && link->io == VIEW_IO_YES && link->applier;
+}
+
+const char *verify_channel_problem(const struct plan_input *input, const struct fsm_channel *channel)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    uint8_t from = ring_place(input->state, channel->spec.from);
+    const struct view_facts *master = ring_master(&w, input->cluster);
+    if (!fsm_cluster_feeds(w.cluster)) return "it is out of its ring";
+    if (!fsm_cluster_feeds(&input->state->clusters[from])) return "the cluster that it reads is out of its ring";
+    if (master == NULL || ring_master(&w, from) == NULL) return "the leader cannot reach both masters";
+    return link_runs(ring_link(master, channel)) ? NULL : "the channel does not run: see regent ring status";
+}
+
+const char *verify_source_problem(const struct plan_input *input, const struct fsm_channel *channel)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    uint8_t from = ring_place(input->state, channel->spec.from);
+    ring_set on_the_way = ring_union(ring_upstream(input->state, from), ring_one(from));
+    RING_EACH(c, on_the_way) {
+        const struct fsm_cluster *to = &input->state->clusters[c];
+        for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
+            if (!fsm_cluster_reads(to) || ch->source.server_id == 0) continue; /* The routes do without it. */
+            if (link_runs(ring_link(ring_master(&w, c), ch))) continue;
+            return "a channel that brings updates to the other cluster does not run: see regent ring status";
+        }
+    }
+    return verify_channel_problem(input, channel);
 }
 
 const char *verify_policy_hindrance(const struct fsm_cluster *cluster)

@@ -164,6 +164,8 @@ static enum client_code take_args(struct cli *cli, const char *const *args, unsi
             return usage(c, "`%s` does not take --%s", c->words, params[o].name);
     count_args(c, &least, &most);
     if (n < least) return usage(c, "`%s` wants %s", c->words, c->args);
+    if (takes_option(c, P_OF_CHANNEL) && (n > 0) == (cli->channel != NULL))
+        return usage(c, "`%s` wants CLUSTER, or else --channel NAME", c->words);
     if (n == most + 1 && takes_option(c, P_TO) && cli->to == NULL)
         return usage(c, "`%s`: \"%s\" is one too many; did you mean --to %s?", c->words, args[most], args[most]);
     if (n > most) return usage(c, "`%s`: \"%s\" is one too many", c->words, args[most]);

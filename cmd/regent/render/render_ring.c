@@ -21,9 +21,10 @@ static void put_problems(const struct style *s, json_t *list, const char *kind)
     size_t i;
     json_array_foreach(list, i, item)
     {
-        if (field(item, "problem")[0] == '\0') continue;
-        fprintf(s->out, "%s %s: ", kind, field(item, "name"));
-        put_safe_line(s->out, "", field(item, "problem"));
+        char head[LINE_SIZE];
+        TEXT_FORMAT(head, "%s %s: ", kind, field(item, "name"));
+        if (field(item, "problem")[0] != '\0') put_safe_line(s->out, head, field(item, "problem"));
+        if (field(item, "difference")[0] != '\0') put_safe_line(s->out, head, field(item, "difference"));
     }
 }
 
@@ -60,6 +61,8 @@ void render_channel(const struct style *s, json_t *c)
     fprintf(s->out, "cluster_timeout: %sms\non_cluster_lost: %s\n", field(c, "cluster_timeout_ms"),
             field(c, "on_cluster_lost"));
     if (text_equal(field(c, "on_cluster_back"), "merge")) fputs("on_cluster_back: merge\n", s->out);
+    json_int_t every_ms = json_integer_value(json_object_get(json_object_get(c, "verify"), "every_ms"));
+    if (every_ms > 0) fprintf(s->out, "verify: {every: %lldms}\n", every_ms);
     fputs("channels:\n", s->out);
     fprintf(s->out, "  - {name: %s, from: %s, to: %s, position: %s, source: %s, sink: %s}\n", field(c, "name"),
             field(c, "from"), field(c, "to"), field(c, "position"), field(c, "source"), field(c, "sink"));
@@ -98,6 +101,7 @@ static void draw_arrow(const struct style *s, json_t *c)
     if (has_source)
         fprintf(s->out, ", %s -> %s, lag %s", field(c, "source_server"), field(c, "sink_server"), lag_of(c, lag));
     if (field(c, "behind")[0] != '\0') fprintf(s->out, ", %s behind", field(c, "behind"));
+    if (field(c, "difference")[0] != '\0') fputs(", DATA DIFFERS", s->out);
     fputs("\n  v\n", s->out);
 }
 

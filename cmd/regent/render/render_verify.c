@@ -33,6 +33,12 @@ static void add_difference(struct text *line, json_t *d)
     if (flag_at(d, "repaired")) text_add(line, " (repaired)");
 }
 
+static void add_difference_of_cluster(struct text *line, json_t *d)
+{
+    if (!text_equal(field(d, "kind"), "extra_table")) add_difference(line, d);
+    else text_addf(line, "  %s: %s: the other cluster has no such table", field(d, "server"), field(d, "table"));
+}
+
 static void add_left_out(struct text *line, json_t *one)
 {
     const char *server = field(one, "server"), *table = field(one, "table");
@@ -94,18 +100,22 @@ static void render_advice_on_servers(const struct style *s, const char *cluster,
 void render_verification(const struct style *s, json_t *answer)
 {
     json_t *v = json_object_get(answer, "verification");
-    const char *cluster = field(answer, "cluster");
+    bool is_channel = field(answer, "channel")[0] != '\0';
+    const char *name = field(answer, is_channel ? "channel" : "cluster");
     char buffer[LINE_SIZE];
     if (!json_is_object(v)) {
-        fprintf(s->out, "%s was never verified: regent verify %s\n", cluster, cluster);
+        fprintf(s->out, "%s was never verified: regent verify %s%s\n", name, is_channel ? "--channel " : "", name);
         return;
     }
-    TEXT_FORMAT(buffer, "verification of %s, begun %s: %s: %s", cluster, time_to_second(field(v, "began")),
+    TEXT_FORMAT(buffer, "verification of %s, begun %s: %s: %s", name, time_to_second(field(v, "began")),
                 field(v, "state"), field(v, "text"));
     put_safe_line(s->out, "", buffer);
-    render_list(s, field_array(v, "differences"), json_object_get(v, "differences_n"), add_difference);
+    render_list(s, field_array(v, "differences"), json_object_get(v, "differences_n"),
+                is_channel ? add_difference_of_cluster : add_difference);
     render_list(s, field_array(v, "left_out"), json_object_get(v, "left_out_n"), add_left_out);
     render_list(s, field_array(v, "notes"), NULL, add_note);
     render_never_compared(s, field_array(v, "never_compared"));
-    render_advice_on_servers(s, cluster, v);
+    if (!is_channel) render_advice_on_servers(s, name, v);
+    else if (text_equal(field(v, "state"), "differs"))
+        fputs("Regent repairs nothing between clusters: see \"Clusters differ\" in docs/operate/runbook.md\n", s->out);
 }

@@ -28,6 +28,7 @@ PROBLEM(MASTER_SUSPECT, "master_suspect", WARNING, DEGRADED, "master-is-down", "
 PROBLEM(DEGRADED, "degraded", WARNING, DEGRADED, "cluster-is-degraded", "cluster is degraded")
 PROBLEM(SLOW_FAILOVER, "slow_failover", WARNING, FAILOVER_BUDGET, "failover-would-be-slow", "failover would be slow")
 PROBLEM(CHANNEL, "channel", WARNING, CHANNEL, "channel-is-broken", "channel is broken or lags")
+PROBLEM(CLUSTERS_DIFFER, "clusters_differ", WARNING, CHANNEL_DATA, "clusters-differ", "data of two clusters differs")
 PROBLEM(HOOK, "hook_failed", WARNING, HOOK, "hook-has-failed", "hook has failed")
 PROBLEM(VERIFY, "verification_failed", WARNING, VERIFY, "verification-has-failed", "verification has failed")
 PROBLEM(PASSWORD, "password_expires", WARNING, PASSWORD, "password-expires", "password expires")

@@ -160,6 +160,20 @@ static void find_channel(const struct problem_search *s, const struct report_clu
     s->found(s->arg, &p);
 }
 
+static void find_differences(const struct problem_search *s, const struct fsm_cluster *cluster)
+{
+    for (const struct fsm_channel *ch = cluster->channels; ch < cluster->channels + cluster->channels_n; ch++) {
+        struct problem p;
+        if (!ch->difference.is_found) continue;
+        problem_clear(&p, ch->spec.name);
+        problem_is(&p, PROBLEM_CLUSTERS_DIFFER, "The channel %s: %s.", p.subject, ch->difference.first);
+        problem_doing(&p, "Regent cannot tell which cluster is right, and repairs nothing.");
+        problem_next(&p, "List the rows that differ.");
+        TEXT_FORMAT(p.command, "regent verify --channel %s", p.subject);
+        s->found(s->arg, &p);
+    }
+}
+
 void problems_of_degraded(const struct problem_search *s, const struct report_cluster *c)
 {
     struct problem_search of_ring = *s;
@@ -173,6 +187,7 @@ void problems_of_degraded(const struct problem_search *s, const struct report_cl
     if (c->input != NULL && fsm_cluster_is_linked(c->state, c->cluster)) {
         ring_check(c->input, add_ring_finding, &of_ring);
     }
+    find_differences(s, c->cluster);
     find_unwanted_semi_sync(s, c);
     find_units(s, c->cluster);
 }

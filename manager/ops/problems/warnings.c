@@ -1,4 +1,5 @@
 /* Problems that leave the state of a cluster and the health of a server as they are: private.h. */
+#include "fsm/verify.h"
 #include "manager/ops/problems/private.h"
 #include "plan/foresee.h"
 
@@ -79,14 +80,16 @@ static bool find_failed_hook(const struct problem_search *s, const struct report
 }
 
 /* No operator waits for the result of a scheduled run. Differences are problems of their servers. */
-static bool find_failed_verification(const struct fsm_cluster *cluster, struct problem *p)
+static bool find_failed_verification(const struct fsm_cluster *cluster, const struct fsm_channel *channel,
+                                     struct problem *p)
 {
-    const struct fsm_verify *v = &cluster->verify;
-    if (!v->is_scheduled || v->state != VERIFY_FAILED || cluster->verify_spec.every_ms == 0) return false;
+    const struct fsm_verify *v = fsm_verify_of(cluster, channel);
+    if (!v->is_scheduled || v->state != VERIFY_FAILED || fsm_verify_every_ms(cluster, channel) == 0) return false;
     problem_is(p, PROBLEM_VERIFY, "The scheduled verification has failed: %s.", PHRASE_SHOWN(v->text));
     problem_doing(p, "Regent tries again at the next scheduled time.");
     problem_next(p, "Correct the cause, then compare the data again.");
-    problem_offer(p, "verify", cluster);
+    if (channel == NULL) problem_offer(p, "verify", cluster);
+    else TEXT_FORMAT(p->command, "regent verify --channel %s", channel->spec.name);
     return true;
 }
 
@@ -110,5 +113,9 @@ void problems_of_warnings(const struct problem_search *s, const struct report_cl
     if (find_expiring_passwords(c, &p)) s->found(s->arg, &p);
     if (find_failed_hook(s, c, &p)) s->found(s->arg, &p);
     if (find_slow_failover(s, c, &p)) s->found(s->arg, &p);
-    if (find_failed_verification(c->cluster, &p)) s->found(s->arg, &p);
+    if (find_failed_verification(c->cluster, NULL, &p)) s->found(s->arg, &p);
+    for (uint8_t i = 0; i < c->cluster->channels_n; i++) {
+        problem_clear(&p, "");
+        if (find_failed_verification(c->cluster, &c->cluster->channels[i], &p)) s->found(s->arg, &p);
+    }
 }

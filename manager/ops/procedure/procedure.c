@@ -88,6 +88,7 @@ static void make_request(struct procedure *p)
     *r = (struct client_request){.op = stage_waits[stage].read};
     (void)TEXT_COPY(r->cluster, p->order.cluster);
     if (stage == STAGE_PLAN) r->number = number_at(stage_before(p), "token");
+    if (stage == STAGE_VERIFICATION) (void)TEXT_COPY(r->server, p->order.server); /* Its channel. */
     if (!is_change(stage)) return;
     (void)TEXT_COPY(r->server, p->order.server);
     (void)TEXT_COPY(r->by, p->order.by);
