@@ -5,12 +5,11 @@
 #include "config/types.h"
 #include "fsm/channel.h"
 #include "fsm/verify.h"
-#include "lib/yaml/schema.h"
+#include "lib/yaml/schema_json.h"
 #include "lib/yaml/yaml.h"
 
 struct channel_file {
-    uint32_t timeout_ms, verify_every_ms;
-    bool asks, merges;
+    struct fsm_channel_spec all; /* The keys at its top. It comes first, so their rows fit a single channel too. */
     uint8_t entries_n;
     struct fsm_channel_spec entries[FSM_CHANNEL_SPECS_MAX];
 };
@@ -23,10 +22,10 @@ static const struct schema_type type_name = {
 #define ROW(owner, key, type, member, fallback) SCHEMA_KEY(owner, "", key, type, member, fallback)
 
 static const struct schema_key file_keys[] = {
-    ROW(channel_file, "cluster_timeout", DURATION(FSM_LOST_MIN_MS, FSM_LOST_MAX_MS), timeout_ms, "10s"),
-    ROW(channel_file, "on_cluster_lost", EITHER("heal", "ask"), asks, "heal"),
-    ROW(channel_file, "on_cluster_back", EITHER("ask", "merge"), merges, "ask"),
-    SCHEMA_KEY(channel_file, "verify", "every", DURATION(0, FSM_VERIFY_EVERY_MAX_MS), verify_every_ms, "0s"),
+    ROW(fsm_channel_spec, "cluster_timeout", DURATION(FSM_LOST_MIN_MS, FSM_LOST_MAX_MS), timeout_ms, "10s"),
+    ROW(fsm_channel_spec, "on_cluster_lost", EITHER("heal", "ask"), asks, "heal"),
+    ROW(fsm_channel_spec, "on_cluster_back", EITHER("ask", "merge"), merges, "ask"),
+    SCHEMA_KEY(fsm_channel_spec, "verify", "every", DURATION(0, FSM_VERIFY_EVERY_MAX_MS), verify_every_ms, "0s"),
 };
 
 static const struct schema_key entry_keys[] = {
@@ -43,6 +42,7 @@ static const struct schema_list entry_list = {
     SCHEMA_ENTRIES(entry_keys, channel_file, entries, entries_n),
 };
 
+static const struct schema entry_schema = {.keys = entry_keys, .keys_n = ARRAY_LEN(entry_keys)};
 static const struct schema file_schema = {.keys = file_keys, .keys_n = ARRAY_LEN(file_keys), .list = &entry_list};
 
 /* The defaults of both ends depend on the position. */
@@ -73,10 +73,10 @@ static int take_channels(struct fsm_cmd_channels *to, struct yaml_file *file, st
         struct fsm_channel_spec *spec = &to->specs[to->specs_n];
 
         *spec = read.entries[to->specs_n];
-        spec->timeout_ms = read.timeout_ms;
-        spec->verify_every_ms = read.verify_every_ms;
-        spec->asks = read.asks;
-        spec->merges = read.merges;
+        spec->timeout_ms = read.all.timeout_ms;
+        spec->verify_every_ms = read.all.verify_every_ms;
+        spec->asks = read.all.asks;
+        spec->merges = read.all.merges;
     }
     return rv;
 }
@@ -95,4 +95,20 @@ int config_parse_channels(struct fsm_cmd_channels *to, const char *content, stru
     int rv = yaml_file_parse(&file, "file", content, e);
 
     return rv == 0 ? take_channels(to, &file, e) : rv;
+}
+
+json_t *config_channel_to_json(const struct fsm_channel_spec *spec)
+{
+    json_t *json = schema_to_json(&entry_schema, spec, json_string);
+
+    MUST(json_object_update_new(json, schema_to_json(&file_schema, spec, json_string)) == 0);
+    return json;
+}
+
+bool config_channel_from_json(struct fsm_channel_spec *to, const json_t *json)
+{
+    memset(to, 0, sizeof *to);
+    if (!schema_from_json(&entry_schema, json, to) || !schema_from_json(&file_schema, json, to)) return false;
+    if (to->position != POSITIONING_EPOCH && text_equal(to->sink, "master")) memset(to->sink, 0, sizeof to->sink);
+    return to->name[0] != '\0' && to->from[0] != '\0' && to->to[0] != '\0';
 }

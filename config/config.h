@@ -90,7 +90,10 @@ struct json_t *config_server_to_json(const struct fsm_server *server, struct jso
 bool config_settings_from_json(struct fsm_cluster_spec *spec, const struct json_t *json) MUST_CHECK;
 /* Reads a channel file; the keys at its top go into each channel. */
 int config_read_channels(struct fsm_cmd_channels *channels, const char *path, struct err *e) MUST_CHECK;
-/* As these two, for the content of such a file. */
+/* One channel with all keys of its file as JSON, and back. False: it lacks a name or an end, or a text is too long. */
+struct json_t *config_channel_to_json(const struct fsm_channel_spec *spec);
+bool config_channel_from_json(struct fsm_channel_spec *spec, const struct json_t *json) MUST_CHECK;
+/* As the two readers, for the content of such a file. */
 int config_parse_cluster(struct fsm_cluster_spec *spec, const char *content, struct err *e) MUST_CHECK;
 int config_parse_channels(struct fsm_cmd_channels *channels, const char *content, struct err *e) MUST_CHECK;
 

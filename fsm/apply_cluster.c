@@ -190,6 +190,7 @@ static enum fsm_code create(struct fsm_apply *a, const struct fsm_cluster_spec *
     set_settings(a, cluster, spec);
     for (uint8_t i = 0; i < spec->servers_n; i++) add_server(cluster, spec, i);
     (void)fsm_nodes_set(&cluster->nodes, &spec->nodes);
+    fsm_take_over(a->state, cluster, spec);
     FSM_RECORD(a, cluster, cluster_added, cluster->name, PHRASE_NUMBER(cluster->servers_n));
     fsm_site_join(a, cluster);
     return FSM_OK;

@@ -77,6 +77,9 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
 #define SETTING_PART(...)
 #include "fsm/settings.h"
     bool untested_version; /* From the command line, so a later declaration does not take it back. Since version 2. */
+    /* From an export, for a new cluster: what the group that had it may have left on its servers. Since version 3. */
+    uint32_t former_generations_n;
+    uint32_t former_epoch;
     struct fsm_fence_policy fence;
     struct fsm_verify_spec verify_spec;
     uint8_t servers_n;

@@ -211,6 +211,7 @@ enum fsm_code fsm_apply_reign_proof(struct fsm_apply *a);
 enum fsm_code fsm_apply_member(struct fsm_apply *a);
 enum fsm_code fsm_apply_token(struct fsm_apply *a);
 enum fsm_code fsm_apply_salvage(struct fsm_apply *a);
+void fsm_take_over(struct fsm_state *state, struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec);
 enum fsm_code fsm_apply_recovered(struct fsm_apply *a);
 
 /* Ends a quarantine, or refuses. 'reason' may be "". */

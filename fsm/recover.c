@@ -17,7 +17,16 @@ enum { EPOCHS_LEFT_BEHIND = 1000 };
 uint64_t fsm_token_at(const struct fsm_state *state, uint64_t index)
 {
     MUST(index < FSM_TOKEN_STEP && state->generation <= FSM_GENERATIONS_MAX);
-    return state->generation * FSM_TOKEN_STEP + index;
+    return (state->former_generations_n + state->generation) * FSM_TOKEN_STEP + index;
+}
+
+/* Its servers refuse every token below the last one of their former group, which has run on after the export. */
+void fsm_take_over(struct fsm_state *state, struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec)
+{
+    if (spec->former_generations_n > state->former_generations_n) {
+        state->former_generations_n = spec->former_generations_n;
+    }
+    if (spec->former_epoch != 0) cluster->epoch_used = (uint64_t)spec->former_epoch + EPOCHS_LEFT_BEHIND;
 }
 
 static enum fsm_code check(struct fsm_apply *a)

@@ -791,6 +791,7 @@ struct fsm_state {
     uint64_t index; /* Last applied. */
     uint32_t version;       /* The active version of commands and snapshots: fsm/version.h. */
     uint64_t generation;    /* How often the group was recovered from one survivor (fsm/recover.c). */
+    uint32_t former_generations_n; /* Of the groups whose clusters it has imported. Since version 3. */
     uint64_t version_since; /* Index of the command that raised it; 0: never raised. */
     struct fsm_cluster clusters[FSM_CLUSTERS_MAX];
     uint8_t last_block; /* No later one has a cluster. */

@@ -30,6 +30,7 @@ enum {
     FSM_VERSION_RING_NOTES = 3, /* The acts of CMD_RING from BOUND on, and fsm_ring.before. */
     FSM_VERSION_SPARE_ACKER = 3, /* The old master replaces the next acker (fsm/kinds/kind_switchover.c). */
     FSM_VERSION_ANY_PLACE = 3,  /* Channels and NDB beyond the first block of clusters. */
+    FSM_VERSION_IMPORT = 3,     /* fsm_cluster_spec.former_generations_n */
     FSM_VERSION_FIRST_ROW = 3,  /* fsm_difference.first */
     FSM_VERSION_SAME_FILE = 3,  /* A declaration without news keeps its version (fsm/apply_cluster.c). */
     FSM_VERSION_NEUTRALISE = 3, /* fsm/kinds/kind_neutralise.c */

@@ -577,10 +577,11 @@ COMMAND(RUN(run_salvage_export), "salvage export", "ID FILE", "write saved trans
         "FILE must not exist. mariadb-binlog or mysqlbinlog reads it.",
         .example = "41 db1.binlog")
 
-COMMAND(RUN(run_state_export), "state export", "", "print the declarations of all clusters, for a backup",
-        "One JSON object. It holds the declarations and the list of managers, no secrets and no history.")
-COMMAND(RUN(run_state_import), "state import", "FILE", "declare the clusters of an export that are not declared",
-        "Each is examined and registered as with cluster add. Existing ones are left alone and reported.",
+COMMAND(RUN(run_state_export), "state export", "", "print all that was declared, for a backup",
+        "One JSON object. It holds clusters, channels, limits and managers, no secrets and no history.")
+COMMAND(RUN(run_state_import), "state import", "FILE", "declare what an export has and this group lacks",
+        "Each cluster is examined and registered as with cluster add, and no longer obeys its old managers. What "
+        "exists is left alone and reported.",
         .example = "regent-state.json")
 
 COMMAND(RUN(run_recover), "recover", "", "make a new group when the majority is lost for ever",

@@ -278,7 +278,15 @@ enum answer_kind answer_salvage(const struct answer_world *w, const struct clien
 enum answer_kind answer_declaration(const struct answer_world *w, const struct client_request *r,
                                     struct client_answer *a)
 {
-    return answer_give(w, a, report_declaration(fsm_cluster_find(w->state, r->cluster)));
+    const struct fsm_cluster *c = fsm_cluster_find(w->state, r->cluster);
+    json_t *out = report_declaration(c);
+    /* What another group has to know to take the cluster over. */
+    json_t *present = json_pack("{s:s?, s:s*, s:I}",
+                                "backup", c->backup < c->servers_n ? c->servers[c->backup].name : NULL,
+                                "primary_site", c->site.primary[0] != '\0' ? c->site.primary : NULL,
+                                "generation", (json_int_t)(w->state->former_generations_n + w->state->generation));
+    MUST(json_object_update_new(out, present) == 0);
+    return answer_give(w, a, out);
 }
 
 enum answer_kind answer_members(const struct answer_world *w, const struct client_request *r, struct client_answer *a)

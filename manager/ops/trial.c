@@ -38,6 +38,7 @@ static struct fsm_state *copy_state(const struct fsm_state *state)
     copy->version = state->version;
     copy->version_since = state->version_since;
     copy->generation = state->generation;
+    copy->former_generations_n = state->former_generations_n;
     copy->last_block = state->last_block;
     copy->graph = state->graph;
     memcpy(copy->limits, state->limits, sizeof copy->limits);

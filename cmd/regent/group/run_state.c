@@ -1,47 +1,138 @@
-/* `regent state export` and `import`: the declared state, for backups: clusters as their files declare them, and the
- * list of managers. The history, plans and proofs are not included: after an import each cluster is examined and
- * enrolled again. Failure modes: a file that is no export changes nothing; the result of each cluster is reported, and
- * one that cannot be declared does not stop the others (exit code of the worst). */
+/* `regent state export` and `import`: all that was declared, for backups: clusters, channels, limits and the list of
+ * managers. The history, plans and proofs are not included: after an import each cluster is examined and enrolled
+ * again. Failure modes: a file that is no export changes nothing; the result of each part is reported, and one that
+ * cannot be declared does not stop the others (exit code of the worst), so an import can be repeated. */
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "cmd/regent/cluster/declaration.h"
+#include "cmd/regent/follow.h"
 #include "cmd/regent/render/render.h"
-#include "cmd/regent/run.h"
+#include "config/config.h"
+#include "fsm/limits.h"
+#include "fsm/version.h"
+#include "lib/clock.h"
+#include "lib/json.h"
 #include "lib/text_file.h"
 
-enum { STATE_FORMAT = 1, EXPORT_SIZE_MAX = 16 << 20 };
+enum { STATE_FORMAT = 1, EXPORT_SIZE_MAX = 16 << 20, POLL_MS = 200, VERSION_MS = 10000, REGISTER_MS = 60000 };
+
+/* The files of sites stay as they are when the sites change roles. A new group has to learn who is primary now. */
+static void name_present_primary(json_t *declaration)
+{
+    json_t *primary = json_object_get(declaration, "primary_site");
+    if (primary == NULL) return;
+    if (json_equal(primary, json_object_get(declaration, "cluster"))) (void)json_object_del(declaration, "standby_of");
+    else MUST(json_object_set(declaration, "standby_of", primary) == 0);
+}
+
+static bool export_clusters(struct asker *k, json_t *out, struct client_answer *a)
+{
+    json_t *status = ask_about(k, CLIENT_STATUS, "", a), *cluster;
+    size_t i;
+    json_array_foreach(json_object_get(status, "clusters"), i, cluster) {
+        json_t *declaration = ask_about(k, CLIENT_CLUSTER_SHOW, field(cluster, "name"), a);
+        if (declaration == NULL) break;
+        name_present_primary(declaration);
+        MUST(json_array_append_new(json_object_get(out, "clusters"), declaration) == 0);
+    }
+    json_decref(status);
+    return a->code == CLIENT_OK;
+}
+
+static bool is_site(json_t *out, const char *name)
+{
+    json_t *cluster;
+    size_t i;
+    json_array_foreach(json_object_get(out, "clusters"), i, cluster) {
+        if (text_equal(text_at(cluster, "cluster"), name)) return json_object_get(cluster, "primary_site") != NULL;
+    }
+    return false;
+}
+
+/* A channel to a site is not declared: it follows from `standby_of`. */
+static bool export_channels(struct asker *k, json_t *out, struct client_answer *a)
+{
+    json_t *ring = ask_about(k, CLIENT_CHANNEL_LIST, "", a), *channel;
+    struct fsm_channel_spec spec;
+    size_t i;
+    json_array_foreach(json_object_get(ring, "channels"), i, channel) {
+        if (text_equal(text_at(channel, "state"), "leaving") || is_site(out, text_at(channel, "to"))) continue;
+        json_t *declared = config_channel_from_json(&spec, channel) ? config_channel_to_json(&spec) : NULL;
+        MUST(json_array_append_new(json_object_get(out, "channels"), declared) == 0);
+    }
+    json_decref(ring);
+    return a->code == CLIENT_OK;
+}
+
+static bool export_limits(struct asker *k, json_t *out, struct client_answer *a)
+{
+    json_t *answer = ask_about(k, CLIENT_LIMITS, "", a), *limits = json_object_get(out, "limits"), *limit;
+    size_t i;
+    json_array_foreach(json_object_get(answer, "limits"), i, limit) {
+        if (flag_at(limit, "default")) continue;
+        MUST(json_object_set(limits, text_at(limit, "name"), json_object_get(limit, "value")) == 0);
+    }
+    json_decref(answer);
+    return a->code == CLIENT_OK;
+}
 
 enum client_code run_state_export(const struct cli *cli)
 {
     struct client_answer a;
     struct asker k;
-    json_t *cluster;
-    size_t i;
 
     if (!start_asker(cli, &k)) return CLIENT_USAGE;
-    json_t *status = ask_about(&k, CLIENT_STATUS, "", &a), *clusters = json_array();
-    json_array_foreach(json_object_get(status, "clusters"), i, cluster) {
-        json_t *declaration = ask_about(&k, CLIENT_CLUSTER_SHOW, field(cluster, "name"), &a);
-        if (declaration == NULL) break;
-        MUST(json_array_append_new(clusters, declaration) == 0);
-    }
-    json_t *group = a.code == CLIENT_OK ? ask_about(&k, CLIENT_MEMBER_LIST, "", &a) : NULL;
+    json_t *group = ask_about(&k, CLIENT_MEMBER_LIST, "", &a);
+    json_t *out = json_pack("{s:i, s:o?, s:[], s:[], s:{}}", "regent_state", STATE_FORMAT, "group", group, "clusters",
+                            "channels", "limits");
+    bool is_whole = group != NULL && export_clusters(&k, out, &a);
+    /* Version 1 has neither, and its managers may not know these requests. */
+    if (is_whole && number_at(group, "group_version") > FSM_VERSION_FIRST)
+        is_whole = export_channels(&k, out, &a) && export_limits(&k, out, &a);
     asker_fini(&k);
-    if (group != NULL) {
-        json_t *out = json_pack("{s:i, s:o, s:O}", "regent_state", STATE_FORMAT, "group", group, "clusters", clusters);
-        MUST(out != NULL);
-        print_json(out);
-        json_decref(out);
-    }
-    json_decref(status);
-    json_decref(clusters);
+    if (is_whole) print_json(out);
+    json_decref(out);
     return print_failure(&a);
 }
 
 /* ---- import ---- */
 
-/* Reads everything before the first request. Returns how many there are, or -1 after reporting an error. */
-static int read_export(const char *path, struct fsm_cluster_spec *specs)
+struct import {
+    const struct cli *cli;
+    json_t *root;
+    uint64_t version;     /* Of this group. */
+    struct mono deadline; /* Of what is waited for now. */
+    enum client_code worst;
+    bool has_lost_leader;
+};
+
+static bool is_export(const char *path, json_t *root)
+{
+    json_t *clusters = json_object_get(root, "clusters"), *one;
+    struct fsm_cluster_spec cluster;
+    struct fsm_channel_spec channel;
+    size_t i;
+    if (number_at(root, "regent_state") != STATE_FORMAT || !json_is_array(clusters) ||
+        json_array_size(clusters) > FSM_CLUSTERS_MAX) {
+        complain("%s is no `regent state export` of this version", path);
+        return false;
+    }
+    json_array_foreach(clusters, i, one) {
+        if (declaration_read(one, &cluster) && number_at(one, "generation") < FSM_GENERATIONS_MAX) continue;
+        complain("%s: cluster %zu is no declaration: nothing was changed", path, i + 1);
+        return false;
+    }
+    json_array_foreach(json_object_get(root, "channels"), i, one) {
+        if (config_channel_from_json(&channel, one)) continue;
+        complain("%s: channel %zu is no declaration: nothing was changed", path, i + 1);
+        return false;
+    }
+    return true;
+}
+
+/* Checks everything before the first request. NULL after reporting an error. */
+static json_t *read_export(const char *path)
 {
     json_error_t error;
     struct err e = {0};
@@ -49,37 +140,137 @@ static int read_export(const char *path, struct fsm_cluster_spec *specs)
     size_t size;
     if (text_file_read(path, EXPORT_SIZE_MAX, &text, &size, &e) != 0) {
         complain("%s", e.text);
-        return -1;
+        return NULL;
     }
     json_t *root = json_loads(text, JSON_REJECT_DUPLICATES, &error);
     free(text);
-    const json_t *clusters = json_object_get(root, "clusters");
-    size_t n = json_array_size(clusters);
-    bool good = json_integer_value(json_object_get(root, "regent_state")) == STATE_FORMAT && json_is_array(clusters) &&
-                n <= FSM_CLUSTERS_MAX;
     if (root == NULL) complain("%s:%d: %s", path, error.line, error.text);
-    else if (!good) complain("%s is no `regent state export` of this version", path);
-    for (size_t i = 0; i < n && good; i++) {
-        good = declaration_read(json_array_get(clusters, i), &specs[i]);
-        if (!good) complain("%s: cluster %zu is no declaration: nothing was changed", path, i + 1);
-    }
+    if (root == NULL || is_export(path, root)) return root;
     json_decref(root);
-    return good ? (int)n : -1;
+    return NULL;
+}
+
+static void note(struct import *x, enum client_code code)
+{
+    if (code > x->worst) x->worst = code;
+    x->has_lost_leader |= code == CLIENT_NO_LEADER || code == CLIENT_UNKNOWN;
+}
+
+static void change(struct import *x, const struct client_request *r)
+{
+    if (!x->has_lost_leader) note(x, ask_change(x->cli, r));
+}
+
+/* Pauses. False: the time is over. */
+static bool waits_on(const struct import *x)
+{
+    if (x->has_lost_leader || !mono_before(clock_mono(), x->deadline)) return false;
+    (void)usleep(POLL_MS * 1000);
+    return true;
+}
+
+/* Asks until the number at 'key' is 'least' or more. Returns the last one; a failure is left to the next change. */
+static uint64_t await_number(struct import *x, enum client_op op, const char *cluster, const char *key, uint64_t least)
+{
+    struct client_answer a;
+    uint64_t number;
+    do {
+        json_t *answer = ask_once_about(x->cli, op, cluster, &a);
+        number = number_at(answer, key);
+        json_decref(answer);
+    } while (a.code == CLIENT_OK && number < least && waits_on(x));
+    return number;
+}
+
+/* A limit that was set in this group stays. */
+static void import_limits(struct import *x)
+{
+    json_t *limits = json_object_get(x->root, "limits"), *present = NULL;
+    struct client_request r = {.op = CLIENT_LIMITS_SET};
+    bool has_any = false;
+    if (json_object_size(limits) == 0) return;
+    note(x, ask_read(x->cli, &(struct client_request){.op = CLIENT_LIMITS}, &present));
+    for (enum fsm_limit limit = 0; limit < FSM_LIMITS_N; limit++) {
+        if (!flag_at(find_named(present, "limits", fsm_limit_name(limit)), "default")) continue;
+        r.limits.values[limit] = (uint32_t)number_at(limits, fsm_limit_name(limit));
+        has_any |= r.limits.values[limit] != 0;
+    }
+    json_decref(present);
+    if (has_any) change(x, &r);
+}
+
+/* A cluster is registered as it runs, and failovers have left the roles of its file behind. */
+static void give_role(struct fsm_cluster_spec *spec, const char *name, enum fsm_role role)
+{
+    struct fsm_server_spec *named = NULL, *holder = NULL;
+    for (struct fsm_server_spec *s = spec->servers; s < spec->servers + spec->servers_n; s++) {
+        if (text_equal(s->name, name)) named = s;
+        if (s->role == role) holder = s;
+    }
+    if (named == NULL) return;
+    if (holder != NULL) holder->role = named->role;
+    named->role = role;
+}
+
+static void import_clusters(struct import *x, bool are_standbys)
+{
+    json_t *cluster;
+    size_t i;
+    json_array_foreach(json_object_get(x->root, "clusters"), i, cluster) {
+        struct client_request r = {.op = CLIENT_CLUSTER_SET, .create = true};
+        MUST(declaration_read(cluster, &r.spec));
+        if ((r.spec.standby_of[0] != '\0') != are_standbys || x->has_lost_leader) continue;
+        give_role(&r.spec, text_at(cluster, "backup"), ROLE_BACKUP);
+        give_role(&r.spec, text_at(cluster, "master"), ROLE_MASTER);
+        if (x->version >= FSM_VERSION_IMPORT) {
+            r.spec.former_generations_n = (uint32_t)number_at(cluster, "generation") + 1;
+            r.spec.former_epoch = (uint32_t)number_at(cluster, "epoch");
+        }
+        if (are_standbys) (void)await_number(x, CLIENT_CLUSTER_SHOW, r.spec.standby_of, "epoch", 1);
+        change(x, &r);
+    }
+}
+
+/* Together if they can, since the routes of a ring depend on all its channels. They are refused until their clusters
+ * are registered. */
+static void add_channels(struct import *x, const struct client_request *all)
+{
+    struct client_request one = {.op = CLIENT_CHANNEL_SET, .channels = {.create = true, .specs_n = 1}};
+    struct client_answer a;
+    do {
+        json_decref(ask_dry_run(x->cli, END_AT_ONCE, all, &a));
+    } while (a.code != CLIENT_OK && a.refusal != REFUSAL_EXISTS && waits_on(x));
+    if (a.code == CLIENT_OK) change(x, all);
+    for (uint8_t i = 0; a.code != CLIENT_OK && i < all->channels.specs_n; i++) {
+        one.channels.specs[0] = all->channels.specs[i];
+        change(x, &one);
+    }
+}
+
+static void import_channels(struct import *x)
+{
+    struct client_request r = {.op = CLIENT_CHANNEL_SET, .channels.create = true};
+    json_t *channels = json_object_get(x->root, "channels");
+    for (size_t i = 0; i < json_array_size(channels) && !x->has_lost_leader; i++) {
+        MUST(config_channel_from_json(&r.channels.specs[r.channels.specs_n++], json_array_get(channels, i)));
+        if (r.channels.specs_n < FSM_CHANNEL_SPECS_MAX && i + 1 < json_array_size(channels)) continue;
+        add_channels(x, &r);
+        r.channels.specs_n = 0;
+    }
 }
 
 enum client_code run_state_import(const struct cli *cli)
 {
-    struct fsm_cluster_spec *specs = calloc(FSM_CLUSTERS_MAX, sizeof *specs);
-    enum client_code worst = CLIENT_OK;
-    MUST(specs != NULL);
-    int n = read_export(cli->args[0], specs);
-    for (int i = 0; i < n; i++) {
-        struct client_request r = {.op = CLIENT_CLUSTER_SET, .create = true};
-        r.spec = specs[i];
-        enum client_code code = ask_change(cli, &r);
-        if (code > worst) worst = code;
-        if (code == CLIENT_NO_LEADER || code == CLIENT_UNKNOWN) break;
-    }
-    free(specs);
-    return n < 0 ? CLIENT_FAILED : worst;
+    struct import x = {.cli = cli, .root = read_export(cli->args[0])};
+    if (x.root == NULL) return CLIENT_FAILED;
+    /* A new group begins at the first version, and rises within seconds. */
+    x.deadline = mono_add_ms(clock_mono(), VERSION_MS);
+    x.version = await_number(&x, CLIENT_MEMBER_LIST, "", "group_version", FSM_VERSION_IMPORT);
+    import_limits(&x);
+    import_clusters(&x, false);
+    x.deadline = mono_add_ms(clock_mono(), REGISTER_MS);
+    import_clusters(&x, true);
+    import_channels(&x);
+    json_decref(x.root);
+    return x.worst;
 }
