@@ -61,11 +61,12 @@ static const enum verb_kind *find_verbs(const struct work *w, const struct fsm_c
 {
     static const enum verb_kind
         promoted[] = {VERB_REVOKE, VERB_PROMOTE, VERB_REIGN_ROW, VERB_OPEN, VERB_CLEAR, VERB_none},
+        made_head[] = {VERB_REVOKE, VERB_PROMOTE, VERB_CLEAR, VERB_none},
         repointed[] = {VERB_FOLLOW, VERB_none}, closed[] = {VERB_CLOSE, VERB_none},
         demoted[] = {VERB_FREEZE, VERB_EVICT, VERB_FOLLOW, VERB_none}, frozen[] = {VERB_FREEZE, VERB_EVICT, VERB_none},
         untouched[] = {VERB_none};
     if (!work_reads(w, server)) return untouched;
-    if (server == b->to) return promoted;
+    if (server == b->to) return fsm_site_stays_closed(w->cluster) ? made_head : promoted;
     if (stopped_is_spared(w, server)) return untouched;
     if (server != b->from) return work_may_touch(w, server) ? repointed : untouched;
     if (b->kind == PLAN_FAILOVER) return closed;

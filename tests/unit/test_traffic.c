@@ -119,6 +119,23 @@ static void replica_is_judged_by_lag_and_delay(void **state)
     assert_int_equal(judge(DB3, TRAFFIC_HEALTH, -1), TRAFFIC_YES);
 }
 
+static void head_gets_readers_and_never_writers(void **state)
+{
+    (void)state;
+    struct fsm_site *site = &w->state->clusters[0].site;
+    (void)TEXT_COPY(site->primary, "east");
+    hear_no_other_manager();
+    assert_false(own(DB1)->facts.read_only);
+    assert_int_equal(judge(DB1, TRAFFIC_PRIMARY, -1), TRAFFIC_NO);
+    own(DB1)->facts.read_only = true;
+    assert_int_equal(judge(DB1, TRAFFIC_READ_ONLY, -1), TRAFFIC_YES);
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, -1), TRAFFIC_YES);
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, 1000), TRAFFIC_NO); /* The head has no link. */
+    own(DB1)->outcome = VIEW_TIMED_OUT;
+    assert_int_equal(judge(DB1, TRAFFIC_PRIMARY, -1), TRAFFIC_NO);
+    memset(site, 0, sizeof(*site));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -126,6 +143,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(replicas_witness_for_a_manager_that_is_cut_off, setup, teardown),
         cmocka_unit_test_setup_teardown(manager_that_missed_a_failover_names_no_master, setup, teardown),
         cmocka_unit_test_setup_teardown(replica_is_judged_by_lag_and_delay, setup, teardown),
+        cmocka_unit_test_setup_teardown(head_gets_readers_and_never_writers, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -212,6 +212,8 @@ static int find_master(struct job *job, const struct db_endpoint *admin, const c
         if (o->outcome != VIEW_OK) {
             rv = err_set(e, -EIO, "the master %s (%s): %s (%s)", name, *address, view_outcome_text(o->outcome),
                          o->error);
+        } else if (job->spec.standby_of[0] != '\0' && o->facts.read_only) {
+            rv = err_set(e, -EINVAL, "a standby site gets its accounts by replication: use the file of its primary");
         } else if (o->facts.read_only || o->facts.channels_n > 0) {
             rv = err_set(e, -EINVAL, "%s is declared as master, but is %s: correct the roles in the cluster file", name,
                          o->facts.read_only ? "read-only" : "a replica");

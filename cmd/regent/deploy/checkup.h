@@ -74,5 +74,6 @@ bool checkup_write(struct checkup *c);
 json_t *checkup_judge(const struct checkup *c);
 /* True when the master waits for its ackers, and they are all attached. */
 bool checkup_has_ackers(const struct checkup *c);
+bool checkup_is_standby(const struct checkup *c);
 
 #endif

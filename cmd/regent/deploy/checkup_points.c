@@ -67,6 +67,11 @@ static bool is_master_left_out(struct point *p)
     return is_left_out;
 }
 
+bool checkup_is_standby(const struct checkup *c)
+{
+    return text_equal(field(json_object_get(c->cluster, "site"), "role"), "standby");
+}
+
 /* ---- nodes ---- */
 
 /* The newest entries are always on their way to a distant manager. */
@@ -125,7 +130,7 @@ static void judge_server(struct point *p, const struct checkup_server *s)
              view_outcome_text(s->seen->outcome), s->seen->error, s->address);
     } else if (identity[0] != '\0' && !text_equal(identity, f->identity)) {
         fail(p, s->name, "the server at %s is not the one that was registered: see regent status", s->address);
-    } else if (s == p->c->master && f->read_only) {
+    } else if (s == p->c->master && f->read_only && !checkup_is_standby(p->c)) {
         fail(p, s->name, "it is the master, but read-only, so no client can write: see regent explain %s",
              p->c->spec.name);
     } else if (s == p->c->master && f->channels_n > 0) {
@@ -182,6 +187,10 @@ static void judge_channel(struct point *p, const struct checkup_server *s)
 static void judge_replication(struct point *p)
 {
     judge_replicas(p, judge_channel, "it runs on ");
+    if (!checkup_is_standby(p->c) || p->c->master == NULL || !is_read(p, p->c->master)) return;
+    const struct view_channel *link = view_first_link(p->c->master->facts);
+    if (link != NULL && link->io == VIEW_IO_YES && link->applier) return;
+    fail(p, p->c->master->name, "it does not replicate from the primary site: see regent status");
 }
 
 static void judge_arrival(struct point *p, const struct checkup_server *s)
@@ -203,7 +212,8 @@ static void judge_arrival(struct point *p, const struct checkup_server *s)
 static void judge_row(struct point *p)
 {
     const struct checkup *c = p->c;
-    if (is_master_left_out(p)) return;
+    if (checkup_is_standby(c)) not_applicable(p, "nothing is written on a standby site");
+    if (p->is_not_applicable || is_master_left_out(p)) return;
     if (c->written.row.id == 0 || c->master == NULL) {
         fail(p, c->master != NULL ? c->master->name : NULL, "no row is written: %s",
              c->written.why_not[0] != '\0' ? c->written.why_not : "the master has changed: try again");
@@ -246,6 +256,7 @@ static void judge_semi_sync(struct point *p)
 {
     const struct checkup *c = p->c;
     if (c->spec.durability == DURABILITY_ASYNC) not_applicable(p, "the cluster is declared async");
+    else if (checkup_is_standby(c)) not_applicable(p, "nothing is written on a standby site");
     if (p->is_not_applicable || is_master_left_out(p)) return;
     if (c->master == NULL) fail(p, NULL, "not tested: see the point servers");
     if (c->master == NULL || !is_read(p, c->master)) return;

@@ -26,7 +26,7 @@ static bool is_calm(json_t *cluster)
 static bool is_master_fit(const struct checkup *c)
 {
     const struct view_facts *f = c->master != NULL ? c->master->facts : NULL;
-    if (f == NULL || f->read_only || f->channels_n > 0) return false;
+    if (f == NULL || f->read_only || f->channels_n > 0 || checkup_is_standby(c)) return false;
     return f->identity[0] != '\0' && text_equal(f->identity, field(c->master->status, "identity"));
 }
 
