@@ -228,6 +228,7 @@ static void note_step(struct fsm_apply *a, const struct fsm_step_context *s, con
     if (c->next == STEP_DONE) FSM_SAY(a, plan_done);
     else if (c->next == row->step) FSM_SAY(a, step_continues, step);
     else if (c->next == STEP_UNDO) FSM_SAY(a, step_failed, step);
+    else if (row->step == STEP_ESTABLISH && c->next == STEP_REPOINT) FSM_SAY(a, head_set_up, step, "repoint");
     else FSM_SAY(a, step_done, step, fsm_step_name(c->next));
     if (row->describe != NULL) row->describe(s);
     fsm_say_evidence(a, c->evidence);

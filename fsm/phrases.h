@@ -48,6 +48,7 @@ PHRASE(aim_drop_link, "plan.begin", ": dropping an unused replication channel on
 
 /* Its steps, and what they have found. */
 PHRASE(in_plan, "plan.", "{plan} {token}: ", plan, token)
+PHRASE(head_set_up, "plan.step", "the new head is set up", step, next)
 PHRASE(step_done, "plan.step", "{step:done}", step, next)
 PHRASE(step_continues, "plan.step", "still {step:doing}", step)
 PHRASE(step_failed, "plan.step", "failed while {step:doing}, and is being undone; ", step)

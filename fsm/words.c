@@ -158,7 +158,7 @@ static const struct meaning causes[] = {
 
     /* Channels and rings. */
     {"back-in-ring", "the cluster is back in its ring"},
-    {"stays-closed", "the cluster is catching up with its ring"},
+    {"stays-closed", "it has to catch up with another cluster"},
     {"returns", "the cluster returns to its ring"},
     {"catch-up", "it lacks updates of a lost cluster"},
     {"caught-up", "it has all updates of the lost cluster"},

@@ -67,8 +67,9 @@ static json_t *begin_order(const struct plan_input *input, json_t *servers, stru
         json_decref(servers);
         return NULL;
     }
-    return json_pack("{s:s, s:o, s:o, s:I, s:o}", "flavour", fsm_flavour_name(c->flavour), "control", control,
-                     "servers", servers, "led_ms", (json_int_t)input->led_ms, "filters", report_string(c->filters));
+    return json_pack("{s:s, s:o, s:o, s:I, s:o, s:s}", "flavour", fsm_flavour_name(c->flavour), "control", control,
+                     "servers", servers, "led_ms", (json_int_t)input->led_ms, "filters", report_string(c->filters),
+                     "grant_on", fsm_site_is_in_set(c) ? "the master of the primary site" : "the master");
 }
 
 json_t *order_for_verification(const struct plan_input *input, struct err *e)

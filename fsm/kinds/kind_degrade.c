@@ -35,7 +35,7 @@ static void begin(struct fsm_apply *a, struct fsm_cluster *cluster, const struct
         reign->lossless = false;
         FSM_TEXT_SET(reign->since, "");
     }
-    if (!was_protected) return;
+    if (!was_protected || fsm_site_is_standby(cluster)) return;
     FSM_RECORD(a, cluster, degraded, PHRASE_NUMBER(reign->epoch), cluster->name,
                fsm_server_name(cluster, reign->master));
 }

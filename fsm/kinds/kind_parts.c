@@ -96,6 +96,7 @@ void fsm_reign_begin(const struct fsm_step_context *s, uint8_t acker)
 
 void fsm_note_degraded(const struct fsm_step_context *s)
 {
+    if (fsm_site_is_standby(s->cluster)) return; /* It has no write to lose. */
     FSM_RECORD(s->a, s->cluster, begins_degraded, PHRASE_NUMBER(s->plan->epoch), s->cluster->name, FSM_NAME_OF(s, to));
 }
 

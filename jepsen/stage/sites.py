@@ -54,6 +54,9 @@ class Sites(Ring):
                              "PRIMARY KEY (owner, id)) ENGINE=InnoDB",
                              f"GRANT ALL ON {TABLE} TO {primary.secrets['writer']}@'%'")
         primary.replicate()
+        if durability == "async":
+            primary.master.sql("SET GLOBAL rpl_semi_sync_master_enabled=0")
+            primary.attach(primary.backup, primary.master, acker=False)
         self.group.add_cluster(self.cluster_file(self.first))
         self.group.wait_ok(primary.master.name, 60, self.first)
 

@@ -247,7 +247,7 @@ static bool is_permitted(struct repair *x)
     if (!leader_ask(x->replica, true, &x->permit)) return refuse(x, x->permit.problem);
     if (!session_askf(&x->control, "SELECT " SURVEY_ACCOUNT ", " SURVEY_HAS("SELECT") " AND " SURVEY_HAS("INSERT")
                       " AND " SURVEY_HAS("DELETE") " AND " SURVEY_HAS("TRIGGER"))) return fail(x, &x->control);
-    text_addf(&text, "run on the master: GRANT SELECT, INSERT, DELETE, TRIGGER ON *.* TO %s",
+    text_addf(&text, "run on %s: GRANT SELECT, INSERT, DELETE, TRIGGER ON *.* TO %s", x->run->grant_on,
               session_cell(&x->control, 0, 0));
     return text_equal(session_cell(&x->control, 0, 1), "1") || refuse(x, why);
 }
@@ -260,7 +260,7 @@ static bool may_read_master(struct repair *x)
     struct text text = TEXT_ON(why);
     if (s->relay == NULL) return true;
     if (!session_askf(s, "SELECT " SURVEY_ACCOUNT)) return fail(x, s);
-    text_addf(&text, "run on the master: GRANT SELECT ON *.* TO %s", session_cell(s, 0, 0));
+    text_addf(&text, "run on %s: GRANT SELECT ON *.* TO %s", x->run->grant_on, session_cell(s, 0, 0));
     return refuse(x, why);
 }
 

@@ -70,6 +70,7 @@ struct run {
     uint64_t id;
     const char *only; /* --table, or "". */
     const char *filters; /* Of the cluster file: the tables that they leave out are meant to differ. */
+    const char *grant_on; /* Where an operator is to run a GRANT. */
     enum fsm_remedy remedy;
     bool is_by_operator;   /* The remedy is not the policy's. */
     const char *hindrance; /* Why the policy is not followed; NULL: it is. */

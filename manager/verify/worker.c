@@ -56,6 +56,7 @@ static void read_order(struct run *run, json_t *order)
     run->flavour = fsm_flavour_parse(text_at(order, "flavour"));
     run->only = text_at(order, "table");
     run->filters = text_at(order, "filters");
+    run->grant_on = text_at(order, "grant_on");
     run->remedy = fsm_remedy_parse(text_at(order, "remedy"));
     run->is_by_operator = json_is_true(json_object_get(order, "by_operator"));
     run->hindrance = json_string_value(json_object_get(order, "hindrance"));
@@ -103,7 +104,7 @@ static bool turn_to_agent(struct run *run, struct server *server)
     text_add(&text, "the probe account may not read the data, ");
     if (relay_lacks_agent(s)) text_add(&text, "and no agent can");
     else text_addf(&text, "nor can the agent (%.80s)", s->is_ok ? "its login lacks SELECT" : s->error);
-    text_addf(&text, "; run on the master: GRANT SELECT ON *.* TO %s", account);
+    text_addf(&text, "; run on %s: GRANT SELECT ON *.* TO %s", run->grant_on, account);
     return session_fail(s, why);
 }
 

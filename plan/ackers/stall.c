@@ -106,9 +106,9 @@ static void propose(struct work *w, uint8_t acker, const char *cause)
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW, acker, w->cluster->master, cause);
     b->acker = cause == surplus || cause == stranger ? FSM_SERVER_NONE : acker;
     struct text evidence = TEXT_ON(b->evidence);
-    text_addf(&evidence, "%s: receives from %s up to %s, its semi-sync is %s\n%s: writable, at %s, %u commits wait",
+    text_addf(&evidence, "%s: receives from %s up to %s, its semi-sync is %s\n%s: %s, at %s, %u commits wait",
               work_name(w, acker), work_name(w, b->to), f->channels[0].received, f->replica_on ? "on" : "off",
-              work_name(w, b->to), m->binlog, m->wait_sessions);
+              work_name(w, b->to), work_master_mode(w), m->binlog, m->wait_sessions);
     if (m->stalled_ms > 0) text_addf(&evidence, ", none acknowledged for %lld ms", (long long)m->stalled_ms);
     text_add(&evidence, "\n");
     if (cause == stranger) {

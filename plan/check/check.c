@@ -166,7 +166,8 @@ static void report_unread(const struct checked *c, uint8_t server)
     if (o->error[0] != '\0') text_addf(&is, " (%s)", o->error);
     const struct survey *s = &c->surveys[server];
     /* Accounts replicate: a statement on a replica would be a transaction of its own. */
-    bool may_grant = server == c->master && s->reader[0] != '\0' && s->reader_missing[0] != '\0';
+    bool takes_writes = server == c->master && !fsm_site_is_standby(c->w->cluster);
+    bool may_grant = takes_writes && s->reader[0] != '\0' && s->reader_missing[0] != '\0';
     if (may_grant) findings_grant(&f, s->reader_missing, s->reader_missing_on, s->reader);
     c->each(c->arg, &f);
 }

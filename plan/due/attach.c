@@ -170,8 +170,8 @@ static void propose(struct work *w, uint8_t server, const char *verdict)
         text_addf(&evidence, "%s: the backup master, %s\n", work_name(w, backup),
                   view_outcome_text(evidence_self(w->in->view, backup)->outcome));
     }
-    text_addf(&evidence, "%s: has received %s\n%s: writable, at %s, %u commits wait\n", work_name(w, server),
-              choose_received(w, server), work_name(w, b->to), facts_of(w, b->to)->binlog,
+    text_addf(&evidence, "%s: has received %s\n%s: %s, at %s, %u commits wait\n", work_name(w, server),
+              choose_received(w, server), work_name(w, b->to), work_master_mode(w), facts_of(w, b->to)->binlog,
               facts_of(w, b->to)->wait_sessions);
     WORK_WHY(w, "%s is to be the backup master (%s)", work_name(w, server), words_cause(verdict));
 }

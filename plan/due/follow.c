@@ -426,9 +426,9 @@ static void propose(struct work *w, uint8_t server)
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW, server, master, find_cause(w, server, &cause));
     b->acker = is_acker ? server : FSM_SERVER_NONE;
     bool is_receiving = is_held_up(w, facts_of(w, server)) || has_old_address(w, facts_of(w, server));
-    TEXT_FORMAT(b->evidence, "%s: read-only, %s%s; executed %s\n%s: writable, %s\n", work_name(w, server),
+    TEXT_FORMAT(b->evidence, "%s: read-only, %s%s; executed %s\n%s: %s, %s\n", work_name(w, server),
                 is_receiving ? "" : "its IO thread is stopped, ", cause, facts_of(w, server)->executed,
-                work_name(w, master), facts_of(w, master)->binlog);
+                work_name(w, master), work_master_mode(w), facts_of(w, master)->binlog);
     if (is_receiving) {
         MARK(follow_starts_applier);
         WORK_WHY(w, "%s: %s; it is repaired", work_name(w, server), cause);

@@ -81,8 +81,9 @@ bool protect_begin(struct work *w)
     if (!fsm_set_has(reign->ackers, acker)) MARK(protect_by_another);
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_PROTECT, FSM_SERVER_NONE, w->cluster->master, "acker-ready");
     b->acker = acker;
-    TEXT_FORMAT(b->evidence, "%s: follows, and has received %s\n%s: writable, at %s\n", work_name(w, acker),
-                facts_of(w, acker)->channels[0].received, work_name(w, b->to), facts_of(w, b->to)->binlog);
+    TEXT_FORMAT(b->evidence, "%s: follows, and has received %s\n%s: %s, at %s\n", work_name(w, acker),
+                facts_of(w, acker)->channels[0].received, work_name(w, b->to), work_master_mode(w),
+                facts_of(w, b->to)->binlog);
     WORK_WHY(w, "%s has caught up with %s: it is to acknowledge again", work_name(w, acker), work_name(w, b->to));
     return true;
 }

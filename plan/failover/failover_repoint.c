@@ -161,7 +161,7 @@ bool failover_repoint_others(struct work *w)
     }
     if (work_step_ms(w) >= APPLYING_MS) awaited &= ~work_select(w, awaited, failover_is_applying);
     WORK_WHY(w, "%s is %s; the other replicas are repointed to it", work_name(w, w->plan->to),
-             fsm_site_stays_closed(w->cluster) ? "the head" : "writable");
+             work_master_mode(w));
     bool is_clear = work_is_done(w, w->plan->to, VERB_CLEAR) && !events_are_unread(w);
     return !is_shrinking(w, confirmed_off(w)) && awaited == 0 && is_clear;
 }

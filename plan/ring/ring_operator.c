@@ -26,6 +26,10 @@ enum fsm_code ring_operator_heal(const struct plan_input *in, bool may_drop, boo
     char buffer[FSM_EVIDENCE_SIZE];
     struct text evidence = TEXT_ON(buffer);
     if (!fsm_cluster_is_linked(in->state, w.cluster)) return REFUSE(t, FSM_INVALID, "%s has no channel", name);
+    if (fsm_site_is_in_set(w.cluster)) {
+        return REFUSE(t, FSM_INVALID, "%s is not part of a ring: a lost standby site holds nothing up, and regent site "
+                                      "failover replaces a lost primary site", name);
+    }
     if (w.cluster->ring.absence != ABSENCE_LOST && !ring_is_lost(&w, 0, &evidence)) {
         return REFUSE(t, FSM_UNSAFE, "%s is not lost; to give it up, stop its servers first:\n%s", name, buffer);
     }

@@ -128,6 +128,11 @@ static inline void work_look_again(struct work *w)
 
 /* Appends names of servers: "db2, db3". */
 void work_names(struct text *t, const struct fsm_cluster *cluster, fsm_set servers);
+/* For evidence about a master that is at work. */
+static inline const char *work_master_mode(const struct work *w)
+{
+    return fsm_site_stays_closed(w->cluster) ? "the head" : "writable";
+}
 /* Name of a server, or "none". */
 const char *work_name(const struct work *w, uint8_t server);
 

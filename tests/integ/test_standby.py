@@ -1,6 +1,7 @@
 """A standby site follows its primary through the changes of master in both, and takes no write of its own."""
 from __future__ import annotations
 
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -66,6 +67,8 @@ def test_a_head_is_replaced_and_rejoins_read_only(scene: Scene) -> None:
 @pytest.mark.parametrize(("durability", "servers_n"), [("lossless", 3), ("prefer-lossless", 2), ("async", 2)])
 def test_the_channel_follows_each_change_of_master(scene: Scene, durability: str, servers_n: int) -> None:
     sites = running(scene, durability, servers_n)
+    assert "on the master of the primary site: GRANT" in refusal(sites, "verify", "west")
+    sites.master("east").sql("GRANT SELECT ON *.* TO regent@'%'")
     for name in ("west", "east"):
         sites.group.switch_over(name)
         settle(sites)
@@ -90,6 +93,7 @@ def test_a_standby_that_is_changed_by_hand(scene: Scene) -> None:
     replica.force(f"ANALYZE TABLE {TABLE}")
     wait_for("the errant statement is read", 60, lambda: "neutralise" in sites.regent("events")[1])
     settle(sites)
+    sites.regent("verify-deployment", "west")
     assert_only_east_has_written(sites)
 
     head.sql("SET GLOBAL read_only = 0")
@@ -107,7 +111,7 @@ def test_two_standbys_wait_for_their_lost_primary_and_one_is_removed(scene: Scen
     sites.kill("east")
     for name in ("west", "north"):
         wait_problem(sites, name, "primary_site_down")
-    assert "regent site" in refusal(sites, "channel", "heal", "east", "--yes")
+    assert "regent site" in refusal(sites, "channel", "heal", "east")
     sites["west"].master.kill()
     sites.group.wait_cluster(lambda c: c["master"] == "west2", "west fails over", 60, "west")
     assert sites.writable() == []
@@ -119,7 +123,7 @@ def test_two_standbys_wait_for_their_lost_primary_and_one_is_removed(scene: Scen
 
     assert "lacks `standby_of: east`" in refusal(sites, "cluster", "apply", sites["north"].file())
     assert "is the primary site" in refusal(sites, "cluster", "remove", "east", "--yes")
-    assert "feeds a standby site" in refusal(sites, "channel", "remove", "site-north", "--yes")
+    assert "feeds a standby site" in refusal(sites, "channel", "remove", "site-north")
     assert "stays read-only" in sites.regent("cluster", "remove", "north", "--yes")[1]
     sites.wait_flowing()
 
@@ -160,3 +164,42 @@ def test_a_reading_cluster_becomes_a_standby(scene: Scene) -> None:
     ring.check(whole=["east"])
     ring.wait_whole()
     assert not ring["west"].writable()
+
+
+@pytest.mark.only_in_full
+def test_a_former_primary_is_a_standby_like_any_other(scene: Scene) -> None:
+    sites = running(scene, "prefer-lossless")
+    sites.regent("site", "switchover", "--to", "west", "--yes")
+    settle(sites)
+    for name in sites.clusters:
+        sites.regent("cluster", "apply", sites.cluster_file(name))
+        sites.regent("cluster", "check", sites.cluster_file(name))
+    replace_master(sites, "east")
+    sites.group.switch_over("east")
+    replace_master(sites, "west")
+    sites.regent("site", "switchover", "--to", "east", "--yes")
+    settle(sites)
+    sites.check()
+
+
+@pytest.mark.only_in_full
+def test_a_new_primary_loses_its_head_before_it_has_caught_up(scene: Scene) -> None:
+    sites = Sites(scene, ("east", "west", "north"))
+    sites.start()
+    head, successor = sites["west"].servers
+    with head.connect() as session:
+        session.query(f"LOCK TABLES {TABLE} READ")
+        head.sql("STOP SLAVE 'regent-site-west' IO_THREAD")
+        rows = sites.burst("east", 20)
+        wait_for("north has the rows", 60, lambda: rows <= sites.rows(sites["north"].backup))
+        sites.kill("east")
+        wait_problem(sites, "west", "primary_site_down")
+        with ThreadPoolExecutor() as pool:
+            pool.submit(sites.regent, "site", "failover", "--to", "west", "--primary-is-down", "--yes", check=False)
+            wait_problem(sites, "west", "master_read_only")
+            assert not head.is_writable()
+            head.kill()
+            wait_for("its successor is writable", 90, successor.is_writable)
+            assert rows <= sites.rows(successor)
+    sites.restart("west")
+    sites.wait_flowing()

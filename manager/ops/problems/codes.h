@@ -35,8 +35,7 @@ PROBLEM(PASSWORD, "password_expires", WARNING, PASSWORD, "password-expires", "pa
 PROBLEM(MAINTENANCE, "maintenance", INFO, NONE, "cluster-is-degraded", "maintenance")
 
 /* A standby site. */
-PROBLEM(PRIMARY_SITE_DOWN, "primary_site_down", WARNING, CHANNEL, "standby-site-needs-attention",
-        "primary site is down")
+PROBLEM(PRIMARY_SITE_DOWN, "primary_site_down", WARNING, CHANNEL, "primary-site-is-lost", "primary site is down")
 PROBLEM(STANDBY_DOWN, "standby_down", WARNING, DEGRADED, "standby-site-needs-attention", "standby site does not follow")
 PROBLEM(STANDBY_WRITTEN_TO, "standby_written_to", WARNING, SERVER, "standby-site-needs-attention",
         "standby site was written to")
