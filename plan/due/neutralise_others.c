@@ -35,7 +35,8 @@ static fsm_set find_others(const struct work *w, uint8_t server)
 
 static bool are_enough(const struct work *w, fsm_set others)
 {
-    return fsm_durability_now(w->cluster) != DURABILITY_LOSSLESS || fsm_set_count(others) >= fsm_acks(w->cluster->acks_n);
+    if (fsm_durability_now(w->cluster) != DURABILITY_LOSSLESS) return true;
+    return fsm_set_count(others) >= fsm_acks(w->cluster->acks_n);
 }
 
 bool neutralise_has_others(const struct work *w, uint8_t server)

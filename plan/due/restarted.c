@@ -74,7 +74,8 @@ static uint8_t find_acker(const struct work *w)
     if (MUTANT(reopen_behind)) except |= restarted_ahead(w);
     uint8_t acker = choose_acker(w, c->master, except | ~fsm_set_one(c->backup));
     if (acker == FSM_SERVER_NONE) acker = choose_acker(w, c->master, except);
-    return acker == FSM_SERVER_NONE && fsm_durability_now(c) == DURABILITY_LOSSLESS ? choose_acker(w, c->master, 0) : acker;
+    bool is_needed = fsm_durability_now(c) == DURABILITY_LOSSLESS;
+    return acker == FSM_SERVER_NONE && is_needed ? choose_acker(w, c->master, 0) : acker;
 }
 
 /* It is not known which acker made the last attempt fail. So where the cluster allows it, one is enough then. */

@@ -123,7 +123,7 @@ static void compare(struct work *w)
     }
 }
 
-/* G1: its position stands still from here on, and is judged once more. */
+/* G1: its position no longer moves, and is judged once more. */
 static void leave_former_primary(struct work *w)
 {
     uint8_t head = w->plan->to;

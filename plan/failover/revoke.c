@@ -731,7 +731,7 @@ static void fill_unlink(const struct work *w, struct verb *v)
     v->may_refetch = v->kind == VERB_UNLINK && !head_lacks_source(w);
 }
 
-/* The position of a head that is to continue must stand still. */
+/* The position of a head that is to continue must not move. */
 static void close_old_master(struct work *w)
 {
     static const enum verb_kind of_head[] = {VERB_UNLINK, VERB_CLOSE, VERB_none};

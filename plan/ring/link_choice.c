@@ -107,7 +107,8 @@ static uint8_t choose_server(const struct work *f, const char *declared, uint8_t
     const struct fsm_cluster *from = f->cluster;
     uint8_t named = text_equal(declared, FSM_SOURCE_MASTER) ? from->master : fsm_server_find(from, declared);
     fsm_set ackers = fsm_reign_awaited(from, fsm_reign_current(from));
-    if (ackers == 0 && fsm_durability_now(from) != DURABILITY_LOSSLESS && named == FSM_SERVER_NONE) named = from->master;
+    bool may_read_master = ackers == 0 && fsm_durability_now(from) != DURABILITY_LOSSLESS;
+    if (may_read_master && named == FSM_SERVER_NONE) named = from->master;
     if ((named == now && keeps_sending(f, now)) || can_send(f, named)) return named;
     if (named == from->master) return FSM_SERVER_NONE;
     if (fsm_set_has(ackers, now) && keeps_sending(f, now)) return now;
@@ -115,8 +116,7 @@ static uint8_t choose_server(const struct work *f, const char *declared, uint8_t
     for (uint8_t i = 0; i < from->servers_n; i++) {
         if (fsm_set_has(ackers, i) && can_send(f, i)) return i;
     }
-    return ackers == 0 && fsm_durability_now(from) != DURABILITY_LOSSLESS && can_send(f, from->master) ? from->master
-                                                                                               : FSM_SERVER_NONE;
+    return may_read_master && can_send(f, from->master) ? from->master : FSM_SERVER_NONE;
 }
 
 /* With gtid_ignore_duplicates a source takes a reader that is ahead of it, and then silently sends nothing of that

@@ -235,5 +235,6 @@ void stopped_add_warning(const struct work *w, uint8_t server, struct text *t)
     if (facts_of(w, server)->channels[0].delay_s > 0) return; /* It would be no acker if it ran. */
     if (choose_acker(w, to, 0) != FSM_SERVER_NONE && !ackers_are_too_few(w, to, 0)) return;
     text_addf(t, "; it is the only possible semi-sync replica of the successor %s, so until then %s", work_name(w, to),
-              fsm_durability_now(c) == DURABILITY_LOSSLESS ? "no failover is possible" : "that one would be unprotected");
+              fsm_durability_now(c) == DURABILITY_LOSSLESS ? "no failover is possible"
+                                                           : "that one would be unprotected");
 }
