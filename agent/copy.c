@@ -10,7 +10,9 @@
 
 bool copy_is_peer(const struct task *task, const struct line *line)
 {
-    return host_is_named(line->peer.name, task->site->config->cluster, task->order->peer);
+    const struct host_order *o = task->order;
+    const char *cluster = o->peer_site[0] != '\0' ? o->peer_site : task->site->config->cluster;
+    return host_is_named(line->peer.name, cluster, o->peer);
 }
 
 void copy_keep_limit(const struct task *task, uint64_t bytes)

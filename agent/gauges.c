@@ -2,6 +2,7 @@
 #include "agent/gauges.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -66,6 +67,7 @@ void gauges_read_files(const struct site *site, struct host_gauges *g)
     static struct manifest m;
     DIR *dir = opendir(site->config->backup_dir);
     g->has_data = gauges_has_data(site->datadir);
+    g->is_empty = !g->has_data && (access(site->datadir, R_OK | X_OK) == 0 || errno == ENOENT);
     g->data_bytes = tree_bytes(site->datadir, true);
     g->backups_n = 0;
     if (dir == NULL) return;

@@ -100,6 +100,7 @@ static void forget(struct fsm_server *s)
 void fsm_doubt_replace(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, uint32_t cause)
 {
     forget(&cluster->servers[server]);
+    memset(&cluster->servers[server].fork, 0, sizeof(cluster->servers[server].fork));
     cluster->servers[server].started_s = cluster->servers[server].relaxed_s = 0;
     cluster->servers[server].stopped = fsm_thread_none; /* The data that it was to keep is gone. */
     fsm_doubt_add(a, cluster, server, cause);

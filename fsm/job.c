@@ -8,6 +8,7 @@
 
 #include "fsm/internal.h"
 #include "fsm/salvage.h"
+#include "fsm/site_copy.h"
 #include "lib/base/mutant.h"
 
 enum { AGAIN_US = 600000000 }; /* A job of the same kind within this time counts as a further try. */
@@ -32,6 +33,10 @@ const char *fsm_job_problem(const struct fsm_cluster *cluster, uint8_t server, e
     const struct fsm_server *s = &cluster->servers[server];
     bool is_acker = fsm_set_has(fsm_reign_awaited(cluster, fsm_reign_current(cluster)), server);
 
+    if (fsm_site_is_standby(cluster) && kind == JOB_REBUILD && !s->maintenance) return NULL;
+    if (fsm_site_is_copied(cluster) && server == cluster->master && (kind == JOB_START || kind == JOB_DONATE)) {
+        return NULL;
+    }
     if (cluster->epoch == 0) return "its cluster is not registered yet";
     if (kind == JOB_START) return NULL;
     if (kind == JOB_STOP || kind == JOB_PAUSE) {
@@ -44,6 +49,14 @@ const char *fsm_job_problem(const struct fsm_cluster *cluster, uint8_t server, e
     if (kind == JOB_DONATE) return fsm_is_last_acker(cluster, server) ? "commits wait for its acknowledgement" : NULL;
     if (server != cluster->master && !is_acker) return NULL;
     return "it is the master or a semi-sync replica, and a backup would delay commits";
+}
+
+const struct fsm_server *fsm_job_peer(const struct fsm_state *state, const struct fsm_cluster *cluster,
+                                      const struct fsm_job *job)
+{
+    if (job->peer_site[0] != '\0') cluster = fsm_cluster_find(state, job->peer_site);
+    uint8_t peer = cluster != NULL ? fsm_server_find(cluster, job->peer) : FSM_SERVER_NONE;
+    return peer != FSM_SERVER_NONE ? &cluster->servers[peer] : NULL;
 }
 
 static void say_origin(const struct change *x)
@@ -68,28 +81,41 @@ static enum fsm_code record(const struct change *x, enum phrase what)
 
 /* --- begin --- */
 
-static enum fsm_code check_free(const struct change *x, uint8_t server, enum fsm_job_kind kind)
+static enum fsm_code check_free(const struct change *x, const struct fsm_cluster *cluster, uint8_t server,
+                                enum fsm_job_kind kind)
 {
-    const struct fsm_server *s = &x->cluster->servers[server];
-    const char *problem = fsm_job_problem(x->cluster, server, kind);
+    const struct fsm_server *s = &cluster->servers[server];
+    const char *problem = fsm_job_problem(cluster, server, kind);
 
     if (problem != NULL) return FSM_REFUSE(x->a, FSM_UNSAFE, "%s: %s", s->name, problem);
     if (!fsm_job_runs(&s->job)) return FSM_OK;
     return FSM_REFUSE(x->a, FSM_STALE, "%s has a job already (%s): wait for its end, or regent server cancel %s %s",
-                      s->name, fsm_job_kind_name(s->job.kind), x->cluster->name, s->name);
+                      s->name, fsm_job_kind_name(s->job.kind), cluster->name, s->name);
+}
+
+static enum fsm_code check_site(const struct change *x)
+{
+    const char *problem = fsm_site_copy_flaw(x->cluster, x->job);
+
+    if (problem == NULL) problem = fsm_site_copy_problem(x->a->state, x->cluster);
+    if (problem != NULL) return FSM_REFUSE(x->a, FSM_UNSAFE, "%s keeps its data: %s", x->c->server, problem);
+    /* A plan of the primary may be about to make this site its successor. */
+    if (x->cluster->plan == 0 && fsm_site_primary(x->a->state, x->cluster)->plan == 0) return FSM_OK;
+    return FSM_REFUSE(x->a, FSM_BUSY, "a plan runs on %s or on its primary site", x->cluster->name);
 }
 
 static enum fsm_code check_aside(const struct change *x)
 {
     bool is_aside = x->cluster->servers[x->server].state != SERVER_MEMBER && x->server != x->cluster->master;
 
+    if (fsm_job_copies_site(x->job)) return check_site(x);
     if (!is_aside && !MUTANT(swaps_member)) {
         return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is in service, so its data stays", x->c->server);
     }
     return x->cluster->plan == 0 ? FSM_OK : FSM_REFUSE(x->a, FSM_BUSY, "a plan runs on %s", x->cluster->name);
 }
 
-static enum fsm_code check_begin(const struct change *x, uint8_t donor)
+static enum fsm_code check_begin(const struct change *x, const struct fsm_cluster *from, uint8_t donor)
 {
     const struct fsm_cmd_job *c = x->c;
     bool needs_donor = c->kind == JOB_REBUILD && c->backup[0] == '\0';
@@ -100,7 +126,11 @@ static enum fsm_code check_begin(const struct change *x, uint8_t donor)
     if ((c->kind == JOB_BACKUP || c->backup[0] != '\0') && !fsm_name_is_valid(c->backup)) {
         return FSM_REFUSE(x->a, FSM_INVALID, "\"%s\" is not a name: letters and digits, inside also . _ -", c->backup);
     }
-    enum fsm_code code = check_free(x, x->server, c->kind);
+    bool is_site = c->kind == JOB_REBUILD && fsm_site_is_standby(x->cluster) && x->server == fsm_site_head(x->cluster);
+    if (!text_equal(c->peer_site, is_site ? x->cluster->site.primary : "") || (is_site && !needs_donor)) {
+        return FSM_REFUSE(x->a, FSM_INVALID, "the head of a standby, and no other server, copies from the primary");
+    }
+    enum fsm_code code = check_free(x, x->cluster, x->server, c->kind);
     if (code == FSM_OK && c->token != x->job->token) {
         return FSM_REFUSE(x->a, FSM_STALE, "%s has had another job meanwhile: try again", c->server);
     }
@@ -109,19 +139,36 @@ static enum fsm_code check_begin(const struct change *x, uint8_t donor)
         if (!is_replaced) return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is no master that was replaced", c->server);
     }
     if (code != FSM_OK || !needs_donor) return code;
-    if (donor == FSM_SERVER_NONE || donor == x->server) {
+    if (donor == FSM_SERVER_NONE || (donor == x->server && !is_site)) {
         return FSM_REFUSE(x->a, FSM_INVALID, "a rebuild of %s needs another server as its donor", c->server);
     }
-    return check_free(x, donor, JOB_DONATE);
+    return check_free(x, from, donor, JOB_DONATE);
+}
+
+static void begin_donation(const struct change *x, struct fsm_job *given)
+{
+    struct wall rebuilt = given->rebuilt;
+
+    memset(given, 0, sizeof(*given));
+    given->rebuilt = rebuilt;
+    given->token = given->id = x->job->id;
+    given->kind = JOB_DONATE;
+    given->step = JOB_STEP_RUN;
+    given->state = PLAN_STATE_RUNNING;
+    given->changed = x->job->changed;
+    FSM_TEXT_SET(given->peer, x->c->server);
+    if (fsm_job_copies_site(x->job)) FSM_TEXT_SET(given->peer_site, x->cluster->name);
 }
 
 static enum fsm_code begin(const struct change *x)
 {
     const struct fsm_cmd_job *c = x->c;
     struct fsm_job *job = x->job;
-    uint8_t donor = fsm_server_find(x->cluster, c->peer);
-    enum fsm_code code = check_begin(x, donor);
+    struct fsm_cluster *from = c->peer_site[0] != '\0' ? fsm_apply_cluster(x->a, c->peer_site) : x->cluster;
 
+    if (from == NULL) return FSM_NOT_FOUND;
+    uint8_t donor = fsm_server_find(from, c->peer);
+    enum fsm_code code = check_begin(x, from, donor);
     if (code != FSM_OK) return code;
     bool is_recent = (uint64_t)x->a->command->time.us - (uint64_t)job->changed.us < AGAIN_US;
     bool is_again = (c->flags & JOB_BY_OPERATOR) == 0 && job->kind == c->kind && is_recent;
@@ -137,22 +184,12 @@ static enum fsm_code begin(const struct change *x)
     job->server_id = c->server_id;
     job->delay_s = c->delay_s;
     FSM_TEXT_SET(job->peer, c->peer);
+    FSM_TEXT_SET(job->peer_site, c->peer_site);
     FSM_TEXT_SET(job->backup, c->backup);
     FSM_TEXT_SET(job->text, c->text);
     (void)record(x, PHRASE_job_begins);
     if ((c->flags & JOB_DROPS_TAIL) != 0) fsm_doubt_add(x->a, x->cluster, x->server, DOUBT_BY_CUT);
-    if (c->kind != JOB_REBUILD || c->backup[0] != '\0') return FSM_OK;
-
-    struct fsm_job *given = &x->cluster->servers[donor].job;
-    struct wall rebuilt = given->rebuilt;
-    memset(given, 0, sizeof(*given));
-    given->rebuilt = rebuilt;
-    given->token = given->id = job->id;
-    given->kind = JOB_DONATE;
-    given->step = JOB_STEP_RUN;
-    given->state = PLAN_STATE_RUNNING;
-    given->changed = job->changed;
-    FSM_TEXT_SET(given->peer, c->server);
+    if (fsm_job_has_donor(job)) begin_donation(x, &from->servers[donor].job);
     return FSM_OK;
 }
 
@@ -178,6 +215,7 @@ static void take_new_data(const struct change *x)
 static enum fsm_code advance(const struct change *x)
 {
     enum fsm_job_step next = x->c->step;
+    bool is_site = fsm_job_copies_site(x->job);
     const struct fsm_server *s = &x->cluster->servers[x->server];
 
     if (!is_next(x->job, next)) return FSM_REFUSE(x->a, FSM_INVALID, "the job has no such next step");
@@ -186,15 +224,17 @@ static enum fsm_code advance(const struct change *x)
     if (next == JOB_STEP_FOLLOW && x->cluster->servers[x->server].state == SERVER_MEMBER && !MUTANT(swaps_member)) {
         return FSM_REFUSE(x->a, FSM_STALE, "%s is in service: only plans change its channel", x->c->server);
     }
-    if (next == JOB_STEP_CLEAN && x->cluster->servers[x->server].state != SERVER_MEMBER && !MUTANT(cleans_early)) {
+    /* A head has to be free to donate before it is a member. It is in doubt, so its old data stays. */
+    if (next == JOB_STEP_CLEAN && s->state != SERVER_MEMBER && !is_site && !MUTANT(cleans_early)) {
         return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is not in service yet, so its old data stays", x->c->server);
     }
+    if (is_site && (next == JOB_STEP_DISCARD || next == JOB_STEP_SWAP)) fsm_site_unenrol(x->a, x->cluster, x->server);
     if (next == JOB_STEP_SWAP) x->job->rebuilt = x->a->command->time;
     if (x->job->step == JOB_STEP_SWAP) take_new_data(x);
     /* S9: the old data is the way back from a copy that was not found equal. */
     bool is_in_doubt = (s->doubt.causes & ~(uint32_t)DOUBT_BY_ROUTINE) != 0;
     if (next == JOB_STEP_CLEAN && is_in_doubt && !MUTANT(cleans_early)) x->job->flags |= JOB_KEEPS_OLD;
-    if (next == JOB_STEP_FOLLOW) FSM_TEXT_SET(x->job->peer, fsm_server_name(x->cluster, x->cluster->master));
+    if (next == JOB_STEP_FOLLOW && !is_site) FSM_TEXT_SET(x->job->peer, fsm_server_name(x->cluster, x->cluster->master));
     x->job->step = next;
     return record(x, PHRASE_job_step);
 }

@@ -27,6 +27,16 @@ static inline bool fsm_job_holds(const struct fsm_job *job)
     return job->kind == JOB_REBUILD && (job->step == JOB_STEP_DISCARD || job->step == JOB_STEP_SWAP);
 }
 
+/* True for the rebuild of a standby's head, with which its whole site gets new data (fsm/site_copy.h). */
+static inline bool fsm_job_copies_site(const struct fsm_job *job)
+{
+    return job->kind == JOB_REBUILD && job->peer_site[0] != '\0';
+}
+
+/* The server that 'peer' of a job in that cluster names; NULL: it was renamed or removed. */
+const struct fsm_server *fsm_job_peer(const struct fsm_state *state, const struct fsm_cluster *cluster,
+                                      const struct fsm_job *job);
+
 /* True when commits would lack an acknowledgement without 'server'. */
 bool fsm_is_last_acker(const struct fsm_cluster *cluster, uint8_t server);
 

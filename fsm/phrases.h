@@ -390,7 +390,7 @@ PHRASE(site_forked, "site.forked",
 PHRASE(site_checked, "site.checked", "{subject} has no transaction that the primary site lacks", subject)
 PHRASE(site_diverged, "site.diverged", "{subject} cannot follow the primary site, and needs a rebuild", subject)
 PHRASE(site_rebuilt, "site.rebuild",
-       "all servers of {cluster} get the data of {primary}, and are then registered again", cluster, primary)
+       "all servers of {cluster} get the data of {primary}, and are then registered", cluster, primary)
 PHRASE(head_closed, "site.head_was_writable",
        "{server}, the head of a standby site, was writable, and is read-only again", server)
 PHRASE(site_opened, "site.writable", "{cluster}, the new primary site, is writable", cluster)

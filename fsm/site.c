@@ -153,8 +153,7 @@ void fsm_site_join(struct fsm_apply *a, struct fsm_cluster *cluster)
     cluster->channels[0].linked_s = 0; /* A channel that it had is set up again, which records 'site.brought'. */
 }
 
-/* A channel that is declared from the cluster or still reads it, or NULL. */
-static const struct fsm_channel *find_reader(const struct fsm_state *state, const struct fsm_cluster *cluster)
+const struct fsm_channel *fsm_site_find_reader(const struct fsm_state *state, const struct fsm_cluster *cluster)
 {
     for (const struct fsm_cluster *c = state->clusters; c < state->clusters + fsm_places_end(state); c++) {
         for (const struct fsm_channel *ch = c->channels; ch < c->channels + c->channels_n; ch++) {
@@ -168,7 +167,7 @@ enum fsm_code fsm_site_leave(struct fsm_apply *a, struct fsm_cluster *cluster)
 {
     if (!fsm_site_is_in_set(cluster)) return FSM_OK;
     struct fsm_cluster *primary = fsm_apply_cluster(a, cluster->site.primary);
-    const struct fsm_channel *reader = find_reader(a->state, cluster);
+    const struct fsm_channel *reader = fsm_site_find_reader(a->state, cluster);
 
     if (primary == cluster) {
         return FSM_REFUSE(a, FSM_UNSAFE, "%s is the primary site: remove its standby sites first, or let one take "

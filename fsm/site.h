@@ -83,6 +83,8 @@ void fsm_site_note_finished(struct fsm_apply *a, struct fsm_cluster *cluster, co
 void fsm_site_join(struct fsm_apply *a, struct fsm_cluster *cluster);
 /* Gives a standby its channel, once it is enrolled. */
 void fsm_site_connect(struct fsm_apply *a, struct fsm_cluster *cluster);
+/* A channel that is declared from the cluster or still reads it, or NULL. */
+const struct fsm_channel *fsm_site_find_reader(const struct fsm_state *state, const struct fsm_cluster *cluster);
 /* Takes a cluster that is being removed out of its set, or refuses. */
 enum fsm_code fsm_site_leave(struct fsm_apply *a, struct fsm_cluster *cluster);
 const char *fsm_site_invariant(const struct fsm_state *state, const struct fsm_cluster *cluster);

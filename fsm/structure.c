@@ -28,6 +28,7 @@ static const char *check_server(const struct fsm_cluster *cluster, const struct 
     HOLDS(s->leaving <= FSM_LEAVE_ALL, "the kind of a removal is known");
     HOLDS((s->stray_ackers & ~fsm_set_all(cluster)) == 0, "stray ackers are servers");
     HOLDS(IS_TEXT(s->job.peer) && IS_TEXT(s->job.backup) && IS_TEXT(s->job.text), "a job's texts end");
+    HOLDS(IS_TEXT(s->job.peer_site) && IS_TEXT(s->fork.at) && IS_TEXT(s->fork.why), "the texts about its site end");
     HOLDS(IS_TEXT(s->doubt.text) && s->doubt.causes <= DOUBT_BY_ANY, "the causes of a doubt are known");
     return NULL;
 }

@@ -345,7 +345,9 @@ static void make_order(struct agent *agent, struct host_order *order)
     order->wants_positions = has_failed || is_asked;
     if (!order->needs_account) return;
     /* Without it the job fails, and says why. */
-    if (!a->ports->servers.replication_account(a->ports->ctx, input.cluster, &user, &password)) return;
+    const struct fsm_cluster *from = order->peer_site[0] != '\0' ? fsm_cluster_find(input.state, order->peer_site) : c;
+    uint8_t place = fsm_cluster_index(input.state, from);
+    if (!a->ports->servers.replication_account(a->ports->ctx, place, &user, &password)) return;
     TEXT_COPY(order->user, user);
     TEXT_COPY(order->password, password);
 }

@@ -291,10 +291,10 @@ static bool fill_input(struct driver *d, struct driver_cluster *dc, struct plan_
     if (!in->view) return false;
     ring_set others = ring_others(in->state, dc->cluster);
     RING_EACH(c, others) in->others[c] = observe_view(d->observe, c);
-    const struct fsm_cluster *cluster = &in->state->clusters[dc->cluster];
-    if (fsm_site_is_standby(cluster) && cluster->epoch == 0) { /* No channel leads to it yet. */
-        uint8_t primary = fsm_cluster_index(in->state, fsm_site_primary(in->state, cluster));
-        in->others[primary] = observe_view(d->observe, primary);
+    if (fsm_site_is_standby(&in->state->clusters[dc->cluster])) { /* Before its enrolment it has no channel. */
+        uint8_t primary = ring_place(in->state, in->state->clusters[dc->cluster].site.primary);
+        if (!ring_has(others, primary)) in->others[primary] = observe_view(d->observe, primary);
+        if (d->ports->agents.hosts) d->ports->agents.hosts(d->ports->ctx, primary, in->primary_hosts);
     }
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++)
         for (unsigned k = 0; k < 2; k++) in->random[i][k] = d->ports->clock.random(d->ports->ctx);

@@ -34,6 +34,7 @@ struct host_gauges {
     uint64_t data_bytes;             /* Without binary and relay logs. */
     uint64_t sync_us;                /* Of the last small write there, or so far of one that hangs. */
     bool has_data;                   /* It has a database of users. */
+    bool is_empty;                   /* It was found to have none. Both are false before the first look. */
     bool ends_by_kill;               /* Its unit has KillSignal=SIGKILL and Restart=no. */
     uint32_t server_id;              /* By its option files; 0: they have none. */
     char problem[FSM_TEXT_SIZE];     /* With its unit or its option files, and what to do. */
@@ -127,6 +128,7 @@ struct host_order {
     enum fsm_job_step step;
     uint32_t flags, server_id, delay_s;
     char peer[FSM_NAME_SIZE];
+    char peer_site[FSM_NAME_SIZE];       /* Its cluster, if that is another one. */
     char peer_address[FSM_ADDRESS_SIZE]; /* Of its mysqld. */
     uint32_t peer_port;                  /* Where the donor's agent listens. */
     char backup[FSM_NAME_SIZE];

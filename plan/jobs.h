@@ -19,6 +19,9 @@ void jobs_add_question(const struct plan_input *input, const struct host_questio
 enum fsm_code jobs_judge(const struct plan_input *input, bool anyway, struct fsm_cmd_job *job,
                          struct plan_update *update);
 
+/* The servers for whose copies the enrolment of a standby site waits. */
+fsm_set jobs_find_site_copies(const struct plan_input *input);
+
 /* True when the failed job of 'server' is tried again. */
 bool jobs_retries(const struct fsm_server *server);
 /* True when that error of an applier shows that its data differs from the master's. */

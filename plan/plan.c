@@ -12,6 +12,7 @@
 #include "plan/due/fork.h"
 #include "plan/due/neutralise.h"
 #include "plan/errant.h"
+#include "plan/jobs.h"
 #include "plan/maintenance.h"
 #include "plan/ndb/ndb.h"
 #include "plan/promoted.h"
@@ -122,7 +123,8 @@ static void begin(struct work *w)
     if (w->cluster->paused) {
         brake_name(w, fsm_brake_find(w->cluster));
     } else if (w->cluster->epoch == 0) {
-        if (!work_backs_off(w, PLAN_ENROL)) enrol_begin(w);
+        if (jobs_find_site_copies(w->in) != 0) WORK_WHY(w, "not registered: its servers get their copies first");
+        else if (!work_backs_off(w, PLAN_ENROL)) enrol_begin(w);
     } else if (d->acts && fsm_awaits_confirmation(w->cluster) && choose_unfinished_successor(w) == FSM_SERVER_NONE) {
         brake_name(w, BRAKE_UNCONFIRMED);
     } else if (d->acts || choose_unfinished_successor(w) != FSM_SERVER_NONE) {

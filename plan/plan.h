@@ -21,6 +21,7 @@ struct plan_input {
     const struct verb_outcome *outcomes; /* [FSM_SERVERS_MAX], for this cluster. */
     const struct view *others[FSM_CLUSTERS_MAX]; /* Of the clusters of its ring, by place; NULL: not observed. */
     const struct host_view *hosts[FSM_SERVERS_MAX]; /* By server; NULL: no agent has reported to this leader. */
+    const struct host_view *primary_hosts[FSM_SERVERS_MAX]; /* For a standby site: those of its primary. */
     int64_t step_ms;                     /* How long this leader has driven the current step of the running plan, */
     int64_t try_ms;                      /* and since the step last began: ESTABLISH begins again for each acker. */
     int64_t led_ms;                      /* How long it has led. */

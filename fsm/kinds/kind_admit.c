@@ -1,4 +1,6 @@
 /* ADMIT: a server that was declared later, or was not ready at the enrolment, becomes a member. PURE. */
+#include <string.h>
+
 #include "fsm/kinds/kind_parts.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
@@ -39,6 +41,7 @@ static void enact_prepare(const struct fsm_step_context *s)
     FSM_TEXT_SET(server->identity, s->c->identity[s->plan->from]);
     server->server_id = s->c->server_id[s->plan->from];
     if (server->state == SERVER_NEW) server->state = SERVER_MEMBER;
+    memset(&server->fork, 0, sizeof(server->fork)); /* An operator may have made its copy. */
 }
 
 static const struct fsm_kind_step steps[] = {{STEP_PREPARE, NULL, check_prepare, enact_prepare, NULL}};

@@ -2,6 +2,8 @@
  *
  * PREPARE gives each server its identity and lists the reign of the running master; VERIFY proves that its acker
  * acknowledges (A7). */
+#include <string.h>
+
 #include "fsm/kinds/kind_parts.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
@@ -62,6 +64,7 @@ static void enact_prepare(const struct fsm_step_context *s)
         server->server_id = s->c->server_id[i];
         s->cluster->boots_open |= s->c->boots_open & FSM_BIT(i);
         if (server->state == SERVER_NEW) server->state = SERVER_MEMBER;
+        memset(&server->fork, 0, sizeof(server->fork)); /* An operator may have made its copy. */
     }
     if (!fsm_server_is(s->cluster, plan->acker, SERVER_MEMBER)) plan->acker = FSM_SERVER_NONE;
     for (uint8_t i = 0; i < s->cluster->servers_n; i++) {

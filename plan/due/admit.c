@@ -1,6 +1,7 @@
 /* The conditions of an enrolment, one function each. See admit.h. PURE. */
 #include "plan/due/admit.h"
 
+#include "fsm/site_copy.h"
 #include "model/advice.h"
 #include "model/position.h"
 #include "model/settings.h"
@@ -23,6 +24,10 @@ typedef const char *judge_fn(const struct judged *j);
 
 uint8_t admit_with_role(const struct fsm_cluster *cluster, enum fsm_role declared)
 {
+    if (fsm_site_is_copied(cluster)) { /* The head that has got the copy may not be the declared one. */
+        if (declared == ROLE_MASTER) return cluster->master;
+        if (declared == cluster->servers[cluster->master].declared) declared = ROLE_MASTER;
+    }
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (cluster->servers[i].declared == declared) return i;
     }

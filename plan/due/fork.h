@@ -28,4 +28,11 @@ bool fork_begin(struct work *w);
 /* Begins that of a server which has missed it. */
 void fork_begin_latecomer(struct work *w);
 
+/* --- fork_source.c --- */
+
+/* Why the enrolled standby needs the data of its primary, as fork_report_rebuild_cause(). */
+const char *fork_find_rebuild_cause(const struct work *w);
+/* True when it has no such cause, and is seen to replicate. */
+bool fork_follows_again(const struct work *w);
+
 #endif

@@ -23,7 +23,7 @@ static struct copy copy_of(const struct plan_input *input, const struct fsm_cmd_
     struct copy c = {.server = fsm_server_find(cluster, job->server)};
     c.to = &input->hosts[c.server]->report;
     if (job->backup[0] != '\0') return c;
-    c.from = &input->hosts[fsm_server_find(cluster, job->peer)]->report;
+    c.from = &jobs_donor_host(input, job->peer_site, job->peer)->report;
     c.needed_bytes = host_copy_needs(c.from->gauges.data_bytes);
     return c;
 }
@@ -74,6 +74,10 @@ static void add_leave(const struct work *w, uint8_t server, struct text *t)
 {
     if (w->cluster->paused)
         text_addf(t, DRY_WARNING "%s is paused, and the rebuild waits here until it is resumed\n", w->cluster->name);
+    if (server == w->cluster->master && w->cluster->epoch != 0) {
+        text_addf(t, DRY_WARNING "%s cannot take over until its other servers have a copy too\n", w->cluster->name);
+        return;
+    }
     if (w->cluster->servers[server].state != SERVER_MEMBER) return;
     text_addf(t, "%s is quarantined, so it is not promoted meanwhile\n", work_name(w, server));
     preview_add_successor(w, server, t);
@@ -99,7 +103,8 @@ void preview_rebuild(const struct plan_input *input, const struct fsm_cmd_job *j
     if (!discards) add_leave(&w, c.server, t);
     text_addf(t, "%s starts on the copy, with server_id %u%s\n", job->server, job->server_id,
               has_old ? "; its old data is moved aside" : "");
-    text_addf(t, "%s replicates from %s", job->server, work_name(&w, w.cluster->master));
+    text_addf(t, "%s replicates from %s", job->server,
+              job->peer_site[0] != '\0' ? job->peer_site : work_name(&w, w.cluster->master));
     if (job->delay_s > 0) text_addf(t, ", delayed by %u s", job->delay_s);
     text_add(t, ", and goes into service\n");
     if (!has_old) return;

@@ -7,6 +7,7 @@
 #include "plan/jobs/jobs_private.h"
 
 #include "fsm/channel.h"
+#include "fsm/fork.h"
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
 #include "lib/base/mark.h"
@@ -60,6 +61,16 @@ const struct host_report *jobs_agent(const struct work *w, uint8_t server)
     return jobs_agent_problem(w, server) == NULL ? &host->report : NULL;
 }
 
+const struct host_view *jobs_donor_host(const struct plan_input *input, const char *peer_site, const char *peer)
+{
+    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
+    bool is_local = peer_site[0] == '\0';
+    if (!is_local && !text_equal(peer_site, cluster->site.primary)) return NULL;
+    uint8_t donor = fsm_server_find(is_local ? cluster : fsm_site_primary(input->state, cluster), peer);
+    if (donor == FSM_SERVER_NONE) return NULL;
+    return is_local ? input->hosts[donor] : input->primary_hosts[donor];
+}
+
 int64_t jobs_since_ms(const struct work *w, struct wall time)
 {
     return time.us <= 0 || time.us > w->in->wall.us + 1000000 ? INT64_MAX : (w->in->wall.us - time.us) / 1000;
@@ -101,9 +112,8 @@ static bool is_away(const struct work *w, uint8_t server)
 
 static bool is_still_donor(const struct work *w, const struct fsm_job *job)
 {
-    uint8_t receiver = fsm_server_find(w->cluster, job->peer);
-    if (receiver == FSM_SERVER_NONE) return false;
-    return w->cluster->servers[receiver].job.id == job->id && fsm_job_has_donor(&w->cluster->servers[receiver].job);
+    const struct fsm_server *receiver = fsm_job_peer(w->in->state, w->cluster, job);
+    return receiver != NULL && receiver->job.id == job->id && fsm_job_has_donor(&receiver->job);
 }
 
 /* Why a job that may be given up has to be: a static text, or NULL. */
@@ -113,6 +123,12 @@ static const char *find_obstacle(const struct work *w, uint8_t server)
     bool is_wanted = w->plan != NULL && fsm_plan_moves_master(w->plan) &&
                      (w->plan->to == server || fsm_set_has(fsm_plan_ackers(w->plan), server));
     if (is_away(w, server)) return "its agent is away: see regent agent list";
+    bool is_outdated = w->cluster->servers[server].fork.stage == FORK_DIVERGED;
+    if (job->step == JOB_STEP_FOLLOW && is_outdated) return "its copy is out of date";
+    if (fsm_job_has_donor(job) && !fsm_job_copies_site(job) && fsm_site_is_standby(w->cluster)) {
+        if (server == w->cluster->master) return "it has become the head";
+        if (fsm_is_forked(w->cluster) && w->cluster->epoch != 0) return "its donor has to be checked first";
+    }
     if (job->kind == JOB_START || (job->kind == JOB_REBUILD && job->step > JOB_STEP_SWAP)) return NULL;
     if (is_wanted && job->kind != JOB_REBUILD) return "a new master needs it";
     /* CLONE would wait five minutes for its donor, which is not started while it has this job. */
@@ -184,7 +200,9 @@ static bool is_start_due(const struct work *w, uint8_t server)
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct host_report *r = jobs_agent(w, server);
     if (r->is_running || evidence_reached(w->cluster, w->in->view, server)) return false;
-    if (s->identity[0] == '\0' || returning_is_being_rebuilt(s) || is_left_to_failover(w, server)) return false;
+    if (fsm_job_problem(w->cluster, server, JOB_START) != NULL) return false;
+    if (s->identity[0] == '\0' && server != w->cluster->master) return false; /* A new head has its copy. */
+    if (returning_is_being_rebuilt(s) || is_left_to_failover(w, server)) return false;
     if (s->job.kind != JOB_START) return true;
     uint32_t doublings = s->job.tries_n <= DOUBLINGS_MAX ? s->job.tries_n - 1 : DOUBLINGS_MAX;
     return r->token == s->job.token && jobs_since_ms(w, s->job.changed) >= (int64_t)FIRST_PAUSE_MS << doublings;
@@ -243,7 +261,8 @@ static void begin(struct work *w, uint8_t server)
 bool jobs_are_used(const struct plan_input *input)
 {
     const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
-    for (uint8_t i = 0; cluster->epoch != 0 && input->state->version >= 2 && i < cluster->servers_n; i++) {
+    bool has_jobs = cluster->epoch != 0 || fsm_site_is_standby(cluster);
+    for (uint8_t i = 0; has_jobs && input->state->version >= 2 && i < cluster->servers_n; i++) {
         if (input->hosts[i] != NULL || fsm_job_runs(&cluster->servers[i].job)) return true;
     }
     return cluster->lease.phase != fsm_lease_phase_none;
@@ -252,7 +271,7 @@ bool jobs_are_used(const struct plan_input *input)
 void jobs_step(const struct plan_input *input, struct plan_update *update)
 {
     struct work w = jobs_work(input, update);
-    if (input->may_act) lease_step(&w);
+    if (input->may_act && w.cluster->epoch != 0) lease_step(&w);
     for (uint8_t i = 0; input->may_act && !update->propose && i < w.cluster->servers_n; i++) {
         if (fsm_job_runs(&w.cluster->servers[i].job)) carry_on(&w, i);
         else begin(&w, i);
@@ -262,5 +281,5 @@ void jobs_step(const struct plan_input *input, struct plan_update *update)
 void jobs_step_broken(const struct plan_input *input, struct plan_update *update)
 {
     struct work w = jobs_work(input, update);
-    if (input->may_act) lease_step(&w);
+    if (input->may_act && w.cluster->epoch != 0) lease_step(&w);
 }

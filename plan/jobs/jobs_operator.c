@@ -39,7 +39,11 @@ static const char *judge_rebuild(const struct work *w, uint8_t server, bool anyw
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     struct returning r = {0};
-    if (s->identity[0] == '\0' && s->job.token == 0 && jobs_agent(w, server)->gauges.has_data && !anyway) {
+    bool is_head = site_copy_is_for(w, server) && w->cluster->epoch != 0;
+    if (is_head && site_copy_find_cause(w, server) == NULL && !anyway) {
+        return "it is the head: regent switchover first. With --anyway all servers of its site get a new copy";
+    }
+    if (rebuild_is_stranger(s) && jobs_agent(w, server)->gauges.has_data && !anyway) {
         return "its host has databases, which the copy would replace: with --anyway they are moved aside, and kept";
     }
     if (returning_is_back(w, server)) returning_judge(w, server, &r);
@@ -53,7 +57,8 @@ static const char *judge_begin(const struct work *w, uint8_t server, bool anyway
 {
     const struct host_view *host = w->in->hosts[server];
     const char *problem = fsm_job_problem(w->cluster, server, job->kind);
-    if (job->kind == JOB_REBUILD && server == w->cluster->master) return problem; /* No agent would help. */
+    bool is_master = server == w->cluster->master && !site_copy_is_for(w, server);
+    if (job->kind == JOB_REBUILD && is_master) return problem; /* No agent would help. */
     if (host != NULL && jobs_agent_problem(w, server) != NULL) return jobs_agent_problem(w, server);
     if (jobs_agent(w, server) == NULL) return "it has no agent: start regent-agent on its host; see regent agent list";
     if (problem != NULL || fsm_job_runs(&w->cluster->servers[server].job)) return problem;
@@ -79,6 +84,7 @@ enum fsm_code jobs_judge(const struct plan_input *input, bool anyway, struct fsm
     }
     (void)TEXT_COPY(job->server, work_name(&w, server));
     job->token = w.cluster->servers[server].job.token;
+    job->peer_site[0] = '\0';
     job->flags = (job->flags & (JOB_DISCARDS | JOB_BY_DUMP)) | JOB_BY_OPERATOR;
     job->state = job->act == JOB_ACT_END ? PLAN_STATE_ABORTED : fsm_plan_state_none;
     const char *problem = job->act == JOB_ACT_BEGIN ? judge_begin(&w, server, anyway, job) : NULL;
@@ -161,7 +167,8 @@ void jobs_find_problems(const struct plan_input *input, uint8_t server, struct p
         text_add(t, "it answers, but its agent finds no mysqld: correct mysqld.unit or mysqld.defaults_file\n");
     } else {
         report_gauges(host, out, t);
-        if (w.cluster->epoch != 0) out->needs_command = report_rebuild(&w, server, &rebuild);
+        if (w.cluster->epoch == 0 && !fsm_site_is_standby(w.cluster)) return;
+        out->needs_command = report_rebuild(&w, server, &rebuild);
     }
     text_mark_cut(t);
     text_mark_cut(&rebuild);

@@ -23,16 +23,17 @@ static bool add_details(const struct work *w, uint8_t server, struct host_order 
         else order->flags &= ~(uint32_t)JOB_DROPS_TAIL;
         add_peer(w, w->cluster->master, order);
     } else if (job->kind == JOB_REBUILD && job->step == JOB_STEP_FOLLOW) {
-        add_peer(w, peer != FSM_SERVER_NONE ? peer : w->cluster->master, order);
+        if (!fsm_job_copies_site(job)) add_peer(w, peer != FSM_SERVER_NONE ? peer : w->cluster->master, order);
     } else if (job->kind == JOB_REBUILD && job->backup[0] != '\0' && job->step < JOB_STEP_FOLLOW) {
         /* The agent asks the master whether the backup can catch up. A swap must continue without one. */
         if (w->cluster->master >= w->cluster->servers_n) return fsm_job_holds(job);
         add_peer(w, w->cluster->master, order);
     } else if (fsm_job_has_donor(job) && job->step != JOB_STEP_DISCARD) {
-        if (peer == FSM_SERVER_NONE || w->in->hosts[peer] == NULL) return false;
-        add_peer(w, peer, order);
+        const struct host_view *donor = jobs_donor_host(w->in, job->peer_site, job->peer);
+        if (donor == NULL) return false;
+        (void)TEXT_COPY(order->peer_address, fsm_job_peer(w->in->state, w->cluster, job)->address);
         order->needs_account = traits_of(w->cluster)->has_clone;
-        order->peer_port = w->in->hosts[peer]->report.copy_port;
+        order->peer_port = donor->report.copy_port;
     }
     return true;
 }
@@ -42,7 +43,8 @@ void jobs_order(const struct plan_input *input, uint8_t server, struct host_orde
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
     const struct fsm_server *s = &w.cluster->servers[server];
     memset(order, 0, sizeof(*order));
-    if (w.cluster->epoch == 0 || input->hosts[server] == NULL || jobs_agent_problem(&w, server) != NULL) return;
+    if (w.cluster->epoch == 0 && s->job.token == 0) return;
+    if (input->hosts[server] == NULL || jobs_agent_problem(&w, server) != NULL) return;
     order->flavour = w.cluster->flavour;
     order->is_master = server == w.cluster->master;
     order->has_leases = w.cluster->fence.lease_ms != 0;
@@ -59,6 +61,7 @@ void jobs_order(const struct plan_input *input, uint8_t server, struct host_orde
     order->server_id = s->job.server_id;
     order->delay_s = s->job.delay_s;
     (void)TEXT_COPY(order->peer, s->job.peer);
+    (void)TEXT_COPY(order->peer_site, s->job.peer_site);
     (void)TEXT_COPY(order->backup, s->job.backup);
     if (!add_details(&w, server, order)) order->token = 0;
 }

@@ -2,6 +2,7 @@
 #ifndef REGENT_PLAN_JOBS_JOBS_PRIVATE_H
 #define REGENT_PLAN_JOBS_JOBS_PRIVATE_H
 
+#include "fsm/site_copy.h"
 #include "plan/jobs.h"
 #include "plan/rules/work.h"
 
@@ -12,6 +13,9 @@ struct work jobs_work(const struct plan_input *input, struct plan_update *update
 const struct host_report *jobs_agent(const struct work *w, uint8_t server);
 /* Why a connected agent gets no jobs: a static text, or NULL. */
 const char *jobs_agent_problem(const struct work *w, uint8_t server);
+
+/* The agent of the donor that a job names; NULL: there is none. */
+const struct host_view *jobs_donor_host(const struct plan_input *input, const char *peer_site, const char *peer);
 
 /* Milliseconds since 'time', by the leader's wall clock. A time in the future counts as long ago. */
 int64_t jobs_since_ms(const struct work *w, struct wall time);
@@ -26,6 +30,12 @@ const struct fsm_plan *jobs_find_lossless_end(const struct work *w, uint8_t serv
 
 /* Why 'server' needs new data: a static text, or NULL. Adds JOB_KEEPS_OLD to '*flags' where that is due. */
 const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *flags);
+/* True when Regent has never managed the data on its host. */
+static inline bool rebuild_is_stranger(const struct fsm_server *s)
+{
+    return s->identity[0] == '\0' && s->server_id == 0 && s->job.token == 0;
+}
+
 /* Why the leader does not begin that rebuild by itself: a static text, or NULL. */
 const char *rebuild_find_hindrance(const struct work *w, uint8_t server);
 /* The MEMORY table at whose rows its applier has stopped, or NULL. */
@@ -42,5 +52,15 @@ void rebuild_advance(struct work *w, uint8_t server);
 
 /* Why a copy cannot be taken from 'server': a static text, or NULL. */
 const char *rebuild_source_problem(const struct work *w, uint8_t server);
+
+/* --- jobs_site.c --- */
+
+/* True when a rebuild of 'server' is part of one of its whole standby site. The next two are only for such a server. */
+bool site_copy_is_for(const struct work *w, uint8_t server);
+const char *site_copy_find_cause(const struct work *w, uint8_t server);
+/* Fills in the donor. Returns as rebuild_prepare(). */
+const char *site_copy_prepare(const struct work *w, uint8_t server, struct fsm_cmd_job *job);
+/* True when the data of the head may be taken away now. */
+bool site_copy_may_swap(const struct work *w);
 
 #endif

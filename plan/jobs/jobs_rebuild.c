@@ -17,6 +17,7 @@
 #include "model/passing.h"
 #include "model/position.h"
 #include "plan/doubt.h"
+#include "plan/due/fork.h"
 #include "plan/due/neutralise.h"
 #include "plan/due/repair.h"
 #include "plan/due/returning.h"
@@ -121,6 +122,12 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_channel *ch = feed_of(w, server);
+    if (site_copy_is_for(w, server)) return site_copy_find_cause(w, server);
+    if (fsm_is_forked(w->cluster)) return NULL; /* It has no donor. */
+    if (s->fork.stage == FORK_DIVERGED) {
+        *flags |= JOB_KEEPS_OLD;
+        return s->fork.why;
+    }
     if (server == w->cluster->master || s->identity[0] == '\0' || !follow_has_master(w)) return NULL;
     if (neutralise_spares(w, server)) return NULL;
     if (s->state == SERVER_MEMBER && ch != NULL) {
@@ -147,7 +154,10 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
 const char *rebuild_find_hindrance(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    if (!w->in->hosts[server]->report.may_rebuild) return "its agent has auto_rebuild: false";
+    const struct host_report *r = &w->in->hosts[server]->report;
+    bool is_head = server == w->cluster->master;
+    if (rebuild_is_stranger(&w->cluster->servers[server])) return r->gauges.is_empty ? NULL : "its host has databases";
+    if (!r->may_rebuild) return "its agent has auto_rebuild: false";
     const struct fsm_job *job = &w->cluster->servers[server].job;
     if (jobs_since_ms(w, job->rebuilt) < REST_MS) {
         bool has_failed = job->kind == JOB_REBUILD && job->state == PLAN_STATE_FAILED;
@@ -155,6 +165,7 @@ const char *rebuild_find_hindrance(const struct work *w, uint8_t server)
     }
     if (f->channels_n > 0 && f->channels[0].delay_s > 0)
         return "it is a delayed replica, whose old data is its purpose";
+    if (is_head || w->cluster->epoch == 0) return NULL; /* The rest is about replicas in service. */
     if (stopped_by_hand(w, server)) return "it was stopped by hand, perhaps to keep its data";
     if (f->outside_n > 0) return "it has a channel from outside of the cluster, which a rebuild drops";
     if (awaits_engine(w, server)) return "its agent has not read yet whether the table is a MEMORY table";
@@ -290,11 +301,14 @@ static uint8_t choose_donor(const struct work *w, uint8_t server, bool may_dump)
 const char *rebuild_find_donor_problem(const struct work *w, uint8_t server)
 {
     const struct fsm_job *job = &w->cluster->servers[server].job;
-    uint8_t donor = fsm_server_find(w->cluster, job->peer);
-    if (donor == FSM_SERVER_NONE) return "its donor was renamed or removed";
-    const struct fsm_job *given = &w->cluster->servers[donor].job;
+    const struct fsm_server *donor = fsm_job_peer(w->in->state, w->cluster, job);
+    if (donor == NULL) return "its donor was renamed or removed";
+    const struct fsm_job *given = &donor->job;
     if (given->id != job->id) return "its donor has another job";
-    const struct view_channel *ch = feed_of(w, donor); /* It may reach the same transaction a moment later. */
+    bool is_local = !fsm_job_copies_site(job);
+    if (!is_local && fsm_job_runs(given)) return fsm_site_copy_flaw(w->cluster, job);
+    /* It may reach the same transaction a moment later. */
+    const struct view_channel *ch = is_local ? feed_of(w, fsm_server_find(w->cluster, job->peer)) : NULL;
     if (ch != NULL && jobs_is_divergence(ch->sql_errno)) return "the data of its donor differs from the master's too";
     return fsm_job_runs(given) ? NULL : "its donor has given up: see regent agent list";
 }
@@ -328,6 +342,11 @@ const char rebuild_lacks_master[] = "the leader reaches no writable master, so a
 const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd_job *job)
 {
     const struct view_facts *f = facts_of(w, server);
+    job->kind = JOB_REBUILD;
+    job->server_id = choose_server_id(w, server);
+    job->delay_s = f->channels_n > 0 ? f->channels[0].delay_s : 0;
+    if (site_copy_is_for(w, server)) return site_copy_prepare(w, server, job);
+    if (fsm_is_forked(w->cluster)) return "its site may have transactions that the primary lacks: see regent status";
     bool is_needed = repair_is_attached(w, server) && fsm_is_last_acker(w->cluster, server);
     if (!follow_has_master(w)) return rebuild_lacks_master;
     if (is_needed && !attach_has_successor(w, server)) {
@@ -335,9 +354,6 @@ const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd
     }
     const char *problem = (job->flags & JOB_BY_OPERATOR) == 0 ? find_automatic_problem(w, server) : NULL;
     if (problem != NULL) return problem;
-    job->kind = JOB_REBUILD;
-    job->server_id = choose_server_id(w, server);
-    job->delay_s = f->channels_n > 0 ? f->channels[0].delay_s : 0;
     if (job->backup[0] != '\0') return NULL;
     bool may_dump = (job->flags & JOB_BY_OPERATOR) != 0;
     uint8_t donor = job->peer[0] != '\0' ? fsm_server_find(w->cluster, job->peer) : choose_donor(w, server, may_dump);
@@ -359,6 +375,7 @@ const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd
 /* A plan restarts receivers and changes the ackers, so a donor may look unfit, or become the last acker. */
 static bool is_calm(const struct work *w, uint8_t server)
 {
+    if (site_copy_is_for(w, server)) return w->plan == NULL;
     return w->plan == NULL && work_is_read_since(w, w->cluster->master) &&
            (!evidence_reached(w->cluster, w->in->view, server) || work_is_read_since(w, server));
 }
@@ -377,6 +394,7 @@ static bool is_read_during_start(const struct work *w, uint8_t server)
 static bool is_kept_by_hand(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
+    if (site_copy_is_for(w, server)) return false;
     return (s->job.flags & JOB_BY_OPERATOR) == 0 && !returning_is_being_rebuilt(s) && stopped_by_hand(w, server);
 }
 
@@ -404,6 +422,7 @@ bool rebuild_begin(struct work *w, uint8_t server)
     c->server_id = job.server_id;
     c->delay_s = jobs_retries(s) ? s->job.delay_s : job.delay_s;
     (void)TEXT_COPY(c->peer, job.peer);
+    (void)TEXT_COPY(c->peer_site, job.peer_site);
     (void)TEXT_COPY(c->backup, job.backup);
     struct text text = TEXT_ON(c->text);
     add_evidence(w, server, cause, &text);
@@ -523,8 +542,26 @@ static void await_member(struct work *w, uint8_t server)
     }
 }
 
+/* For a standby site as a whole, no single server has duties to give up. */
+static void advance_site(struct work *w, uint8_t server)
+{
+    const struct fsm_job *job = &w->cluster->servers[server].job;
+    bool is_head = fsm_job_copies_site(job), takes_data = job->step == JOB_STEP_RUN || job->step == JOB_STEP_COPY;
+    bool is_automatic = (job->flags & JOB_BY_OPERATOR) == 0;
+    if (is_automatic && w->cluster->epoch != 0 && takes_data && fork_follows_again(w)) {
+        give_up(w, server, PLAN_STATE_ABORTED, "it replicates again");
+        return;
+    }
+    if (takes_data && (is_head ? !site_copy_may_swap(w) : w->plan != NULL || w->cluster->paused)) return;
+    if (is_head || job->step != JOB_STEP_FOLLOW) advance(w, server, job->step + 1);
+}
+
 void rebuild_advance(struct work *w, uint8_t server)
 {
+    if (fsm_job_copies_site(&w->cluster->servers[server].job) || w->cluster->epoch == 0) {
+        advance_site(w, server);
+        return;
+    }
     switch (w->cluster->servers[server].job.step) {
     case JOB_STEP_RUN: set_aside(w, server, JOB_STEP_DISCARD); return;
     case JOB_STEP_DISCARD: advance(w, server, JOB_STEP_COPY); return;

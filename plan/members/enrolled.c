@@ -8,6 +8,8 @@ const char *enrolled_problem(const struct work *w, uint8_t server, uint8_t maste
 {
     const struct view_observation *o = evidence_self(w->in->view, server);
     if (!evidence_ok(w->cluster, o)) return admit_unread_advice(w->cluster->flavour, o->outcome);
+    bool has_old_data = w->cluster->servers[server].fork.stage == FORK_DIVERGED && o->facts.identity[0] != '\0';
+    if (has_old_data) return "its site has got new data, and it still has the old: rebuild it from the head";
     unsigned parts = ADMIT_OF_REPLICA;
     if (!admit_may_adjust(w, server)) parts |= ADMIT_OF_CHANNEL;
     return admit_first(w, parts, server, master);

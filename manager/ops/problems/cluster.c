@@ -181,7 +181,7 @@ void problems_of_cluster(const struct problem_search *search, const struct repor
     list(&l, &first);
     if (c->broken != NULL) list_internal_fault(&l);
     l.is_unsettled = state == REPORT_FAILING_OVER || state == REPORT_PROMOTED || state == REPORT_DOWN ||
-                     first.code == PROBLEM_NOT_REGISTERED;
+                     first.code == PROBLEM_NOT_REGISTERED || first.code == PROBLEM_SITE_COPY;
     if (!takes_writes || c->broken != NULL) {
         list_servers(&l, takes_writes ? "" : first.subject);
         return;

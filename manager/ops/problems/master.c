@@ -345,6 +345,7 @@ static enum report_state find_state(const struct report_cluster *c, struct probl
         find_promoted(c, p, detail);
         return REPORT_PROMOTED;
     }
+    if (problem_of_fork(c, p, detail)) return REPORT_NO_MASTER;
     if (cluster->flavour == FLAVOUR_NDB) return state_of_ndb(c, p, detail);
     if (c->input != NULL && ring_report(c->input, detail)) {
         find_out_of_ring(c, observed_master_is_writable(c), detail->base, p);

@@ -61,6 +61,10 @@ void problem_advise_rebuild(const struct report_cluster *c, uint8_t server, stru
 enum report_state problem_of_master(const struct report_cluster *c, struct problem *p, struct text *detail);
 /* Appends ": " and a few words on why no failover is possible; nothing if only `regent explain` can tell. */
 void problem_add_failover_obstacle(const struct report_cluster *c, struct text *t);
+/* fork.c. False: the cluster is no standby site that waits for its check, or for a copy. */
+bool problem_of_fork(const struct report_cluster *c, struct problem *p, struct text *detail);
+/* Completes the problem of a server that is quarantined with a fork of its own. */
+void problem_of_latecomer(const struct report_cluster *c, uint8_t server, struct problem *p);
 /* commits.c */
 void problem_of_stall(const struct report_cluster *c, struct problem *p, struct text *detail);
 void problem_of_hung_commits(const struct report_cluster *c, struct problem *p, struct text *detail);

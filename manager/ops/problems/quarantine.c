@@ -152,6 +152,8 @@ static void find_other(const struct report_cluster *c, uint8_t server, struct pr
                          "table regent.fence.");
         problem_next(p, "Finish its rebuild. The command prints the steps again.");
         TEXT_FORMAT(p->command, "regent server rejoin %s %s --rebuild", c->cluster->name, s->name);
+    } else if (phrase_has(s->reason, PHRASE_not_checked)) {
+        problem_of_latecomer(c, server, p);
     } else if (phrase_has(s->reason, PHRASE_leaves_data_out)) {
         problem_advise_rebuild(c, server, p);
         if (p->command[0] == '\0') return; /* No rebuild is safe now. */

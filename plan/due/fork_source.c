@@ -1,0 +1,74 @@
+/* A standby site that its source refuses, or that cannot follow for another reason: fork.h. PURE. G5. */
+#include "plan/due/fork.h"
+
+#include "model/passing.h"
+#include "model/position.h"
+#include "plan/fork.h"
+#include "plan/rules/ring.h"
+
+enum { REFUSALS_N = 5 }; /* By one source in a row. After fewer the channel may still move to another. */
+
+/* NULL: it has none, or its head is not read. */
+static const struct view_channel *find_link(const struct work *w)
+{
+    if (!fsm_site_is_standby(w->cluster) || w->cluster->channels_n == 0) return NULL;
+    return ring_link(ring_master(w, w->in->cluster), &w->cluster->channels[0]);
+}
+
+static bool is_refused(const struct view_channel *link)
+{
+    return link != NULL && link->io == VIEW_IO_NO && passing_source_refuses(link->io_errno);
+}
+
+/* The token of the last plan that has tried another source than the present one; 0: there is none. */
+static uint64_t find_last_move(const struct work *w)
+{
+    uint64_t token = 0;
+    FOR_EACH_PLAN(w, p) {
+        bool is_other = p->kind == PLAN_LINK && !fsm_source_equal(&p->link.source, &w->cluster->channels[0].source);
+        if (is_other && p->token > token) token = p->token;
+    }
+    return token;
+}
+
+/* The channel tries all servers of the primary, and stays with the last one. */
+static bool is_purged(const struct work *w)
+{
+    const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
+    const struct view_facts *master = ring_master(w, fsm_cluster_index(w->in->state, primary));
+    char has[FSM_GTID_SIZE];
+    unsigned tries_n = 0;
+    if (master == NULL || !is_refused(find_link(w))) return false;
+    uint64_t moved = find_last_move(w);
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_LINK || p->state == PLAN_STATE_RUNNING) continue;
+        tries_n += p->token > moved;
+    }
+    if (tries_n < REFUSALS_N) return false;
+    /* A standby that is ahead gets the same error, and may have the last copy of writes. */
+    return ring_rest(w->in->state, ring_one(w->in->cluster), facts_of(w, w->cluster->master)->binlog, has) &&
+           position_contains(primary->flavour, master->binlog, has);
+}
+
+const char *fork_find_rebuild_cause(const struct work *w)
+{
+    if (!fsm_site_is_standby(w->cluster) || w->cluster->epoch == 0) return NULL;
+    if (w->cluster->fork.stage == FORK_DIVERGED) return w->cluster->fork.why;
+    if (w->cluster->servers[w->cluster->master].doubt.state == DOUBT_DIFFERS) {
+        return "its data differs from that of the primary site";
+    }
+    return is_purged(w) ? "the primary site no longer has the binary logs that it needs" : NULL;
+}
+
+bool fork_follows_again(const struct work *w)
+{
+    const struct view_channel *link = find_link(w);
+    if (link == NULL || link->io != VIEW_IO_YES || !link->applier) return false;
+    /* A receiver is connected for a moment before it is refused. */
+    return w->plan == NULL && work_ended_ms(w) > evidence_fresh_ms(w->cluster) && fork_find_rebuild_cause(w) == NULL;
+}
+
+const char *fork_report_rebuild_cause(const struct plan_input *input)
+{
+    return fork_find_rebuild_cause(&(struct work){.in = input, .cluster = &input->state->clusters[input->cluster]});
+}
