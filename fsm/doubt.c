@@ -112,6 +112,7 @@ void fsm_doubt_note_verified(struct fsm_cluster *cluster)
         struct fsm_server *s = &cluster->servers[i];
         bool has_no_check = s->doubt.state == DOUBT_NOT_COMPARED || i == cluster->master;
 
+        if (fsm_doubt_needs_primary(cluster, i) && s->doubt.state != DOUBT_NOT_COMPARED) continue;
         if (has_no_check && s->doubt.id < cluster->verify.id) forget(s);
     }
 }
@@ -191,13 +192,14 @@ static void find_difference(struct change *x)
 {
     struct fsm_difference *known = &x->s->difference;
     bool has_other_table = known->is_found && !text_equal(known->table, x->c->table);
+    bool is_reference = x->server == x->cluster->master && !fsm_doubt_needs_primary(x->cluster, x->server);
 
     x->s->doubt.state = DOUBT_DIFFERS;
     /* Such tables often differ long before, on all replicas. That counts as if a verification had found it. */
-    if (fsm_doubt_is_routine(&x->s->doubt) || x->server == x->cluster->master) forget(x->s);
+    if (fsm_doubt_is_routine(&x->s->doubt) || is_reference) forget(x->s);
     known->is_found = true;
     FSM_TEXT_SET(known->table, has_other_table ? "" : x->c->table);
-    record_result(x, x->server == x->cluster->master ? PHRASE_master_differs : PHRASE_differs);
+    record_result(x, is_reference ? PHRASE_master_differs : PHRASE_differs);
 }
 
 static void give_up(struct change *x)

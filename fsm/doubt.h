@@ -7,6 +7,7 @@
 #define REGENT_FSM_DOUBT_H
 
 #include "fsm/command.h"
+#include "fsm/site.h"
 
 /* The gravest cause, as a word ("crash") and for a sentence ("a crash while it was not durable"). */
 const char *fsm_doubt_cause_name(const struct fsm_doubt *doubt);
@@ -27,6 +28,16 @@ static inline bool fsm_doubt_keeps_out(const struct fsm_doubt *doubt)
 static inline bool fsm_doubt_is_routine(const struct fsm_doubt *doubt)
 {
     return (doubt->causes & ~(uint32_t)DOUBT_BY_ROUTINE) == 0;
+}
+
+/* True for the head of a standby site after an undo or a copy. Its replicas have had the same one, so only the master
+ * of the primary site can show a fault. */
+static inline bool fsm_doubt_needs_primary(const struct fsm_cluster *cluster, uint8_t server)
+{
+    const struct fsm_doubt *doubt = &cluster->servers[server].doubt;
+
+    if (!fsm_site_is_standby(cluster) || server != cluster->master) return false;
+    return !fsm_doubt_is_routine(doubt) && (doubt->causes & DOUBT_BY_CRASH) == 0;
 }
 
 /* True when only new data, or an operator's word, ends it. */

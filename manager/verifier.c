@@ -95,6 +95,12 @@ static const struct fsm_verify *verify_of(const struct task *t)
     return fsm_verify_of(cluster_of(t), channel_of(t));
 }
 
+/* True for the check of a head that is compared with the primary site. */
+static bool is_with_primary(const struct task *t)
+{
+    return t->server < WHOLE && cluster_of(t)->epoch != 0 && fsm_doubt_needs_primary(cluster_of(t), t->server);
+}
+
 /* --- commands. One whose outcome is not known is proposed again while the state still asks for it. --- */
 
 static void proposed(void *arg, int status, const struct fsm_result *result)
@@ -228,6 +234,7 @@ static void permit(struct task *t, const struct plan_input *input)
     else if (channel_of(t) != NULL) problem = verify_channel_problem(input, channel_of(t));
     else if (server == FSM_SERVER_NONE) problem = "it was renamed or removed";
     else if (flag_at(t->asked, "repairs")) problem = verify_repair_problem(input, server);
+    else if (is_with_primary(t)) problem = verify_channel_problem(input, fsm_site_channel(cluster));
     else if (server != cluster->master && t->check != CHECK_ACCESS) problem = verify_problem(input, server);
     if (waits_out(t, problem != NULL)) return;
     answer(t, json_pack("{s:s, s:I, s:I}", "problem", problem != NULL ? problem : "", "token",
@@ -342,6 +349,7 @@ static bool is_a_master_moved(const struct task *t)
 {
     const struct fsm_state *state = state_of(t->owner);
     if (verify_is_in_the_way(state, cluster_of(t))) return true;
+    if (is_with_primary(t)) return verify_is_in_the_way(state, fsm_site_primary(state, cluster_of(t)));
     return channel_of(t) != NULL && verify_is_in_the_way(state, fsm_cluster_find(state, channel_of(t)->spec.from));
 }
 
@@ -410,7 +418,7 @@ static bool run_check(struct task *t, uint64_t term, enum fsm_check check, const
     uint64_t id = check == CHECK_FLUSH || check == CHECK_SHUTDOWN ? s->relaxed_s : s->doubt.id;
     bool is_same = t->check == check && t->id == id && t->epoch == c->epoch && t->term == term &&
                    t->removals == c->removals;
-    bool is_in_the_way = check != fsm_check_none && verify_is_in_the_way(state_of(t->owner), c);
+    bool is_in_the_way = check != fsm_check_none && is_a_master_moved(t);
     if (check != fsm_check_none && is_same && !is_in_the_way && !t->child.is_killed) {
         carry_on_check(t, input);
         return true;

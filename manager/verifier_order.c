@@ -133,9 +133,10 @@ json_t *order_for_check(const struct plan_input *input, uint8_t server, enum fsm
     if (replication == NULL) return NULL;
     json_t *servers = json_array();
     bool compares = check != CHECK_FLUSH && check != CHECK_SHUTDOWN;
-    uint8_t last = compares && server == c->master ? doubt_find_witness(input) : server;
+    const struct fsm_cluster *with = fsm_doubt_needs_primary(c, server) ? fsm_site_primary(input->state, c) : c;
+    uint8_t last = compares && server == c->master && with == c ? doubt_find_witness(input) : server;
     MUST(last != FSM_SERVER_NONE); /* doubt_check_problem() */
-    if (compares) add_server(servers, c, &c->servers[c->master], NULL);
+    if (compares) add_server(servers, with, &with->servers[with->master], NULL);
     add_server(servers, c, &c->servers[last], NULL);
     uint32_t causes = doubt->causes;
     json_t *order = begin_order(input, servers, e);
@@ -143,6 +144,7 @@ json_t *order_for_check(const struct plan_input *input, uint8_t server, enum fsm
                              (causes & (DOUBT_BY_COPY | DOUBT_BY_REPEAT)) != 0, "undo", (causes & DOUBT_BY_UNDO) != 0,
                              "cut_job", (json_int_t)((causes & DOUBT_BY_CUT) != 0 ? doubt->cut_job : 0),
                              "replication", replication);
+    if (compares && with != c) MUST(json_object_set_new(more, "reader", json_integer(READER_STANDBY)) == 0);
     if (order != NULL) MUST(json_object_update(order, more) == 0);
     json_decref(more);
     return order;

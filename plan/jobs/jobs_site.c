@@ -7,8 +7,6 @@
  * has no agent, or its copy fails for good: the site is enrolled without it. */
 #include "plan/jobs/jobs_private.h"
 
-#include <string.h>
-
 #include "fsm/job.h"
 #include "plan/due/fork.h"
 #include "plan/due/returning.h"
@@ -32,15 +30,6 @@ const char *site_copy_find_cause(const struct work *w, uint8_t server)
 }
 
 /* --- the donor --- */
-
-/* The primary site, with its agents. NULL: it is not observed. */
-static const struct work *find_primary(const struct work *w, struct ring_other *room)
-{
-    const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
-    const struct work *there = ring_other(w, fsm_cluster_index(w->in->state, primary), room);
-    memcpy(room->in.hosts, w->in->primary_hosts, sizeof(room->in.hosts));
-    return there;
-}
 
 static bool can_donate(const struct work *there, uint8_t server)
 {
@@ -74,7 +63,7 @@ static bool is_primary_open(const struct work *there)
 static const char *prepare_head(const struct work *w, uint8_t server, struct fsm_cmd_job *job)
 {
     struct ring_other room;
-    const struct work *there = find_primary(w, &room);
+    const struct work *there = ring_primary_site(w, &room);
     const char *problem = fsm_site_copy_problem(w->in->state, w->cluster);
     if (problem != NULL) return problem;
     if (!is_primary_open(there)) return rebuild_lacks_master;
@@ -107,7 +96,7 @@ bool site_copy_may_swap(const struct work *w)
 {
     struct ring_other room;
     if (w->plan != NULL || w->cluster->paused || w->cluster->verify.state == VERIFY_RUNNING) return false;
-    return fsm_site_copy_problem(w->in->state, w->cluster) == NULL && is_primary_open(find_primary(w, &room));
+    return fsm_site_copy_problem(w->in->state, w->cluster) == NULL && is_primary_open(ring_primary_site(w, &room));
 }
 
 static bool is_awaited(const struct work *w, uint8_t server)

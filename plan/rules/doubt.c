@@ -1,10 +1,12 @@
 /* Decisions about servers in doubt: doubt.h. PURE. S9. */
 #include "plan/doubt.h"
 
+#include "fsm/fork.h"
 #include "fsm/job.h"
 #include "fsm/version.h"
 #include "plan/due/returning.h"
 #include "plan/evidence.h"
+#include "plan/rules/ring.h"
 #include "plan/verify.h"
 
 enum {
@@ -57,7 +59,8 @@ enum fsm_check doubt_find_check(const struct plan_input *input, uint8_t server)
     if (gets_new_data(s)) return fsm_check_none;
     if (awaits_shutdown(&w, server)) return CHECK_SHUTDOWN;
     /* Such a master is compared only after it was replaced. */
-    bool is_kept = server == w.cluster->master && fsm_doubt_keeps_out(&s->doubt);
+    bool is_kept = server == w.cluster->master && fsm_doubt_keeps_out(&s->doubt) &&
+                   !fsm_doubt_needs_primary(w.cluster, server);
     enum fsm_check next = is_kept ? fsm_check_none : fsm_doubt_next_check(&s->doubt);
     if (next != fsm_check_none) return next;
     return s->relaxed_s != 0 && f->set && f->durable ? CHECK_FLUSH : fsm_check_none;
@@ -97,10 +100,25 @@ static const char *find_master_problem(const struct work *w, bool *is_lasting)
     return awaits_agent(w, witness) || awaits_agent(w, w->cluster->master) ? "an agent is away" : NULL;
 }
 
+static const char *find_head_problem(const struct work *w)
+{
+    const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
+    const struct fsm_channel *channel = fsm_site_channel(w->cluster);
+    struct ring_other room;
+    const struct work *there = ring_primary_site(w, &room);
+    if (channel == NULL || there == NULL || fsm_is_forked(w->cluster)) return "it does not follow the primary site yet";
+    if (doubt_problem(there, primary->master) != NULL || primary->servers[primary->master].difference.is_found) {
+        return "the data of the primary site is in doubt";
+    }
+    if (awaits_agent(w, w->cluster->master) || awaits_agent(there, primary->master)) return "an agent is away";
+    return verify_channel_problem(w->in, channel);
+}
+
 static const char *find_comparison_problem(const struct work *w, uint8_t server, enum fsm_check check,
                                            bool *is_lasting)
 {
     uint8_t master = w->cluster->master;
+    if (fsm_doubt_needs_primary(w->cluster, server)) return find_head_problem(w);
     if (server == master) return find_master_problem(w, is_lasting);
     const char *lasting = verify_lasting_problem(w->in, server);
     bool has_crashed = (w->cluster->servers[server].doubt.causes & DOUBT_BY_CRASH) != 0;

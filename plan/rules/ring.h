@@ -31,6 +31,8 @@ struct ring_other {
 
 /* Returns o->w; NULL when that cluster is not observed. It may be w's own. */
 const struct work *ring_other(const struct work *w, uint8_t cluster, struct ring_other *o);
+/* The same for the primary of a standby site, with its agents. */
+const struct work *ring_primary_site(const struct work *w, struct ring_other *o);
 /* The leader's fresh reading of that cluster's master; NULL: there is none. */
 const struct view_facts *ring_master(const struct work *w, uint8_t cluster);
 /* The whole name of a channel's link. */

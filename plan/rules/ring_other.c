@@ -21,6 +21,14 @@ const struct work *ring_other(const struct work *w, uint8_t cluster, struct ring
     return &o->w;
 }
 
+const struct work *ring_primary_site(const struct work *w, struct ring_other *o)
+{
+    const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
+    const struct work *there = ring_other(w, fsm_cluster_index(w->in->state, primary), o);
+    memcpy(o->in.hosts, w->in->primary_hosts, sizeof(o->in.hosts));
+    return there;
+}
+
 const struct view_facts *ring_master(const struct work *w, uint8_t cluster)
 {
     struct ring_other room;

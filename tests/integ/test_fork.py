@@ -1,0 +1,249 @@
+"""A standby site that has left the history of its primary: it is checked, undone or rebuilt. G5."""
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from jepsen.stage.agents import Agents
+from jepsen.stage.ring import TABLE
+from jepsen.stage.scene import Scene, wait_for
+from jepsen.stage.sites import Sites
+
+Rows = set[tuple[str, int, int]]
+
+
+@pytest.fixture
+def sites(scene: Scene, request: pytest.FixtureRequest) -> Iterator[Sites]:
+    made = Sites(scene, **getattr(request, "param", {}))
+    yield made
+    print(made.describe(), made.regent("events", "--last", "150", check=False)[1])
+
+
+def start(sites: Sites, durability: str = "prefer-lossless") -> None:
+    sites.start(durability)
+    sites.master("east").force(f"GRANT SELECT ON *.* TO {sites['east'].secrets['probe']}@'%'")
+    sites.start_writers()
+    sites.wait_flowing()
+
+
+def start_agents(sites: Sites, name: str) -> Agents:
+    agents = Agents(sites.group, sites[name].servers, name)
+    agents.start()
+    return agents
+
+
+def texts(sites: Sites, kind: str) -> list[str]:
+    events = map(json.loads, sites.regent("--json", "events", "--last", "1000")[1].splitlines())
+    return [event["text"] for event in events if event["kind"] == kind]
+
+
+def wait_problem(sites: Sites, name: str, code: str) -> Any:
+    seen = sites.group.wait_cluster(lambda c: code in [p["code"] for p in c["problems"]], code, 120, name)
+    return next(p for p in seen["problems"] if p["code"] == code)
+
+
+def wait_compared(sites: Sites, name: str) -> None:
+    def are_compared() -> bool:
+        return all(any(s.name in text for text in texts(sites, "doubt.cleared")) for s in sites[name].servers)
+
+    wait_for(f"the servers of {name} are compared", 120, are_compared, 0.5)
+
+
+def finish(sites: Sites) -> Rows:
+    sites.wait_whole(180)
+    sites.wait_flowing()
+    sites.write(3)
+    return set(sites.check())
+
+
+def assert_saved(sites: Sites, rows: Rows) -> None:
+    saved = json.loads(sites.regent("--json", "salvage", "list")[1])["salvages"]
+    shown = "".join(sites.regent("salvage", "show", str(one["id"]))[1] for one in saved)
+    assert all(f"'{owner}', {key}" in shown for owner, key, _ in rows), shown
+
+
+def hold_writer(sites: Sites) -> None:
+    """So that each row that it was promised is on all servers."""
+    sites.writers["app"].is_paused = True
+    sites.wait_flowing()
+    sites.wait_flowing()
+
+
+def write_tail(sites: Sites, *statements: str) -> Rows:
+    sites.master("east").force(f"UPDATE {TABLE} SET changes = 99", f"DELETE FROM {TABLE} LIMIT 5", *statements)
+    return set(sites.burst("east", 5))
+
+
+def lose_in_failover(sites: Sites, *statements: str) -> Rows:
+    """East loses transactions that west, which is down then, has executed."""
+    hold_writer(sites)
+    master, backup = sites["east"].servers
+    backup.kill()
+    rows = write_tail(sites, *statements)
+    wait_for("west has the rows", 60, lambda: all(rows <= sites.rows(s) for s in sites["west"].servers))
+    sites.kill("west")
+    master.kill()
+    backup.start()
+    wait_for("east fails over", 90, backup.is_writable)
+    sites.writers["app"].is_paused = False
+    sites.write(20)  # MariaDB has used the numbers of the lost transactions again.
+    return rows
+
+
+def take_over(sites: Sites) -> None:
+    wait_for("west takes over", 90, lambda: sites.regent("site", "failover", "--to", "west", "--primary-is-down",
+                                                          "--yes", check=False)[0] in (0, 4), 1)
+    sites.writers["app"].is_paused = False
+    sites.write(20)
+
+
+def lose_site(sites: Sites, *statements: str) -> Rows:
+    """West takes over without the last transactions of east."""
+    hold_writer(sites)
+    sites.kill("west")
+    rows = write_tail(sites, *statements)
+    sites.kill("east")
+    sites.restart("west")
+    take_over(sites)
+    return rows
+
+
+@pytest.mark.only_in_full
+def test_the_primary_fails_over_while_its_standby_is_down(sites: Sites) -> None:
+    start(sites)
+    sites.kill("west")
+    first, second = sites["east"].servers
+    sites.group.switch_over("east")  # The source of the standby is the master now.
+    sites.group.wait_ok(second.name, 60, "east")
+    second.kill()
+    wait_for("east fails over", 60, first.is_writable)
+    assert "Start its servers" in wait_problem(sites, "west", "site_forked")["next"]
+    sites.restart("east")
+    sites.restart("west")
+    finish(sites)
+    assert len(texts(sites, "site.checked")) == 1
+
+
+@pytest.mark.only_in_full
+def test_what_a_standby_has_beyond_the_first_of_two_forks_is_undone(sites: Sites) -> None:
+    start(sites, "async")
+    rows = lose_in_failover(sites)
+    first, second = sites["east"].servers
+    first.start()
+    wait_for("the old master rejoins", 90, lambda: sites.regent("server", "rejoin", "east", first.name, "--discard",
+                                                                check=False)[0] == 0, 1)
+    wait_for("it is compared", 90, lambda: texts(sites, "doubt.cleared"), 0.5)
+    hold_writer(sites)
+    second.kill()
+    wait_for("east fails over again", 90, first.is_writable)
+    sites.writers["app"].is_paused = False
+    sites.restart("east")
+    sites["west"].master.start()
+    wait_for("the head is checked", 120, lambda: texts(sites, "site.checked"), 0.5)
+    sites.wait_flowing()
+    sites.restart("west")  # Its replica comes late.
+    assert not rows & finish(sites)
+    wait_compared(sites, "west")
+
+
+@pytest.mark.both_in_full
+def test_the_old_primary_returns_as_a_standby(sites: Sites) -> None:
+    start(sites, "lossless")
+    rows = lose_site(sites)
+    sites.restart("east")
+    assert not rows & finish(sites)
+    assert_saved(sites, rows)
+    wait_compared(sites, "east")
+
+
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("sites", [{"own_domains": True}], indirect=True, ids=["own_domains"])
+def test_the_old_primary_returns_without_its_master_and_takes_over_again(sites: Sites) -> None:
+    start(sites, "lossless")
+    rows = lose_site(sites)
+    sites["east"].backup.start()
+    wait_for("the new head is checked", 120, lambda: texts(sites, "site.checked"), 0.5)
+    assert_saved(sites, rows)
+    sites.restart("east")
+    wait_compared(sites, "east")
+    finish(sites)
+    sites.regent("site", "switchover", "--to", "east", "--yes")
+    assert not rows & finish(sites)
+
+
+@pytest.mark.only_in_full
+def test_a_primary_that_was_only_frozen_returns(sites: Sites) -> None:
+    start(sites, "lossless")
+    hold_writer(sites)
+    sites.kill("west")
+    rows = write_tail(sites)
+    for server in sites["east"].servers:
+        server.freeze()
+    sites.restart("west")
+    take_over(sites)
+    for server in sites["east"].servers:
+        server.thaw()
+    wait_compared(sites, "east")
+    assert not rows & finish(sites)
+
+
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("statements", [["CREATE TABLE shop.unsent (id INT PRIMARY KEY)"],
+                                        ["SET sql_log_bin = 0", "CREATE TABLE shop.unsent (id INT) ENGINE=MyISAM"]],
+                         ids=["ddl", "unlogged"])
+def test_a_site_that_an_undo_cannot_repair_is_rebuilt(sites: Sites, statements: list[str]) -> None:
+    start(sites)
+    rows = lose_site(sites, *statements)
+    sites.restart("east")
+    assert "Start agents" in wait_problem(sites, "east", "site_diverged")["next"]
+    assert_saved(sites, rows)
+    start_agents(sites, "west")
+    agents = start_agents(sites, "east")
+    wait_compared(sites, "east")
+    assert not rows & finish(sites)
+    for server in sites["east"].servers:
+        assert not server.sql("SHOW TABLES FROM shop LIKE 'unsent'")
+        assert agents[server.name].old_data()
+
+
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("sites", [{"servers_n": 3}], indirect=True, ids=["three"])
+def test_a_standby_is_made_from_empty_hosts(sites: Sites) -> None:
+    sites.start_primary("lossless")
+    sites.start_writers()
+    start_agents(sites, "east")
+    agents = start_agents(sites, "west")
+    sites.group.add_cluster(sites.cluster_file("west"))
+    wait_compared(sites, "west")
+    finish(sites)
+    assert [text.split()[-1] for text in texts(sites, "job.begin")] == ["east3", "west1", "west1"]
+    assert not any(agent.old_data() for agent in agents.values())
+    sites.regent("site", "switchover", "--to", "west", "--yes")
+    finish(sites)
+
+
+@pytest.mark.only_in_full
+def test_a_standby_is_rebuilt_when_its_binary_logs_are_purged(sites: Sites) -> None:
+    start(sites)
+    sites.group.switch_over("west")  # Its head is not the declared one.
+    sites.kill("west")
+    sites.write(5)
+    sites.wait_flowing()
+    for server in sites["east"].servers:
+        def is_purged(server: Any = server) -> bool:
+            server.sql("FLUSH LOCAL BINARY LOGS", "DO SLEEP(1.1)", "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY")
+            return len(server.sql("SHOW BINARY LOGS")) == 1
+
+        wait_for("the logs are purged", 60, is_purged)
+    sites.restart("west")
+    assert "binary logs" in wait_problem(sites, "west", "site_diverged")["what"]
+    start_agents(sites, "east")
+    start_agents(sites, "west")
+    wait_compared(sites, "west")
+    finish(sites)
+    code, out, err = sites.regent("server", "rebuild", "west", "west2", check=False)
+    assert code == 5 and "--anyway" in out + err
+    assert "from east1" in sites.regent("server", "rebuild", "west", "west2", "--anyway", "--dry-run")[1]
