@@ -1,0 +1,229 @@
+"""`regent site switchover` and `regent site failover` on real servers, under a writer: docs/operate/sites.md."""
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+import pytest
+from test_hooks import Hooks
+from test_recover import group_id, recover
+
+from jepsen.stage.managers import TOO_SLOW, Follow
+from jepsen.stage.scene import Scene, wait_for
+from jepsen.stage.sites import Sites
+
+LAGS = "does not keep up"
+FAIL_OVER = ("site", "failover", "--yes", "--to")
+
+
+def run(sites: Sites, durability: str = "prefer-lossless") -> Sites:
+    sites.start(durability)
+    sites.start_writers()
+    sites.wait_flowing()
+    return sites
+
+
+def try_switchover(sites: Sites, to: str) -> Any:
+    return sites.regent("site", "switchover", "--to", to, "--yes", check=False)
+
+
+def switch_over(sites: Sites, to: str) -> None:
+    """It is undone when a server gets no processor."""
+    for _ in range(3):
+        code, out, err = try_switchover(sites, to)
+        if LAGS not in err and TOO_SLOW not in err:
+            break
+    assert code == 0, out + err + sites.describe()
+    assert sites.writable() == [sites.master(to).name]
+
+
+def site_status(sites: Sites) -> dict[str, Any]:
+    (only,) = json.loads(sites.regent("--json", "site", "status")[1])["sets"]
+    return {site["name"]: site for site in only["sites"]}
+
+
+def hold_back(sites: Sites, name: str) -> None:
+    sites.master(name).sql(f"STOP SLAVE 'regent-site-{name}' IO_THREAD")
+
+
+def wait_unseen(sites: Sites, name: str) -> None:
+    wait_for(f"no manager reads {name}", 30, lambda: site_status(sites)[name]["writable"] is None, 0.1)
+
+
+@pytest.mark.both_in_full
+def test_switchover_and_failover_back(scene: Scene) -> None:
+    sites = Sites(scene)
+    hooks = Hooks(sites.group)
+    for point in ("pre-switchover", "post-switchover", "post-failover"):
+        hooks.add(point, point)
+    hooks.configure()
+    run(sites, "lossless")
+    east, west = sites["east"].master, sites["west"].master
+    assert sites.regent("site", "switchover", "--yes", check=False)[0] == 2
+    assert "primary site already" in try_switchover(sites, "east")[2]
+
+    switch_over(sites, "west")
+    assert hooks.runs("pre-switchover")[0]["candidate"] == west.name
+    told = hooks.wait("post-switchover", lambda message: message["result"] == "done")
+    assert (told["cluster"], told["master"], told["old_master"]) == ("west", west.name, east.name)
+    sites.write(3)
+    sites.wait_flowing()
+    sites.check()
+
+    sites.stop_writers()
+    sites.wait_equal()
+    sites.wait_whole()
+    hold_back(sites, "east")
+    unsent = sites.burst("west", 5)
+    wait_for("the gap is seen", 30, lambda: site_status(sites)["east"]["behind"] == 5, 0.1)
+    sites.kill("west")
+    wait_unseen(sites, "west")
+    code, _, err = sites.regent(*FAIL_OVER, "east", check=False)
+    assert code == 5 and "east is 5 transactions behind west" in err and "cannot be fenced" in err, err
+    assert sites.writable() == []
+    sites.regent(*FAIL_OVER, "east", "--primary-is-down")
+    assert sites.writable() == [east.name] and not unsent & sites.check(["east"])
+    assert hooks.wait("post-failover", lambda message: message["kind"] == "site_failover")["master"] == east.name
+    assert "down by an operator's word" in sites.regent("events", "west")[1]
+    assert f"keep clients away from {west.name}" in sites.regent("site", "status")[1]
+
+
+@pytest.mark.only_in_full
+@pytest.mark.both_in_full
+def test_switchover_is_refused_by_a_lock_on_the_standby_and_moves_events(scene: Scene) -> None:
+    sites = run(Sites(scene))
+    sites.master("east").sql("CREATE EVENT shop.tick ON SCHEDULE EVERY 1 DAY DO DO 1")
+    sites.wait_flowing()
+    with sites.master("west").connect(timeout=60) as session:
+        session.query("LOCK TABLES shop.stock READ")
+        sites.write(3)
+        code, _, err = try_switchover(sites, "west")
+    assert code == 5 and LAGS in err, err
+    for to in ("west", "east"):
+        sites.wait_flowing()
+        switch_over(sites, to)
+        is_on = "(SELECT STATUS = 'ENABLED' FROM information_schema.EVENTS WHERE EVENT_NAME = 'tick')"
+        assert [server.name for server in sites.servers() if server.value(is_on)] == sites.writable()
+    sites.wait_flowing()
+    sites.check()
+
+
+def hit_switchover(sites: Sites, to: str, words: str, fault: Callable[[], None]) -> None:
+    leader = sites.group.wait_leader()
+    follow = Follow(sites.group, leader)
+    sites.regent("note", f"before {words}")
+    follow.wait("before", words)
+    with ThreadPoolExecutor() as pool:
+        command = pool.submit(try_switchover, sites, to)
+        follow.wait("site", words)
+        fault()
+        print(words, command.result())
+    follow.stop()
+
+
+@pytest.mark.only_in_full
+@pytest.mark.both_in_full
+@pytest.mark.parametrize("victim", ["leader", "master", "head"])
+def test_switchover_survives_a_loss_at_each_step(scene: Scene, victim: str) -> None:
+    sites = run(Sites(scene, servers_n=2 if victim == "leader" else 3), "lossless")
+    for words in ("no lock is in the way", "is close behind", "has all writes", "the primary site has changed"):
+        old = sites.primary()
+        to = "west" if old == "east" else "east"
+        lost = sites.group.wait_leader() if victim == "leader" else sites.master(old if victim == "master" else to)
+        hit_switchover(sites, to, words, lost.kill)
+        sites.write(6)
+        assert len(sites.writable()) == 1
+        lost.process.wait()
+        lost.start()
+        sites.wait_whole(120)
+        sites.wait_flowing()
+        sites.check()
+
+
+@pytest.mark.only_in_full
+@pytest.mark.both_in_full
+def test_failover_closes_a_primary_that_answers_or_wakes_up(scene: Scene) -> None:
+    sites = run(Sites(scene))
+    assert "can be fenced" in sites.regent(*FAIL_OVER, "west")[2]
+    sites.wait_flowing()
+    sites.check()
+    sites.wait_whole()
+
+    for server in sites["west"].servers:
+        server.freeze()
+    wait_unseen(sites, "west")
+    sites.regent(*FAIL_OVER, "east", "--primary-is-down")
+    sites.regent("cluster", "pause", "west")
+    for server in sites["west"].servers:
+        server.thaw()
+    wait_for("west is closed", 15, lambda: not sites["west"].writable())
+    sites.regent("cluster", "resume", "west")
+    sites.wait_flowing()
+    sites.wait_equal()
+
+
+@pytest.mark.only_in_full
+@pytest.mark.both_in_full
+@pytest.mark.parametrize("loses_donor", [False, True])
+def test_failover_fetches_from_the_standby_that_has_most(scene: Scene, loses_donor: bool) -> None:
+    sites = run(Sites(scene, ("east", "west", "north")))
+    hold_back(sites, "west")
+    rows = sites.burst("east", 50)
+    wait_for("north has the rows", 60, lambda: sites.has("north", rows))
+    sites.kill("east")
+    wait_unseen(sites, "east")
+    if loses_donor:
+        for server in sites["north"].servers:
+            server.force(f"ALTER USER '{sites['east'].secrets['replication']}'@'%' ACCOUNT LOCK", logged=False)
+    code, _, err = sites.regent(*FAIL_OVER, "west", "--primary-is-down", check=False)
+    assert "fetches from north" in err and code == (1 if loses_donor else 0), err
+    if loses_donor:
+        sites.kill("north")
+        assert "not writable yet" in err and sites.writable() == []
+        assert sites.regent(*FAIL_OVER, "west", check=False)[0] == 5
+        sites.regent(*FAIL_OVER, "west", "--accept-loss")
+    assert sites.has("west", rows) != loses_donor
+    sites.wait_flowing()
+    sites.wait_equal()
+
+
+@pytest.mark.only_in_full
+@pytest.mark.both_in_full
+def test_the_majority_of_the_managers_is_lost_with_the_site(scene: Scene) -> None:
+    """The steps of the runbook; then the old managers are started, against its advice."""
+    sites = run(Sites(scene), "lossless")
+    group = sites.group
+    survivor, *lost = group.managers
+    sites.wait_whole()
+    for manager in lost:
+        manager.kill()
+    sites.kill("east")
+    survivor.stop()
+    assert recover(survivor, group_id(survivor) + "\n")[0] == 0
+    survivor.start()
+    group.wait_leader()
+    assert "regent cluster resume west" in sites.regent(*FAIL_OVER, "west", check=False)[2]
+    for name in sites.clusters:
+        sites.regent("cluster", "resume", name)
+    wait_for("west is read", 30, lambda: site_status(sites)["west"]["writable"] is False, 0.1)
+    assert "managers from before the recovery" in sites.regent(*FAIL_OVER, "west", check=False)[2]
+    sites.regent(*FAIL_OVER, "west", "--primary-is-down")
+    sites.write(6)
+    sites.restart("east")
+    wait_for("east is fenced", 30, lambda: not site_status(sites)["east"]["unfenced"], 0.1)
+
+    def are_refused() -> bool:
+        assert sites.writable() == [sites["west"].master.name]
+        return all("another group" in group.regent("plan", "list", name, manager=lost[0], check=False)[1]
+                   for name in sites.clusters)
+
+    for manager in lost:
+        manager.start()
+    wait_for("both sites refuse the old managers", 60, are_refused, 0.2)
+    sites.write(6)
+    for manager in lost:
+        manager.stop()
+    sites.wait_flowing()
+    sites.wait_equal()

@@ -1,0 +1,304 @@
+/* Site switchover and site failover (G3, G4), round by round, with the readings and outcomes that servers rarely give
+ * on demand. tests/integ/test_site_moves.py has the ordinary runs. */
+#include "fsm/site_move.h"
+#include "plan/rules/ring.h"
+#include "plan/site_move.h"
+#include "plan/traffic.h"
+#include "tests/unit/proto_fixture.h"
+
+enum { EAST, WEST, SITES_N, SERVERS_N = 4, MANAGERS_N = 3, MASTER = 0, ACKER = 1, ALL = 15, LATE_MS = 70000 };
+
+static struct fixture *x;
+static struct view views[SITES_N];
+static struct verb_outcome outcomes[FSM_SERVERS_MAX];
+static struct plan_input in;
+static struct plan_update update;
+static struct fsm_cluster *east, *west;
+static const struct fsm_plan *plan;
+static char said[2048];
+
+static struct view_facts *facts(uint8_t site, uint8_t server)
+{
+    return &views[site].managers[0].servers[server].facts;
+}
+
+static void observe(uint8_t site, fsm_set servers, enum view_outcome outcome)
+{
+    for (uint8_t m = 0; m < MANAGERS_N; m++) {
+        views[site].managers[m].heard = true;
+        for (uint8_t i = 0; i < SERVERS_N; i++) {
+            if (!fsm_set_has(servers, i)) continue;
+            views[site].managers[m].servers[i].outcome = outcome;
+            views[site].managers[m].servers[i].facts = *facts(site, i);
+        }
+    }
+}
+
+static void add_site(uint8_t site, const char *name)
+{
+    struct fsm_cluster *c = &x->state->clusters[site];
+    (void)TEXT_COPY(c->name, name);
+    c->site = (struct fsm_site){.primary = "east", .epoch = 1};
+    views[site].managers_n = MANAGERS_N;
+    for (uint8_t i = 0; i < SERVERS_N; i++) {
+        struct view_facts *f = facts(site, i);
+        c->servers[i].server_id = 10u * site + i + 1;
+        *f = (struct view_facts){.set = true, .supported = true, .durable = true, .started_s = 1000u + i,
+                                 .read_only = site == WEST || i != MASTER, .channels_n = i != MASTER,
+                                 .binlog = "0-1-10", .executed = "0-1-10"};
+        (void)TEXT_COPY(f->identity, c->servers[i].identity);
+    }
+    observe(site, ALL, VIEW_OK);
+}
+
+static int setup(void **arg)
+{
+    (void)fixture_setup(arg);
+    x = *arg;
+    fixture_enrolled(x);
+    x->state->version = 3;
+    x->state->version_since = x->index;
+    east = &x->state->clusters[EAST];
+    west = &x->state->clusters[WEST];
+    *west = *east;
+    memset(views, 0, sizeof(views));
+    memset(outcomes, 0, sizeof(outcomes));
+    add_site(EAST, "east");
+    add_site(WEST, "west");
+    west->channels[west->channels_n++].spec = (struct fsm_channel_spec){
+        "site-west", "east", "west", POSITIONING_GTID, FSM_SOURCE_ACKER, .timeout_ms = FSM_LOST_MAX_MS};
+    fsm_graph_update(x->state);
+    in = (struct plan_input){.state = x->state, .view = &views[EAST], .others = {[WEST] = &views[WEST]},
+                             .outcomes = outcomes, .may_act = true, .try_ms = 10, .led_ms = LATE_MS};
+    return 0;
+}
+
+static void decide(void)
+{
+    plan_step(&in, &update);
+    if (!update.propose) return;
+    x->command = update.command;
+    fixture_ok(x);
+}
+
+/* The verbs of one round end so, and the next round follows. */
+static void perform(enum verb_state state)
+{
+    decide();
+    assert_true(update.verbs_n > 0);
+    for (const struct verb *v = update.verbs; v < update.verbs + update.verbs_n; v++) {
+        outcomes[v->server] = (struct verb_outcome){v->kind, v->token, v->step, state, .attempts = 2};
+        (void)TEXT_COPY(views[EAST].readings[v->server].executed, facts(EAST, v->server)->binlog);
+    }
+    decide();
+}
+
+static void begin(enum fsm_plan_kind kind)
+{
+    x->command.kind = CMD_PLAN_BEGIN;
+    x->command.u.plan_begin = (struct fsm_cmd_plan_begin){"east", kind, east->epoch, .by_operator = true,
+                                                          .acker = FSM_SERVER_NONE, .site = "west"};
+}
+
+static void advance(enum fsm_step next)
+{
+    x->command.kind = CMD_PLAN_STEP;
+    x->command.u.plan_step = (struct fsm_cmd_plan_step){.token = plan->token, .done = plan->step, .next = next};
+}
+
+static void assert_has_failed(enum phrase why)
+{
+    assert_int_equal(plan->state, PLAN_STATE_FAILED);
+    assert_true(phrase_has(plan->reason, why));
+    assert_true(fsm_site_is_standby(west));
+}
+
+/* --- switchover --- */
+
+static void freeze(void)
+{
+    begin(PLAN_SITE_SWITCHOVER);
+    fixture_ok(x);
+    plan = fsm_plan_running(x->state, EAST);
+    advance(STEP_PREPARE);
+    fixture_ok(x);
+    advance(STEP_FREEZE);
+    fixture_ok(x);
+    perform(VERB_STATE_DONE);
+}
+
+static void assert_is_undone(enum phrase why)
+{
+    assert_int_equal(plan->step, STEP_UNDO);
+    perform(VERB_STATE_DONE);
+    assert_int_equal(outcomes[MASTER].kind, VERB_THAW);
+    decide();
+    assert_has_failed(why);
+    assert_false(fsm_has_unfinished_move(east));
+}
+
+static void the_head_alone_is_not_enough(void **arg)
+{
+    (void)arg;
+    (void)TEXT_COPY(facts(WEST, ACKER)->executed, "0-1-9");
+    freeze();
+    assert_int_equal(plan->step, STEP_FREEZE);
+    outcomes[MASTER].age_ms = LATE_MS;
+    decide();
+    assert_is_undone(PHRASE_site_lags);
+}
+
+static void a_write_behind_the_freeze_undoes_it(void **arg)
+{
+    (void)arg;
+    freeze();
+    advance(STEP_OPEN);
+    fixture_refused(x, FSM_UNSAFE, "not confirmed frozen");
+    (void)TEXT_COPY(facts(EAST, MASTER)->binlog, "0-1-11");
+    perform(VERB_STATE_DONE);
+    assert_is_undone(PHRASE_written_to);
+}
+
+static void a_master_that_is_not_thawed_is_left_to_a_failover(void **arg)
+{
+    (void)arg;
+    freeze();
+    west->paused = true;
+    decide();
+    in.try_ms = LATE_MS;
+    decide();
+    assert_has_failed(PHRASE_not_opened);
+    assert_true(fsm_has_unfinished_move(east));
+}
+
+static void proxies_hold_their_clients_until_the_new_primary_opens(void **arg)
+{
+    (void)arg;
+    freeze();
+    perform(VERB_STATE_DONE);
+    assert_true(fsm_site_is_standby(east));
+    assert_string_equal(west->site.due, "0-1-10");
+    for (uint8_t site = EAST; site < SITES_N; site++) {
+        const struct traffic_question q = {.state = x->state, .cluster = &x->state->clusters[site],
+                                           .view = &views[site], .kind = TRAFFIC_PRIMARY, .has_leader = true};
+        assert_int_equal(traffic_judge(&q).answer, TRAFFIC_NO);
+        assert_true(traffic_judge_holding(&q).drains);
+    }
+    advance(STEP_UNDO);
+    fixture_refused(x, FSM_INVALID, "cannot follow");
+}
+
+/* --- failover --- */
+
+static enum fsm_code fail_over(bool is_down)
+{
+    struct text dry = TEXT_ON(said);
+    enum fsm_code code = plan_operator_site_failover(&in, WEST, is_down, &x->command, &dry);
+    if (code == FSM_OK) fixture_ok(x);
+    plan = fsm_plan_running(x->state, EAST);
+    return code;
+}
+
+static void assert_refused(bool is_down, const char *why)
+{
+    assert_int_not_equal(fail_over(is_down), FSM_OK);
+    if (strstr(said, why) == NULL) fail_msg("%s", said);
+}
+
+static void each_server_needs_its_fence(void **arg)
+{
+    (void)arg;
+    observe(EAST, ALL, VIEW_TIMED_OUT);
+    for (uint8_t i = 0; i < SERVERS_N; i++) {
+        assert_refused(false, "--primary-is-down");
+        (void)TEXT_COPY(east->servers[i].device, "pdu");
+    }
+    x->state->generation = 1;
+    assert_refused(false, "managers from before the recovery");
+    x->state->generation = 0;
+    assert_int_equal(fail_over(false), FSM_OK);
+    advance(STEP_CATCH_UP);
+    x->command.u.plan_step.revoked = FSM_BIT(MASTER);
+    fixture_refused(x, FSM_UNSAFE, "not fenced: db2, db3, db4");
+    perform(VERB_STATE_FAILED);
+    assert_has_failed(PHRASE_site_not_fenced);
+    assert_int_equal(fail_over(false), FSM_OK);
+    perform(VERB_STATE_DONE);
+    assert_true(plan->revoked == ALL && plan->fence == FENCE_F4_DEVICE);
+}
+
+static void a_lease_counts_once_a_confirmer_has_stored_its_end(void **arg)
+{
+    static struct host_view confirmer = {.ended_ms = LATE_MS, .report.lease_ended = 1};
+    (void)arg;
+    east->fence = (struct fsm_fence_policy){.lease_ms = 2000, .assumes_no_pause = true};
+    east->lease = (struct fsm_lease){LEASE_HELD, east->epoch, .token = 1, .length_ms = 2000, .ports[ACKER] = 7402};
+    observe(EAST, FSM_BIT(MASTER), VIEW_TIMED_OUT);
+    assert_int_equal(fail_over(false), FSM_OK);
+    decide();
+    assert_int_equal(east->lease.phase, LEASE_ENDED);
+    in.lease_ms = 3000;
+    perform(VERB_STATE_DONE);
+    assert_int_equal(plan->step, STEP_REVOKE);
+    in.hosts[ACKER] = &confirmer;
+    decide();
+    assert_true(plan->step == STEP_CATCH_UP && plan->fence == FENCE_F3_LEASE);
+}
+
+static void the_word_does_not_count_against_what_a_manager_sees(void **arg)
+{
+    (void)arg;
+    observe(EAST, ALL, VIEW_TIMED_OUT);
+    assert_int_equal(fail_over(true), FSM_OK);
+    views[EAST].managers[2].servers[MASTER].outcome = VIEW_OK;
+    in.try_ms = LATE_MS;
+    decide();
+    assert_has_failed(PHRASE_site_not_fenced);
+    assert_refused(true, "still answers manager");
+}
+
+static void a_site_that_could_not_open_does_not_become_primary(void **arg)
+{
+    (void)arg;
+    assert_int_equal(fail_over(false), FSM_OK);
+    perform(VERB_STATE_DONE);
+    observe(WEST, ALL, VIEW_REFUSED);
+    in.try_ms = LATE_MS;
+    decide();
+    assert_has_failed(PHRASE_needed_lost);
+    assert_true(fsm_has_unfinished_move(east));
+    assert_refused(false, "the head of west does not answer");
+    observe(WEST, FSM_BIT(MASTER), VIEW_OK);
+    assert_refused(false, "west is lossless");
+    west->fork = (struct fsm_fork){.stage = FORK_UNCHECKED, .at = "0-1-9"};
+    assert_refused(false, "has lost in a failover");
+}
+
+static void it_ends_any_plan_but_another_site_failover(void **arg)
+{
+    (void)arg;
+    freeze();
+    const struct fsm_plan *switchover = plan;
+    assert_int_equal(fail_over(false), FSM_OK);
+    assert_true(phrase_has(switchover->reason, PHRASE_site_first));
+    begin(PLAN_SITE_FAILOVER);
+    fixture_refused(x, FSM_BUSY, "runs on east");
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, fixture_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(the_head_alone_is_not_enough),
+        TEST(a_write_behind_the_freeze_undoes_it),
+        TEST(a_master_that_is_not_thawed_is_left_to_a_failover),
+        TEST(proxies_hold_their_clients_until_the_new_primary_opens),
+        TEST(each_server_needs_its_fence),
+        TEST(a_lease_counts_once_a_confirmer_has_stored_its_end),
+        TEST(the_word_does_not_count_against_what_a_manager_sees),
+        TEST(a_site_that_could_not_open_does_not_become_primary),
+        TEST(it_ends_any_plan_but_another_site_failover),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
