@@ -36,6 +36,11 @@ bench-switchover: deps
 	@$(MAKE) --no-print-directory -j2 build tools
 	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' RUNS='$(RUNS)' SERVERS='$(SERVERS)' $(PYTHON) tests/bench/switchover.py
 
+.PHONY: bench-sites
+bench-sites: deps
+	@$(MAKE) --no-print-directory -j2 build tools
+	@$(TEST_ENV) FLAVOUR='$(FLAVOUR)' RUNS='$(RUNS)' $(PYTHON) tests/bench/sites.py
+
 .PHONY: bench-forecast
 bench-forecast: deps
 	@deploy/deps --also sysbench
