@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "fsm/kind.h"
-#include "fsm/site.h"
+#include "fsm/site_move.h"
 #include "lib/clock.h"
 #include "lib/log.h"
 #include "manager/alarms/record.h"
@@ -149,6 +149,21 @@ static void offer(struct deliveries *d, enum config_point point, uint64_t cause,
     json_decref(message);
 }
 
+/* When the site that an ended plan has made primary became writable; zero: not yet. That may be long after the plan,
+ * and on another head. */
+static struct wall site_opened_at(const struct fsm_state *state, const struct fsm_plan *plan)
+{
+    const struct fsm_cluster *site = fsm_cluster_find(state, plan->site);
+    if (site != NULL && site->site.stage != fsm_site_stage_none) return (struct wall){0};
+    uint64_t n = fsm_events_from(state, plan->token % FSM_TOKEN_STEP);
+    if (n > 0 && n == fsm_events_first(state)) return plan->ended; /* Its events are no longer kept. */
+    for (; n < state->events_n; n++) {
+        const struct fsm_event *e = fsm_event_at(state, n);
+        if (text_equal(e->kind, "site.writable") && text_equal(e->cluster, plan->site)) return e->time;
+    }
+    return plan->ended;
+}
+
 /* The new master is open when the step REPOINT begins, which may take seconds. */
 static void find_plans(struct deliveries *d, const struct fsm_state *state)
 {
@@ -156,6 +171,8 @@ static void find_plans(struct deliveries *d, const struct fsm_state *state)
         const struct fsm_plan *plan = &state->plans[i];
         struct wall time = plan->step_at[STEP_REPOINT].us != 0 ? plan->step_at[STEP_REPOINT] : plan->ended;
         if (plan->token == d->plans[i] || plan->token == 0 || time.us == 0 || !fsm_plan_moves_writes(plan)) continue;
+        if (fsm_plan_moves_site(plan) && fsm_site_has_moved(plan)) time = site_opened_at(state, plan);
+        if (time.us == 0) continue;
         d->plans[i] = plan->token;
         /* These hooks point writers at the master of the cluster, which must not be a head. */
         bool is_of_head = plan->fence == FENCE_NOT_NEEDED || fsm_site_stays_closed(&state->clusters[plan->cluster]);
