@@ -6,6 +6,7 @@
 
 #include "fsm/channel.h"
 #include "fsm/kind.h"
+#include "fsm/site.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
 #include "mysql/probe.h"
@@ -633,7 +634,7 @@ static fsm_set hold_probes(struct observe_cluster *cl, const struct fsm_plan *pl
     if (plan == NULL) return 0;
     bool is_replacing = plan->kind == PLAN_FAILOVER && plan->step != STEP_REPOINT &&
                         cl->view.managers[cl->view.self].servers[plan->from].outcome == VIEW_REFUSED;
-    if (!is_replacing && !fsm_plan_holds_writes(plan)) return 0;
+    if (!is_replacing && !fsm_plan_holds_writes(plan) && !text_equal(plan->verdict, FSM_SITE_PRIMARY)) return 0;
     int64_t hold_ms = cl->flavour == FLAVOUR_MYSQL ? OBSERVE_HOLD_MYSQL_MS : OBSERVE_HOLD_MS;
     if (cl->held_for != plan->token) cl->held_until = mono_add_ms(now, hold_ms);
     cl->held_for = plan->token;

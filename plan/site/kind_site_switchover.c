@@ -43,7 +43,7 @@ static bool has_arrived(const struct work *w, const char *position)
         received_n += position_contains(w->cluster->flavour, received, position);
     }
     ring_executed(to->cluster, facts_of(to, to->cluster->master), executed);
-    return received_n >= reign->k && position_contains(w->cluster->flavour, executed, position);
+    return received_n >= move_needed_acks(to) && position_contains(w->cluster->flavour, executed, position);
 }
 
 static int64_t round_trips_ms(const struct work *w)

@@ -5,6 +5,7 @@
 
 #include "fsm/fork.h"
 #include "model/position.h"
+#include "plan/standby.h"
 
 enum { OPEN_MS = 30000 }; /* For the new primary. The old one gets no repair meanwhile. */
 
@@ -19,6 +20,20 @@ const struct view_channel *move_link(const struct work *w, uint8_t standby)
     return channel != NULL ? ring_link(ring_master(w, standby), channel) : NULL;
 }
 
+bool move_was_written_to(const struct work *w, uint8_t standby)
+{
+    struct ring_other room;
+    char own[FSM_GTID_SIZE];
+    return ring_other(w, standby, &room) != NULL && standby_was_written_to(&room.in, own);
+}
+
+/* A lossless cluster continues without ackers while it is a standby, but could not open so. */
+unsigned move_needed_acks(const struct work *to)
+{
+    if (to->cluster->durability == DURABILITY_LOSSLESS) return fsm_acks(to->cluster->acks_n);
+    return fsm_reign_awaited(to->cluster, work_reign(to)) != 0 ? work_reign(to)->k : 0;
+}
+
 uint8_t move_find_donor(const struct work *w, uint8_t to)
 {
     char has[FSM_GTID_SIZE], offered[FSM_GTID_SIZE];
@@ -29,6 +44,7 @@ uint8_t move_find_donor(const struct work *w, uint8_t to)
         uint8_t place = fsm_cluster_index(w->in->state, standby);
         if (standby->epoch == 0 || ring_master(w, place) == NULL) continue;
         if (fsm_is_forked(standby)) continue; /* G5: what only it has may have been given up. */
+        if (move_was_written_to(w, place)) continue; /* Those writes would come along. */
         ring_executed(standby, ring_master(w, place), offered);
         uint64_t n = position_lacks(standby->flavour, has, offered);
         if (n <= most_n || n == UINT64_MAX) continue;

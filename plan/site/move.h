@@ -13,6 +13,9 @@
 uint8_t move_target(const struct work *w);
 /* The link of that standby's head; NULL: it has none, or the head is not read. */
 const struct view_channel *move_link(const struct work *w, uint8_t standby);
+bool move_was_written_to(const struct work *w, uint8_t standby);
+/* How many ackers of the standby 'to' must have the last write of a switchover. */
+unsigned move_needed_acks(const struct work *to);
 /* The standby that has executed most of what 'to' has not received; RING_NONE: none has any. */
 uint8_t move_find_donor(const struct work *w, uint8_t to);
 /* True when a plan of another cluster waits for readings of w's cluster. */

@@ -3,6 +3,8 @@
  * A server that answers is closed (F2). That also stores the plan's token, so no older plan opens it again (S3).
  * Another one needs the end of its lease (F3), its device (F4), or the operator's word. */
 #include "fsm/fencing.h"
+#include "fsm/fork.h"
+#include "fsm/job.h"
 #include "plan/due/repair.h"
 #include "plan/site/move.h"
 
@@ -118,15 +120,23 @@ static bool is_unclosed(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     if (!fsm_site_is_standby(w->cluster) || w->cluster->site.failover == 0) return false;
+    if (w->cluster->epoch == 0 || fsm_job_holds(&s->job)) return false; /* It gets new data. */
     if (s->identity[0] == '\0' || s->maintenance) return false;
     if (facts_of(w, server)->token < w->cluster->site.failover) return true;
     return !facts_of(w, server)->read_only && !fsm_window_runs(&w->cluster->window);
 }
 
+/* A manager that has restarted knows no token of a server that is down, but the check of G5 comes after its CLOSE. */
+static bool is_reported(const struct work *w, uint8_t server)
+{
+    bool is_unchecked = fsm_is_forked(w->cluster) || fsm_fork_of(w->cluster, server)->stage != fsm_fork_stage_none;
+    return is_unclosed(w, server) && (facts_of(w, server)->set || is_unchecked);
+}
+
 fsm_set site_find_unclosed(const struct plan_input *in)
 {
     const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
-    return work_select(&w, ~(fsm_set)0, is_unclosed);
+    return work_select(&w, ~(fsm_set)0, is_reported);
 }
 
 bool move_close_returned(struct work *w)

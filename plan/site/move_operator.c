@@ -61,15 +61,17 @@ static enum fsm_code check_follows(const struct work *to, struct text *why)
     struct channel_report channel;
     enum fsm_code code = operator_check_cluster(to, why);
     if (code != FSM_OK) return code;
+    if (move_was_written_to(to, to->in->cluster)) {
+        text_addf(why, "%s was written to, so its data may differ: see regent status", to->cluster->name);
+        return FSM_UNSAFE;
+    }
     channel_report(to->in, fsm_site_channel(to->cluster), &channel);
     if (!channel.is_well) {
         text_addf(why, "the channel to %s does not run: %s", to->cluster->name, channel.problem);
-        return text_equal(channel.state, "waiting") ? FSM_BUSY : FSM_UNSAFE;
+        return FSM_BUSY; /* A plan may be about to connect it, or have done so since the last probe. */
     }
-    const struct fsm_reign *reign = work_reign(to);
-    fsm_set awaited = fsm_reign_awaited(to->cluster, reign);
-    bool has_ackers = awaited == 0 || fsm_set_count(work_select(to, awaited, repair_is_attached)) >= reign->k;
-    if (has_ackers && to->cluster->reigns_n == 1) return FSM_OK;
+    unsigned attached_n = fsm_set_count(work_select(to, work_reign(to)->ackers, repair_is_attached));
+    if (attached_n >= move_needed_acks(to) && to->cluster->reigns_n == 1) return FSM_OK;
     text_addf(why, "%s needs a repair first: see regent status %s", to->cluster->name, to->cluster->name);
     return FSM_BUSY;
 }
@@ -179,6 +181,7 @@ static void describe_failover(const struct work *w, const struct work *to, struc
 {
     const char *site = to->cluster->name;
     uint8_t donor = move_find_donor(w, to->in->cluster);
+    if (move_was_written_to(w, to->in->cluster)) text_addf(dry, DRY_WARNING "%s was written to as a standby\n", site);
     text_addf(dry, DRY_STEP(apply) "%s executes all that it has received", site);
     if (donor != RING_NONE) text_addf(dry, ", and fetches from %s, which has more", w->in->state->clusters[donor].name);
     text_add(dry, "\n");
@@ -201,8 +204,7 @@ enum fsm_code plan_operator_site_failover(const struct plan_input *in, uint8_t p
     code = check_word(&w, describe_fences(&w, is_down, dry), is_down, dry);
     if (code != FSM_OK) return code;
     describe_failover(&w, to, dry);
-    struct fsm_cmd_plan_begin *b = fill(in, w.cluster, PLAN_SITE_FAILOVER, site, command);
-    b->accept_loss = is_down;
+    fill(in, w.cluster, PLAN_SITE_FAILOVER, site, command)->accept_loss = is_down;
     return FSM_OK;
 }
 

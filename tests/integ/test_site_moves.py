@@ -7,10 +7,12 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
+from checked_api import Api
 from test_hooks import Hooks
 from test_recover import group_id, recover
 
-from jepsen.stage.managers import TOO_SLOW, Follow
+from jepsen.stage.cluster import TABLE
+from jepsen.stage.managers import TOO_SLOW, Follow, Manager
 from jepsen.stage.scene import Scene, wait_for
 from jepsen.stage.sites import Sites
 
@@ -48,6 +50,12 @@ def hold_back(sites: Sites, name: str) -> None:
     sites.master(name).sql(f"STOP SLAVE 'regent-site-{name}' IO_THREAD")
 
 
+def make_group_of(survivor: Manager) -> None:
+    assert recover(survivor, group_id(survivor) + "\n")[0] == 0
+    survivor.start()
+    survivor.group.wait_leader()
+
+
 def wait_unseen(sites: Sites, name: str) -> None:
     wait_for(f"no manager reads {name}", 30, lambda: site_status(sites)[name]["writable"] is None, 0.1)
 
@@ -58,13 +66,18 @@ def test_switchover_and_failover_back(scene: Scene) -> None:
     hooks = Hooks(sites.group)
     for point in ("pre-switchover", "post-switchover", "post-failover"):
         hooks.add(point, point)
-    hooks.configure()
+    api, manager = Api(sites.group, hooks=hooks.all), sites.group.managers[0]
     run(sites, "lossless")
     east, west = sites["east"].master, sites["west"].master
     assert sites.regent("site", "switchover", "--yes", check=False)[0] == 2
     assert "primary site already" in try_switchover(sites, "east")[2]
 
+    assert api.ask(manager, "/v1/site/switchover", {"to": "west", "dry_run": True})[1]["epoch"] == 1
     switch_over(sites, "west")
+    assert api.ask(manager, "/v1/site/status")[1]["sets"][0]["primary"] == "west"
+    assert api.ask(manager, "/v1/site/failover", {"to": "east", "epoch": 1})[0] == 409
+    wait_for("proxies follow", 20,
+             lambda: [api.plain(manager, f"/primary?server={s.name}")[0] for s in (east, west)] == [503, 200])
     assert hooks.runs("pre-switchover")[0]["candidate"] == west.name
     told = hooks.wait("post-switchover", lambda message: message["result"] == "done")
     assert (told["cluster"], told["master"], told["old_master"]) == ("west", west.name, east.name)
@@ -92,7 +105,7 @@ def test_switchover_and_failover_back(scene: Scene) -> None:
 
 @pytest.mark.only_in_full
 @pytest.mark.both_in_full
-def test_switchover_is_refused_by_a_lock_on_the_standby_and_moves_events(scene: Scene) -> None:
+def test_switchover_minds_locks_and_moves_events(scene: Scene) -> None:
     sites = run(Sites(scene))
     sites.master("east").sql("CREATE EVENT shop.tick ON SCHEDULE EVERY 1 DAY DO DO 1")
     sites.wait_flowing()
@@ -101,7 +114,14 @@ def test_switchover_is_refused_by_a_lock_on_the_standby_and_moves_events(scene: 
         sites.write(3)
         code, _, err = try_switchover(sites, "west")
     assert code == 5 and LAGS in err, err
-    for to in ("west", "east"):
+    sites.wait_flowing()
+    with sites.master("east").connect(timeout=60) as session:
+        session.query(f"LOCK TABLES {TABLE} WRITE")
+        code, out, err = try_switchover(sites, "west")
+        assert code == 5 and "undoing" in out, out + err
+        sites.write(3)
+        sites.regent("site", "switchover", "--to", "west", "--yes", "--kill-after", "1s")
+    for to in ("east", "west"):
         sites.wait_flowing()
         switch_over(sites, to)
         is_on = "(SELECT STATUS = 'ENABLED' FROM information_schema.EVENTS WHERE EVENT_NAME = 'tick')"
@@ -168,7 +188,11 @@ def test_failover_closes_a_primary_that_answers_or_wakes_up(scene: Scene) -> Non
 @pytest.mark.both_in_full
 @pytest.mark.parametrize("loses_donor", [False, True])
 def test_failover_fetches_from_the_standby_that_has_most(scene: Scene, loses_donor: bool) -> None:
-    sites = run(Sites(scene, ("east", "west", "north")))
+    sites = Sites(scene, ("east", "west", "north"))
+    hooks = Hooks(sites.group)
+    hooks.add("route", "post-failover")
+    hooks.configure()
+    run(sites)
     hold_back(sites, "west")
     rows = sites.burst("east", 50)
     wait_for("north has the rows", 60, lambda: sites.has("north", rows))
@@ -181,10 +205,11 @@ def test_failover_fetches_from_the_standby_that_has_most(scene: Scene, loses_don
     assert "fetches from north" in err and code == (1 if loses_donor else 0), err
     if loses_donor:
         sites.kill("north")
-        assert "not writable yet" in err and sites.writable() == []
+        assert "not writable yet" in err and sites.writable() == [] and not hooks.runs("route")
         assert sites.regent(*FAIL_OVER, "west", check=False)[0] == 5
         sites.regent(*FAIL_OVER, "west", "--accept-loss")
     assert sites.has("west", rows) != loses_donor
+    hooks.wait("route", lambda message: message["master"] == sites["west"].master.name)
     sites.wait_flowing()
     sites.wait_equal()
 
@@ -201,9 +226,7 @@ def test_the_majority_of_the_managers_is_lost_with_the_site(scene: Scene) -> Non
         manager.kill()
     sites.kill("east")
     survivor.stop()
-    assert recover(survivor, group_id(survivor) + "\n")[0] == 0
-    survivor.start()
-    group.wait_leader()
+    make_group_of(survivor)
     assert "regent cluster resume west" in sites.regent(*FAIL_OVER, "west", check=False)[2]
     for name in sites.clusters:
         sites.regent("cluster", "resume", name)
@@ -227,3 +250,23 @@ def test_the_majority_of_the_managers_is_lost_with_the_site(scene: Scene) -> Non
         manager.stop()
     sites.wait_flowing()
     sites.wait_equal()
+
+
+@pytest.mark.only_in_full
+@pytest.mark.both_in_full
+def test_the_survivor_has_missed_a_site_switchover(scene: Scene) -> None:
+    sites = run(Sites(scene))
+    survivor, *lost = sites.group.managers
+    survivor.stop()
+    sites.group.wait_leader()
+    switch_over(sites, "west")
+    sites.wait_flowing()
+    for manager in lost:
+        manager.stop()
+    make_group_of(survivor)
+    wait_for("a writable standby is shown", 30, lambda: site_status(sites)["west"]["writable"], 0.1)
+    sites.regent("cluster", "resume", "west")
+    sites.regent(*FAIL_OVER, "west")
+    sites.regent("cluster", "resume", "east")
+    sites.wait_flowing()
+    sites.check()

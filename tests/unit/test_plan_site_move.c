@@ -188,6 +188,18 @@ static void proxies_hold_their_clients_until_the_new_primary_opens(void **arg)
     fixture_refused(x, FSM_INVALID, "cannot follow");
 }
 
+static void a_standby_that_was_written_to_takes_over_only_by_a_failover(void **arg)
+{
+    struct text dry = TEXT_ON(said);
+    (void)arg;
+    (void)TEXT_COPY(west->site.brought, "0-1-5");
+    (void)TEXT_COPY(facts(WEST, MASTER)->binlog, "0-11-11");
+    assert_int_equal(plan_operator_site_switchover(&in, WEST, 0, &x->command, &dry), FSM_UNSAFE);
+    assert_non_null(strstr(said, "west was written to"));
+    assert_int_equal(plan_operator_site_failover(&in, WEST, false, &x->command, &dry), FSM_OK);
+    assert_non_null(strstr(said, "WARNING: west was written to"));
+}
+
 /* --- failover --- */
 
 static enum fsm_code fail_over(bool is_down)
@@ -269,6 +281,7 @@ static void a_site_that_could_not_open_does_not_become_primary(void **arg)
     assert_true(fsm_has_unfinished_move(east));
     assert_refused(false, "the head of west does not answer");
     observe(WEST, FSM_BIT(MASTER), VIEW_OK);
+    west->durability = DURABILITY_LOSSLESS;
     assert_refused(false, "west is lossless");
     west->fork = (struct fsm_fork){.stage = FORK_UNCHECKED, .at = "0-1-9"};
     assert_refused(false, "has lost in a failover");
@@ -294,6 +307,7 @@ int main(void)
         TEST(a_write_behind_the_freeze_undoes_it),
         TEST(a_master_that_is_not_thawed_is_left_to_a_failover),
         TEST(proxies_hold_their_clients_until_the_new_primary_opens),
+        TEST(a_standby_that_was_written_to_takes_over_only_by_a_failover),
         TEST(each_server_needs_its_fence),
         TEST(a_lease_counts_once_a_confirmer_has_stored_its_end),
         TEST(the_word_does_not_count_against_what_a_manager_sees),
