@@ -101,6 +101,8 @@ bool fsm_plan_holds_reigns(const struct fsm_plan *plan);
 /* The verdict of a switchover that leads back from a master which the switchover before it could not open. */
 #define FSM_SWITCH_BACK "switch-back"
 bool fsm_plan_switches_back(const struct fsm_plan *plan);
+/* True when the next acker of a running switchover follows its candidate from PREPARE on. */
+bool fsm_plan_attaches_early(const struct fsm_cluster *cluster, const struct fsm_plan *plan);
 /* The verdict of a plan REOPEN that only attaches the ackers of a cluster that is catching up with its ring. */
 #define FSM_STAYS_CLOSED "stays-closed"
 /* The verdict of a plan LINK or ROUTE that drops the link of a channel, and deletes the channel. */

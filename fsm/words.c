@@ -122,6 +122,7 @@ static const struct meaning causes[] = {
     {"backup-returns", "the preferred backup master is available"},
     {"backup-stopped", "the backup master was stopped by hand"},
     {"backup-version", "its version fits the master better"},
+    {"backup-zone", "it is outside the master's zone"},
 
     /* Replicas. */
     {"applier-halted", "a temporary error stopped its SQL thread"},

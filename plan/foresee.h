@@ -15,6 +15,9 @@ struct foresight {
     struct forecast forecast; /* When it is possible. */
 };
 
+/* Copies only the part of a view that the cluster uses: it has room for many more servers. */
+void foresee_copy_view(struct view *copy, const struct view *view, uint8_t servers_n);
+
 /* 'view': a copy of input->view that may be changed; 'update': room for a decision that is not carried out. */
 void plan_foresee(const struct plan_input *input, struct view *view, struct plan_update *update,
                   struct foresight *foresight);

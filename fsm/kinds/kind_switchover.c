@@ -22,7 +22,9 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
         return FSM_REFUSE(a, FSM_INVALID, "a switchover begins at the master of %s, and loses nothing", cluster->name);
     }
     if (cluster->reigns_n != 1) return FSM_REFUSE(a, FSM_UNSAFE, "another epoch of %s has not ended", cluster->name);
-    if (c->acker == c->to || fsm_set_has(cluster->reigns[0].ackers, c->acker)) {
+    /* For `ackers_in` an acker of the old reign may be kept. It attaches at OPEN, as partners do. */
+    bool is_kept = fsm_set_has(cluster->reigns[0].ackers, c->acker);
+    if (c->acker == c->to || (is_kept && !cluster->ackers_in_other_zone)) {
         return FSM_REFUSE(a, FSM_INVALID, "%s cannot be the next semi-sync replica",
                           fsm_server_name(cluster, c->acker));
     }
@@ -78,7 +80,7 @@ static void begin_prepare(const struct fsm_step_context *s)
     s->plan->from_started_s = s->c->started_s[s->plan->from];
     /* A replica that is slow is left out. It has not been pointed at the candidate, and no reign lists it yet. */
     if (s->a->state->version >= FSM_VERSION_SPARE_ACKER && s->c->acker == s->plan->from) s->plan->acker = s->plan->from;
-    if (s->plan->acker == s->plan->from) return;
+    if (!fsm_plan_attaches_early(s->cluster, s->plan)) return;
     fsm_reign_begin(s, s->plan->acker);
     fsm_step_reign(s)->is_prepared = true;
 }
@@ -156,6 +158,13 @@ bool fsm_plan_holds_writes(const struct fsm_plan *plan)
 {
     return fsm_plan_switches_over(plan) &&
            (plan->step == STEP_FREEZE || plan->step == STEP_PROMOTE || plan->step == STEP_OPEN);
+}
+
+bool fsm_plan_attaches_early(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    fsm_set old_ackers = cluster->master == plan->to ? plan->revoked : fsm_reign_current(cluster)->ackers;
+
+    return plan->acker != plan->from && !fsm_set_has(old_ackers, plan->acker);
 }
 
 bool fsm_plan_switches_back(const struct fsm_plan *plan)

@@ -12,6 +12,7 @@
 #include "plan/check/findings.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
+#include "plan/zones.h"
 
 const struct view_facts *findings_facts(const struct checked *c, uint8_t server)
 {
@@ -293,6 +294,18 @@ static void judge_backup(struct checked *c)
     c->each(c->arg, &f);
 }
 
+static void judge_zones(const struct checked *c)
+{
+    struct zones_finding found[ZONES_FAULTS_N];
+    unsigned found_n = zones_check(c->w->cluster, c->master, found);
+    for (const struct zones_finding *z = found; z < found + found_n; z++) {
+        struct check_finding f = {.server = FSM_SERVER_NONE, .level = CHECK_YOU, .point = z->key, .why = z->what,
+                                  .hinders = z->fault == ZONES_NO_CANDIDATE, .is = "not met",
+                                  .should = "met by the servers of the cluster file"};
+        c->each(c->arg, &f);
+    }
+}
+
 /* As plan/members/kind_enrol.c begins: without an acker, when none is declared or no commit waits for one yet. */
 static bool has_free_choice(const struct checked *c, bool is_declared)
 {
@@ -316,6 +329,7 @@ void check_cluster(const struct plan_input *input, const struct survey surveys[F
     follow_backup(&c);
     bool has_backup = c.backup != FSM_SERVER_NONE;
     judge_backup(&c);
+    judge_zones(&c);
     c.is_free = has_free_choice(&c, has_backup);
     findings_prepare_waits(&c);
     for (uint8_t i = 0; i < cluster->servers_n; i++) {

@@ -15,6 +15,7 @@
 #include "plan/rules/choose.h"
 #include "plan/rules/stopped.h"
 #include "plan/series.h"
+#include "plan/zones.h"
 
 enum {
     RETRY_MS = 1000,  /* First pause for a replica that did not attach. */
@@ -75,7 +76,10 @@ static uint8_t choose_backup(const struct work *w, fsm_set among)
         if (fsm_job_runs(job) && (job->kind == JOB_DONATE || job->kind == JOB_BACKUP)) copying |= FSM_BIT(i);
     }
     uint8_t idle = choose_acker(w, w->cluster->master, except | copying); /* An acker has to give its copy up. */
-    return idle != FSM_SERVER_NONE ? idle : choose_acker(w, w->cluster->master, except);
+    fsm_set allowed = zones_allowed_ackers(w->cluster, w->cluster->master);
+    if (fsm_set_has(allowed, idle)) return idle;
+    uint8_t any = choose_acker(w, w->cluster->master, except);
+    return idle == FSM_SERVER_NONE || fsm_set_has(allowed, any) ? any : idle;
 }
 
 bool attach_has_successor(const struct work *w, uint8_t server)
@@ -184,9 +188,20 @@ static bool propose_further(struct work *w, uint8_t server)
     return true;
 }
 
+/* A replica in another zone joins A, so that DETACH can take a misplaced acker out. */
+static uint8_t choose_for_misplaced(const struct work *w)
+{
+    fsm_set listed = work_reign(w)->ackers;
+    if (ackers_misplaced(w) == 0 || fsm_set_count(ackers_working(w)) > ackers_wanted(w)) return FSM_SERVER_NONE;
+    if (evidence_has_older(w->cluster, w->in->view, work_ended_ms(w))) return FSM_SERVER_NONE;
+    fsm_set allowed = zones_allowed_ackers(w->cluster, w->cluster->master);
+    return choose_backup(w, work_select(w, allowed & ~listed, repair_is_current));
+}
+
 bool attach_begin_further(struct work *w)
 {
-    return w->cluster->acks_n > 1 && may_change(w) && propose_further(w, choose_further(w, ackers_wanted(w)));
+    if (w->cluster->acks_n < 2 || !may_change(w)) return false;
+    return propose_further(w, choose_further(w, ackers_wanted(w))) || propose_further(w, choose_for_misplaced(w));
 }
 
 bool attach_begin_urgent(struct work *w)
@@ -222,8 +237,18 @@ static bool has_fitting_series(const struct work *w, uint8_t server)
     return !series_is_older(view, server, master);
 }
 
+/* True when `ackers_in` wants 'server' in place of 'other', and its version lets it follow the master. */
+static bool has_better_zone(const struct work *w, uint8_t server, uint8_t other)
+{
+    fsm_set allowed = zones_allowed_ackers(w->cluster, w->cluster->master);
+    if (!fsm_set_has(allowed, server) || fsm_set_has(allowed, other)) return false;
+    return !series_is_older(w->in->view, server, w->cluster->master);
+}
+
 bool attach_has_claim(const struct work *w, uint8_t server, uint8_t other)
 {
+    if (has_better_zone(w, server, other)) return true;
+    if (has_better_zone(w, other, server)) return false;
     bool fits = has_fitting_series(w, server);
     if (fits != has_fitting_series(w, other)) return fits;
     return claim_of(w, server) > claim_of(w, other);
@@ -232,7 +257,7 @@ bool attach_has_claim(const struct work *w, uint8_t server, uint8_t other)
 static bool may_return(const struct work *w, uint8_t server)
 {
     const struct fsm_doubt *doubt = &w->cluster->servers[server].doubt;
-    if (!repair_is_current(w, server) || choose_problem(w, server) != NULL) return false;
+    if (!repair_is_current(w, server) || choose_fitness_problem(w, server) != NULL) return false;
     /* A copy that is still compared may be promoted, but does not displace a backup that is in no doubt. */
     if (fsm_doubt_next_check(doubt) == CHECK_ALL && doubt_problem(w, w->cluster->backup) == NULL) return false;
     return !repair_pauses(w, PLAN_ATTACH, server, RETURN_MS, false) && choose_backup(w, FSM_BIT(server)) == server;
@@ -249,7 +274,15 @@ static bool is_broken(const struct work *w, uint8_t server)
 static const char *find_verdict(const struct work *w, uint8_t next, uint8_t backup)
 {
     if (!attach_has_claim(w, next, backup)) return is_broken(w, backup) ? "backup-broken" : "backup-in-doubt";
+    if (has_better_zone(w, next, backup)) return "backup-zone";
     return claim_of(w, next) > claim_of(w, backup) ? "backup-returns" : "backup-version";
+}
+
+/* `promote` decides between two that could replace the backup. It is no reason to replace one. */
+static bool wins_tie(const struct work *w, uint8_t server, uint8_t other)
+{
+    if (other == w->cluster->backup || !zones_is_preferred(w->cluster, server, other)) return false;
+    return !attach_has_claim(w, other, server);
 }
 
 bool attach_begin_declared(struct work *w)
@@ -258,7 +291,8 @@ bool attach_begin_declared(struct work *w)
     if (!may_change(w) || backup == FSM_SERVER_NONE || w->update->diagnosis.row != DIAGNOSIS_OK) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         bool is_sounder = doubt_problem(w, best) != NULL || is_broken(w, best); /* may_return() takes neither. */
-        if (i == w->cluster->master || i == best || (!is_sounder && !attach_has_claim(w, i, best))) continue;
+        if (i == w->cluster->master || i == best) continue;
+        if (!is_sounder && !attach_has_claim(w, i, best) && !wins_tie(w, i, best)) continue;
         if (repair_receiver(w, i) != NULL) work_look_again(w); /* No event reports that it has caught up. */
         if (may_return(w, i)) best = i;
     }

@@ -7,6 +7,7 @@
 #include "plan/rules/choose.h"
 
 #include "lib/base/mark.h"
+#include "plan/zones.h"
 
 enum {
     PAUSE_MS = 1000,       /* After the first DEGRADE; then it doubles, */
@@ -77,6 +78,8 @@ bool protect_begin(struct work *w)
     uint8_t acker = choose_ready(w, reign->ackers);
     if (acker == FSM_SERVER_NONE) acker = choose_new(w);
     if (acker == FSM_SERVER_NONE) return false;
+    fsm_set allowed = zones_allowed_ackers(w->cluster, w->cluster->master);
+    if (!fsm_set_has(allowed, acker) && choose_ready(w, allowed) != FSM_SERVER_NONE) acker = choose_ready(w, allowed);
     MARK(protect_begins);
     if (!fsm_set_has(reign->ackers, acker)) MARK(protect_by_another);
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_PROTECT, FSM_SERVER_NONE, w->cluster->master, "acker-ready");

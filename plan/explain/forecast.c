@@ -48,7 +48,9 @@ static struct wait wait_until_open(const struct work *w, uint8_t to, enum bound 
 {
     unsigned needed_n = w->cluster->durability != DURABILITY_ASYNC ? fsm_acks(w->cluster->acks_n) : 0;
     struct wait all = wait_of(w, to, bound);
-    fsm_set tried = 0, late = 0;
+    fsm_set tried = 0, late = 0, holders = fsm_reign_awaited(w->cluster, fsm_reign_current(w->cluster));
+    /* A candidate that is no acker may lack the last commit, which an acker can send only once it has executed it. */
+    if (bound == MOST && holders != 0 && !fsm_set_has(holders, to)) all = longer(all, find_shortest(w, holders, bound));
     for (uint8_t acker; needed_n > 0 && (acker = choose_acker(w, to, tried)) != FSM_SERVER_NONE;) {
         struct wait one = wait_of(w, acker, bound);
         tried |= FSM_BIT(acker);

@@ -10,7 +10,7 @@
 
 static const char *find_problem(const struct work *w, enum fsm_plan_kind kind, uint8_t server, uint8_t named)
 {
-    if (kind == PLAN_SWITCHOVER) return switchover_problem(w, server);
+    if (kind == PLAN_SWITCHOVER) return switchover_problem(w, server, server == named);
     return server == named ? choose_problem_of_named(w, server, false) : choose_problem(w, server);
 }
 
@@ -27,6 +27,8 @@ static void describe(const struct work *w, uint8_t named, struct preview_candida
     if (c->server == named) text_add(&t, "named by --to; ");
     text_add(&t, c->server == w->cluster->backup ? "the backup master" : "a replica");
     if (fsm_set_has(choose_ackers(w->cluster), c->server)) text_add(&t, ", acknowledges the commits");
+    enum fsm_promotion promote = w->cluster->servers[c->server].promote;
+    if (promote != fsm_promotion_none) text_addf(&t, ", promote: %s", fsm_promotion_name(promote));
     if (f->channels_n > 0 && f->channels[0].lag_ms > 0) {
         text_addf(&t, ", lags by %lld s", (long long)f->channels[0].lag_ms / 1000);
     }

@@ -18,6 +18,7 @@ enum { IDLE_MS = 15000 }; /* Of a candidate that applies nothing, before another
 static bool can_replace_candidate(const struct work *w, uint8_t server)
 {
     if (server == w->plan->to || server == w->plan->from || choose_problem_of_holder(w, server) != NULL) return false;
+    if (choose_rule_problem(w, server, false) != NULL) return false;
     const struct view_facts *f = facts_of(w, server);
     const char *wanted = w->plan->step == STEP_APPLY ? w->plan->found[w->plan->to].received : w->plan->target;
     return f->unmoved_ms >= IDLE_MS && position_contains(w->cluster->flavour, f->executed, wanted);

@@ -55,6 +55,11 @@ static bool may_close_master(const struct work *w)
     return row != DIAGNOSIS_GONE && row != DIAGNOSIS_SILENT && !is_cut_off;
 }
 
+static bool is_fit(const struct work *w, uint8_t server)
+{
+    return choose_fitness_problem(w, server) == NULL;
+}
+
 /* Begins the replacement of the master by another server, or says why not. True when it proposed a plan. */
 static bool replace_master(struct work *w)
 {
@@ -75,7 +80,9 @@ static bool replace_master(struct work *w)
         struct text why = say_premise(w);
         text_add(&why, "no server can be promoted:");
         choose_add_problems(w, FSM_SERVER_NONE, &why);
-        w->update->about_why.brief = "no replica is fit to be promoted";
+        w->update->about_why.brief = work_select(w, ~(fsm_set)0, is_fit) != 0
+                                         ? "promote or failover_to rules out each replica that is fit"
+                                         : "no replica is fit to be promoted";
         return false;
     }
     char missing[FSM_TEXT_SIZE];

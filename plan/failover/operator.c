@@ -14,6 +14,7 @@
 #include "plan/series.h"
 #include "plan/stop_device.h"
 #include "plan/verify.h"
+#include "plan/zones.h"
 
 struct failover_request {
     uint8_t to;
@@ -124,6 +125,7 @@ static void describe(const struct work *w, const struct failover_request *reques
     stopped_add_ackers(w, dry);
     verify_warn_of_promotion(w->cluster, request->to, dry);
     series_warn(w->cluster, w->in->view, request->to, dry);
+    zones_warn_of_promotion(w->cluster, request->to, fsm_set_one(request->acker) | request->partners, dry);
     if (is_reached)
         text_addf(dry, DRY_STEP(close) "end all sessions of clients on %s, make it read-only; uncommitted work is "
                        "rolled back, an ALTER TABLE that runs there, too\n", from);

@@ -32,6 +32,7 @@
 #include "plan/series.h"
 #include "plan/sick.h"
 #include "plan/unit.h"
+#include "plan/zones.h"
 
 enum {
     OPTIONAL_MS = 300, /* For optional followers, after the required ones are done. */
@@ -660,9 +661,9 @@ static uint8_t candidate(const struct work *w, const struct revoke *r)
  * and stop; that is worth it only when it has more than the candidate, and could not follow it otherwise. */
 static int64_t optional_ms(const struct work *w, const struct revoke *r, uint8_t to, fsm_set missing)
 {
-    enum { OLDER_MS = 2000 }; /* A newer server does not take the candidate's place just by answering first. */
-    bool is_older_missing = fsm_set_has(missing, w->plan->to) && series_is_older(w->in->view, w->plan->to, to);
-    int64_t longest_ms = is_older_missing ? OLDER_MS : 0;
+    enum { BETTER_MS = 2000 }; /* A worse server does not take the candidate's place just by answering first. */
+    bool is_better = series_is_older(w->in->view, w->plan->to, to) || zones_is_preferred(w->cluster, w->plan->to, to);
+    int64_t longest_ms = is_better && fsm_set_has(missing, w->plan->to) ? BETTER_MS : 0;
     /* No client waits for a new head, and a replica that has more than it could not follow at once. */
     if (fsm_site_stays_closed(w->cluster) && (missing & choose_reached(w)) != 0) return NO_PROOF_MS;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {

@@ -7,6 +7,7 @@
 #include "plan/evidence.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/stopped.h"
+#include "plan/zones.h"
 
 /* --- of the current reign --- */
 
@@ -57,6 +58,11 @@ fsm_set ackers_working(const struct work *w)
         if (fsm_server_steps_down(&w->cluster->servers[i]) || stopped_applier_by_hand(w, i)) working &= ~FSM_BIT(i);
     }
     return working;
+}
+
+fsm_set ackers_misplaced(const struct work *w)
+{
+    return ackers_working(w) & ~zones_allowed_ackers(w->cluster, w->cluster->master) & ~fsm_set_one(w->cluster->backup);
 }
 
 fsm_set ackers_intact(const struct work *w)

@@ -24,6 +24,8 @@ unsigned ackers_wanted(const struct work *w);
 fsm_set ackers_attached(const struct work *w);
 /* The same without those that step down, or that commits have waited for too long. */
 fsm_set ackers_working(const struct work *w);
+/* The working ones that `ackers_in` does not allow, but for the backup: that is replaced, not taken out. */
+fsm_set ackers_misplaced(const struct work *w);
 /* Those of the attached ones that have received 'position'. */
 fsm_set ackers_having(const struct work *w, const char *position);
 /* The members of A that were last seen in the incarnation of the proof. */

@@ -9,6 +9,7 @@
 #include "plan/rules/stop.h"
 #include "plan/series.h"
 #include "plan/sick.h"
+#include "plan/zones.h"
 
 bool async_is_unprotected(const struct fsm_cluster *cluster)
 {
@@ -53,6 +54,7 @@ uint8_t async_best_received(const struct work *w, const struct fsm_finding found
     if (choose_unfinished_successor(w) != FSM_SERVER_NONE) return to; /* It may have written already. */
     for (uint8_t i = 0; best != FSM_SERVER_NONE && i < w->cluster->servers_n; i++) {
         if (i == best || !fsm_set_has(among, i) || choose_problem(w, i) != NULL) continue;
+        if (zones_is_preferred(w->cluster, best, i)) continue; /* That one fetches the rest. */
         const char *its = found[i].received, *most = found[best].received;
         if (!position_contains(flavour, its, most)) continue;
         bool wins_tie = best != to && series_is_older(w->in->view, i, best);

@@ -21,6 +21,9 @@
 #include "plan/sick.h"
 #include "plan/stop_device.h"
 #include "plan/unit.h"
+#include "plan/zones.h"
+
+enum { BEHIND_MAX = 10000 }; /* Transactions that a better candidate may have to catch up with. */
 
 static const char *settings_problem(const struct work *w, const struct view_facts *f)
 {
@@ -112,15 +115,34 @@ static const char *find_problem_or_doubt(const struct work *w, uint8_t server, b
     return choose_was_promoted(w, server) && doubt_has_all_commits(w, server) ? NULL : doubt_problem(w, server);
 }
 
+static bool is_named_in_plan(const struct work *w, uint8_t server)
+{
+    return w->plan != NULL && w->plan->by_operator && w->plan->to == server;
+}
+
+const char *choose_rule_problem(const struct work *w, uint8_t server, bool is_named)
+{
+    if (is_named_in_plan(w, server)) return NULL; /* It was judged when the plan began. */
+    if (choose_was_promoted(w, server)) return NULL; /* It may be open, so a later rule must not stop its failover. */
+    return zones_promotion_problem(w->cluster, w->cluster->master, server, is_named);
+}
+
+const char *choose_fitness_problem(const struct work *w, uint8_t server)
+{
+    bool is_named = is_named_in_plan(w, server);
+    return find_problem_or_doubt(w, server, is_named, is_named && w->plan->accept_loss);
+}
+
 const char *choose_problem(const struct work *w, uint8_t server)
 {
-    bool is_named = w->plan != NULL && w->plan->by_operator && w->plan->to == server;
-    return find_problem_or_doubt(w, server, is_named, is_named && w->plan->accept_loss);
+    const char *problem = choose_fitness_problem(w, server);
+    return problem != NULL ? problem : choose_rule_problem(w, server, false);
 }
 
 const char *choose_problem_of_named(const struct work *w, uint8_t server, bool accepts_loss)
 {
-    return find_problem_or_doubt(w, server, true, accepts_loss);
+    const char *problem = find_problem_or_doubt(w, server, true, accepts_loss);
+    return problem != NULL ? problem : choose_rule_problem(w, server, true);
 }
 
 const char *choose_problem_of_holder(const struct work *w, uint8_t server)
@@ -213,13 +235,15 @@ fsm_set choose_given_up(const struct work *w)
 }
 
 /* True when the last failover failed with this candidate before it was asked to open: it applied nothing, could not
- * fetch from a newer server, or no acker attached to it. Other candidates are tried first, then this one again. */
+ * fetch from a server that is newer or must not be promoted, or no acker attached to it. Other candidates are tried
+ * first, then this one again. */
 static bool has_failed(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
     if (last == NULL || last->state != PLAN_STATE_FAILED || last->to != server) return false;
-    if (last->step == STEP_CATCH_UP) return series_is_older(w->in->view, server, last->holder);
-    return last->step == STEP_APPLY || last->step == STEP_ESTABLISH;
+    if (last->step != STEP_CATCH_UP) return last->step == STEP_APPLY || last->step == STEP_ESTABLISH;
+    if (last->holder != FSM_SERVER_NONE && choose_rule_problem(w, last->holder, false) != NULL) return true;
+    return series_is_older(w->in->view, server, last->holder);
 }
 
 static bool is_better(const struct work *w, uint8_t server, uint8_t than, fsm_set ackers)
@@ -250,7 +274,6 @@ static bool has_catch_up_failed(const struct work *w)
 /* 'chosen' gives way to a sounder server, unless that would first have to catch up for long. */
 static uint8_t find_sounder(const struct work *w, uint8_t chosen, fsm_set among)
 {
-    enum { BEHIND_MAX = 10000 }; /* Transactions. */
     uint8_t best = chosen;
     for (uint8_t i = 0; chosen != FSM_SERVER_NONE && i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(among, i) || !is_sounder(w, i, chosen) || is_sounder(w, best, i)) continue;
@@ -259,6 +282,53 @@ static uint8_t find_sounder(const struct work *w, uint8_t chosen, fsm_set among)
         uint64_t behind_n = position_lacks(w->cluster->flavour, facts_of(w, i)->executed, choose_received(w, chosen));
         if (behind_n > BEHIND_MAX) continue;
         if (is_sounder(w, i, best) || is_better(w, i, best, choose_ackers(w->cluster))) best = i;
+    }
+    return best;
+}
+
+/* True when a failover from this master has failed with that candidate, for a reason that may lie with it. */
+static bool was_tried(const struct work *w, uint8_t server)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_FAILOVER || p->state != PLAN_STATE_FAILED) continue;
+        if (p->to != server || p->epoch <= w->cluster->epoch) continue;
+        if (p->step != STEP_REVOKE) return true;
+        if (phrase_has(p->reason, PHRASE_positions_contradict)) return true;
+        if (phrase_has(p->reason, PHRASE_holder_unfit)) return true;
+    }
+    return false;
+}
+
+static bool is_far_behind(const struct work *w, uint8_t server, uint8_t other)
+{
+    const struct view_facts *f = facts_of(w, server), *o = facts_of(w, other);
+    int64_t budget_ms = fsm_failover_budget_ms(w->cluster->failover_budget_ms);
+    if (f->backlog.least_ms - o->backlog.least_ms > budget_ms) return true;
+    if (f->held_up_ms - o->held_up_ms > budget_ms) return true;
+    return position_lacks(w->cluster->flavour, f->executed, o->executed) > BEHIND_MAX;
+}
+
+/* Safety and a master that opens come before `promote`. What 'server' lacks, it fetches (A4). */
+static bool may_displace(const struct work *w, uint8_t server, uint8_t chosen)
+{
+    if (choose_problem(w, server) != NULL) return false;
+    if (choose_was_promoted(w, chosen)) return false; /* Only that one may be able to prove its own reign. */
+    if (is_sounder(w, chosen, server)) return false; /* Its rows differ, or older servers could not follow it. */
+    if (fsm_server_steps_down(&w->cluster->servers[server])) return false; /* It is about to leave. */
+    if (evidence_self(w->in->view, server)->refuses_control) return false; /* No verb would work there. */
+    if (was_tried(w, server)) return false; /* L1: it would fail again. */
+    if (is_far_behind(w, server, chosen)) return false; /* Clients would wait for long. */
+    return !ackers_are_too_few(w, server, 0) || ackers_are_too_few(w, chosen, 0); /* It could not open. */
+}
+
+uint8_t choose_preferred(const struct work *w, uint8_t chosen, fsm_set among)
+{
+    const struct fsm_cluster *c = w->cluster;
+    uint8_t best = chosen;
+    for (uint8_t i = 0; chosen != FSM_SERVER_NONE && i < c->servers_n; i++) {
+        if (!fsm_set_has(among, i) || !zones_is_preferred(c, i, chosen) || zones_is_preferred(c, best, i)) continue;
+        if (!may_displace(w, i, chosen)) continue;
+        if (zones_is_preferred(c, i, best) || is_better(w, i, best, choose_ackers(c))) best = i;
     }
     return best;
 }
@@ -272,14 +342,14 @@ uint8_t choose_candidate(const struct work *w, uint8_t prefer, fsm_set among)
     }
     bool is_preferred = fsm_set_has(among, prefer) && choose_problem(w, prefer) == NULL;
     if (is_preferred && !has_failed(w, prefer) && !async_is_unprotected(w->cluster)) {
-        return find_sounder(w, prefer, among);
+        return choose_preferred(w, find_sounder(w, prefer, among), among);
     }
     if (is_preferred) best = prefer;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(among, i) || choose_problem(w, i) != NULL) continue;
         if (best == FSM_SERVER_NONE || is_better(w, i, best, ackers)) best = i;
     }
-    return find_sounder(w, best, among);
+    return choose_preferred(w, find_sounder(w, best, among), among);
 }
 
 static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
@@ -316,6 +386,12 @@ static int64_t backlog_ms(const struct work *w, uint8_t server)
     return position_contains(w->cluster->flavour, f->executed, choose_received(w, server)) ? 0 : VIEW_UNBOUNDED_MS;
 }
 
+/* The declared backup is meant to acknowledge, whatever its rank as a candidate. */
+static bool is_preferred_acker(const struct fsm_cluster *cluster, uint8_t server, uint8_t than)
+{
+    return zones_is_preferred(cluster, server, than) && cluster->servers[than].declared != ROLE_BACKUP;
+}
+
 static bool is_better_acker(const struct work *w, uint8_t to, uint8_t server, uint8_t than)
 {
     bool is_sound = doubt_problem(w, server) == NULL;
@@ -327,6 +403,8 @@ static bool is_better_acker(const struct work *w, uint8_t to, uint8_t server, ui
     }
     bool can_follow = !series_is_older(w->in->view, server, to);
     if (can_follow == series_is_older(w->in->view, than, to)) return can_follow;
+    fsm_set allowed = zones_allowed_ackers(w->cluster, to);
+    if (fsm_set_has(allowed, server) != fsm_set_has(allowed, than)) return fsm_set_has(allowed, server);
     int64_t later_ms = backlog_ms(w, server) - backlog_ms(w, than);
     if (later_ms != 0) return later_ms < 0;
     /* Each commit would wait for a round trip to another region. */
@@ -335,7 +413,9 @@ static bool is_better_acker(const struct work *w, uint8_t to, uint8_t server, ui
     if (is_far != than_is_far) return !is_far;
     /* The acker is the next successor, which the other one has to follow. */
     if (series_is_older(w->in->view, than, server)) return false;
-    return series_is_older(w->in->view, server, than) || has_more(w, server, than);
+    if (series_is_older(w->in->view, server, than)) return true;
+    if (is_preferred_acker(w->cluster, than, server)) return false;
+    return is_preferred_acker(w->cluster, server, than) || has_more(w, server, than);
 }
 
 uint8_t choose_acker(const struct work *w, uint8_t to, fsm_set except)

@@ -7,7 +7,10 @@
 
 /* Why 'server' cannot be promoted: a static text, or NULL when it can. */
 const char *choose_problem(const struct work *w, uint8_t server);
-/* The same for a server that an operator chose. Otherwise a delayed replica (MASTER_DELAY) is neither candidate nor
+/* Its two parts: what is wrong with the server, and what the cluster file has against it (plan/zones.h). */
+const char *choose_fitness_problem(const struct work *w, uint8_t server);
+const char *choose_rule_problem(const struct work *w, uint8_t server, bool is_named);
+/* Both for a server that an operator chose. Otherwise a delayed replica (MASTER_DELAY) is neither candidate nor
  * acker; an operator can have it promoted once its source is gone and it has executed all that it received. */
 const char *choose_problem_of_named(const struct work *w, uint8_t server, bool accepts_loss);
 /* The same for a server that only supplies transactions, which are right whatever its tables hold. */
@@ -17,9 +20,11 @@ const char *choose_problem_of_holder(const struct work *w, uint8_t server);
 void choose_add_problems(const struct work *w, uint8_t except, struct text *t);
 
 /* The best server of 'among' to promote: 'prefer' when possible, else an acker before others, then the server that
- * received most; but before all one whose data does not differ, then one of the oldest release series.
- * FSM_SERVER_NONE when none can be promoted. */
+ * received most; but before all one whose data does not differ, then one of the oldest release series, then by the
+ * key `promote`. FSM_SERVER_NONE when none can be promoted. */
 uint8_t choose_candidate(const struct work *w, uint8_t prefer, fsm_set among);
+/* A server of 'among' that `promote` ranks before 'chosen' (may be none), and that is as safe; else 'chosen'. */
+uint8_t choose_preferred(const struct work *w, uint8_t chosen, fsm_set among);
 
 /* The verdict on 'server' as if it were the master already, of the reign of 'epoch'. */
 enum diagnosis_row choose_row(const struct work *w, uint8_t server, uint64_t epoch);

@@ -11,6 +11,7 @@
  *
  * Failure modes: any failure before OPEN leads to UNDO (switchover_undo.c); a new master that cannot open is replaced
  * or opened by a failover; servers that are away are put in their places later (switchover_leftovers.c). */
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/position.h"
@@ -37,7 +38,13 @@ enum {
 
 static bool is_chained(const struct work *w)
 {
-    return w->plan->acker != w->plan->from;
+    return fsm_plan_attaches_early(w->cluster, w->plan);
+}
+
+/* The ackers of both reigns. The old one needs them to its end. */
+static fsm_set kept_ackers(const struct work *w)
+{
+    return is_chained(w) ? 0 : fsm_plan_ackers(w->plan) & ~FSM_BIT(w->plan->from);
 }
 
 bool switchover_has_read(const struct work *w, uint8_t server)
@@ -266,7 +273,7 @@ static void promote(struct work *w)
     is_ready &= SWITCHOVER_PERFORM(w, w->plan->from, VERB_FREEZE);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         /* The next reign counts as proven from its start, so each of its ackers must have the target (A4). */
-        if (fsm_set_has(w->plan->partners, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_DRAIN, VERB_REVOKE);
+        if (fsm_set_has(kept_ackers(w), i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_DRAIN, VERB_REVOKE);
         else if (i != to && fsm_set_has(stopped, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_REVOKE);
     }
     if (is_ready) pass_point_of_no_return(w, stopped);
@@ -288,11 +295,11 @@ static bool cannot_open(const struct work *w)
 }
 
 /* True when all of them follow. */
-static bool attach_partners(struct work *w)
+static bool attach_kept_ackers(struct work *w)
 {
     bool is_all = true;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (fsm_set_has(w->plan->partners, i)) is_all &= SWITCHOVER_PERFORM(w, i, VERB_FOLLOW);
+        if (fsm_set_has(kept_ackers(w), i)) is_all &= SWITCHOVER_PERFORM(w, i, VERB_FOLLOW);
     }
     return is_all;
 }
@@ -304,8 +311,9 @@ static void open_candidate(struct work *w)
         (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_THAW);
         return;
     }
-    if (!is_chained(w) && failover_acks(w) > 0) (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_EVICT, VERB_FOLLOW);
-    (void)attach_partners(w);
+    bool old_acks = w->plan->acker == w->plan->from && failover_acks(w) > 0;
+    if (old_acks) (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_EVICT, VERB_FOLLOW);
+    (void)attach_kept_ackers(w);
     /* ATTACHED takes the control session, which the reign row needs; this leader may hold it since PROMOTE. */
     bool is_attached = is_chained(w) && w->in->outcomes[to].token == w->plan->token &&
                        work_outcome(w, to, VERB_ATTACHED) == NULL;
@@ -356,7 +364,7 @@ static void repoint(struct work *w)
 {
     uint8_t from = w->plan->from;
     bool is_repointed = failover_repoint_others(w), is_blocked = switchover_verdict(w) == DIAGNOSIS_BLOCKED;
-    if (fsm_site_stays_closed(w->cluster)) is_repointed &= attach_partners(w); /* It had no step OPEN. */
+    if (fsm_site_stays_closed(w->cluster)) is_repointed &= attach_kept_ackers(w); /* It had no step OPEN. */
     bool is_late = work_step_ms(w) >= REPOINT_MS - LOCKED_MS;
     bool is_released = is_late ? SWITCHOVER_PERFORM(w, from, VERB_RELEASE) : demote(w, is_repointed || is_blocked);
     bool is_over = is_repointed && is_released && !switchover_is_seen_closed(w);

@@ -14,7 +14,7 @@ bool switchover_is_ready(const struct work *w, struct text *t);
 /* The best server of 'among' to hand over to, or FSM_SERVER_NONE. */
 uint8_t switchover_choose(const struct work *w, fsm_set among);
 /* Why the master cannot hand over to 'server': a static text, or NULL. */
-const char *switchover_problem(const struct work *w, uint8_t server);
+const char *switchover_problem(const struct work *w, uint8_t server, bool is_named);
 /* True when the master could acknowledge for its successor. */
 bool switchover_can_old_master_ack(const struct work *w);
 

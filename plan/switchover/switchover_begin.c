@@ -20,6 +20,7 @@
 #include "plan/sick.h"
 #include "plan/switchover/switchover.h"
 #include "plan/verify.h"
+#include "plan/zones.h"
 
 /* Why 'server' would not get the master's last writes. */
 static const char *channel_problem(const struct work *w, uint8_t server)
@@ -37,9 +38,10 @@ static const char *channel_problem(const struct work *w, uint8_t server)
     return "it has a transaction that was written there, and that the master lacks";
 }
 
-const char *switchover_problem(const struct work *w, uint8_t server)
+const char *switchover_problem(const struct work *w, uint8_t server, bool is_named)
 {
-    const char *problem = choose_problem(w, server);
+    const char *problem = choose_fitness_problem(w, server);
+    if (problem == NULL) problem = choose_rule_problem(w, server, is_named);
     if (problem == NULL && evidence_self(w->in->view, server)->accounts[0] != '\0') {
         problem = "it refuses an account of Regent: see regent status";
     }
@@ -49,12 +51,13 @@ const char *switchover_problem(const struct work *w, uint8_t server)
 uint8_t switchover_choose(const struct work *w, fsm_set among)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (switchover_problem(w, i) != NULL) among &= ~FSM_BIT(i);
+        if (switchover_problem(w, i, false) != NULL) among &= ~FSM_BIT(i);
     }
     among = series_find_oldest(w->cluster, w->in->view, among);
     uint8_t backup = w->cluster->backup;
     if (!fsm_set_has(among, backup)) return choose_candidate(w, FSM_SERVER_NONE, among);
-    return w->cluster->servers[backup].difference.is_found ? choose_candidate(w, backup, among) : backup;
+    if (w->cluster->servers[backup].difference.is_found) return choose_candidate(w, backup, among);
+    return choose_preferred(w, backup, among);
 }
 
 /* Servers that would not acknowledge at once. */
@@ -74,11 +77,17 @@ static fsm_set find_unready(const struct work *w)
 static uint8_t choose_next_acker(const struct work *w, uint8_t to)
 {
     if (w->cluster->acks_n > 1) return w->cluster->master;
+    if (w->cluster->durability == DURABILITY_ASYNC) return w->cluster->master;
     /* Below the candidate a replica would not get the positions of what that leaves out. */
-    if (fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour)) return w->cluster->master;
-    fsm_set except = choose_ackers(w->cluster) | find_unready(w);
-    uint8_t acker = w->cluster->durability == DURABILITY_ASYNC ? FSM_SERVER_NONE : choose_acker(w, to, except);
-    return acker != FSM_SERVER_NONE ? acker : w->cluster->master;
+    bool may_attach_early = !fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour);
+    fsm_set old = choose_ackers(w->cluster), unready = find_unready(w), allowed = zones_allowed_ackers(w->cluster, to);
+    uint8_t spare = may_attach_early ? choose_acker(w, to, old | unready) : FSM_SERVER_NONE;
+    if (fsm_set_has(allowed, spare)) return spare;
+    if (fsm_set_has(allowed, w->cluster->master) && switchover_can_old_master_ack(w)) return w->cluster->master;
+    /* Only an acker of the old reign may be in another zone. It attaches while writes wait. */
+    uint8_t kept = w->cluster->ackers_in_other_zone ? choose_acker(w, to, ~(old & allowed) | unready) : FSM_SERVER_NONE;
+    if (kept != FSM_SERVER_NONE) return kept;
+    return spare != FSM_SERVER_NONE ? spare : w->cluster->master;
 }
 
 static const char *master_problem(const struct work *w)
@@ -159,8 +168,8 @@ static bool choose_next_ackers(const struct work *w, struct fsm_cmd_plan_begin *
 static bool choose(const struct work *w, struct fsm_cmd_plan_begin *b, struct text *t)
 {
     if (!switchover_is_ready(w, t)) return false;
-    if (b->to != FSM_SERVER_NONE && switchover_problem(w, b->to) != NULL) {
-        text_addf(t, "%s cannot take over: %s", work_name(w, b->to), switchover_problem(w, b->to));
+    if (b->to != FSM_SERVER_NONE && switchover_problem(w, b->to, true) != NULL) {
+        text_addf(t, "%s cannot take over: %s", work_name(w, b->to), switchover_problem(w, b->to, true));
         return false;
     }
     if (b->to == FSM_SERVER_NONE) b->to = switchover_choose(w, ~(fsm_set)0);
@@ -168,7 +177,7 @@ static bool choose(const struct work *w, struct fsm_cmd_plan_begin *b, struct te
         text_add(t, "no server can take over:");
         const char *separator = "";
         for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-            const char *problem = i != w->cluster->master ? switchover_problem(w, i) : NULL;
+            const char *problem = i != w->cluster->master ? switchover_problem(w, i, false) : NULL;
             if (problem == NULL) continue;
             text_addf(t, "%s %s: %s", separator, work_name(w, i), problem);
             separator = ";";
@@ -198,9 +207,9 @@ bool switchover_begin_back(struct work *w)
     const struct fsm_plan *last = work_newest_ended(w, fsm_plan_kind_none);
     if (last == NULL || last->kind != PLAN_SWITCHOVER || last->step != STEP_OPEN) return false;
     if (last->acker != last->from || fsm_plan_switches_back(last)) return false;
-    if (choose_problem(w, last->from) != NULL) return false;
+    if (choose_fitness_problem(w, last->from) != NULL) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (fsm_set_has(last->partners, i) && choose_problem(w, i) != NULL) return false;
+        if (fsm_set_has(last->partners, i) && choose_fitness_problem(w, i) != NULL) return false;
     }
     if (fsm_set_count(last->partners) + 1 != fsm_acks(w->cluster->acks_n)) return false;
     if (!is_closed_at(w, last->to, last->target) || !is_closed_at(w, last->from, last->target)) return false;
@@ -219,11 +228,13 @@ static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, s
               (unsigned long long)b->epoch, (unsigned long long)w->cluster->epoch_used + 1);
     verify_warn_of_promotion(w->cluster, b->to, dry);
     series_warn(w->cluster, w->in->view, b->to, dry);
+    zones_warn_of_promotion(w->cluster, b->to, fsm_set_one(b->acker) | b->partners, dry);
     text_addf(dry, DRY_STEP(verify) "%s keeps up; look for long transactions, DDL and locks on %s; ", to, from);
     if (b->kill_after_s > 0) text_addf(dry, "wait %u s for them, then end their sessions\n", b->kill_after_s);
     else text_add(dry, "list them and stop if there are any\n");
     text_addf(dry, DRY_STEP(prepare) "%s and %s begin new binary log files", from, to);
-    if (b->acker != b->from) text_addf(dry, "; %s follows %s, ready to acknowledge", acker, to);
+    bool attaches_early = b->acker != b->from && !fsm_set_has(choose_ackers(w->cluster), b->acker);
+    if (attaches_early) text_addf(dry, "; %s follows %s, ready to acknowledge", acker, to);
     text_addf(dry, "; running transactions get %d ms to end", SWITCHOVER_CLIENTS_MS);
     if (switchover_has_proxy(w))
         text_add(dry, "\n" DRY_STEP(hold) "new connections wait at the proxy; running requests end");

@@ -9,6 +9,7 @@
 #include "plan/rules/proof.h"
 #include "plan/rules/stopped.h"
 #include "plan/switchover/switchover.h"
+#include "plan/zones.h"
 
 enum {
     GRACE_MS = 1000,     /* For long statements to end by themselves, without --kill-after. */
@@ -67,6 +68,8 @@ static bool is_out_of_patience(const struct work *w)
 static bool can_spare_acker(const struct work *w)
 {
     if (w->in->state->version < FSM_VERSION_SPARE_ACKER || w->plan->step != STEP_VERIFY) return false;
+    fsm_set allowed = zones_allowed_ackers(w->cluster, w->plan->to);
+    if (fsm_set_has(allowed, w->plan->acker) && !fsm_set_has(allowed, w->plan->from)) return false;
     return w->plan->acker != w->plan->from && !switchover_is_second_try(w) && switchover_can_old_master_ack(w);
 }
 
@@ -187,8 +190,8 @@ void switchover_prepare(struct work *w)
     fsm_set others = work_reign(w)->ackers & ~FSM_BIT(to);
     if (switchover_yield_to_repair(w)) return;
     bool is_ready = work_outcome(w, to, VERB_DRAIN) != NULL || SWITCHOVER_PERFORM(w, to, VERB_ROTATE);
-    is_ready = is_ready && (w->plan->acker == w->plan->from || attach_next_acker(w)) && prepare_master(w) &&
-               SWITCHOVER_PERFORM(w, to, VERB_DRAIN);
+    is_ready = is_ready && (!fsm_plan_attaches_early(w->cluster, w->plan) || attach_next_acker(w));
+    is_ready = is_ready && prepare_master(w) && SWITCHOVER_PERFORM(w, to, VERB_DRAIN);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(others, i)) is_ready &= SWITCHOVER_PERFORM(w, i, VERB_DRAIN);
     }

@@ -32,7 +32,8 @@ bool switchover_is_second_try(const struct work *w)
 /* Servers whose receivers the plan may have changed. */
 static fsm_set find_changed(const struct work *w)
 {
-    fsm_set changed = has_reached(w, STEP_PREPARE) ? FSM_BIT(w->plan->acker) : 0;
+    bool has_moved = has_reached(w, STEP_PREPARE) && fsm_plan_attaches_early(w->cluster, w->plan);
+    fsm_set changed = has_moved ? FSM_BIT(w->plan->acker) : 0;
     if (has_reached(w, STEP_PROMOTE)) changed |= work_reign(w)->ackers | FSM_BIT(w->plan->to);
     return changed & ~FSM_BIT(w->plan->from);
 }
