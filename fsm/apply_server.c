@@ -53,9 +53,15 @@ static enum fsm_code add(const struct change *x)
     if (code == FSM_OK) code = check_address(x);
     if (code == FSM_OK) code = fsm_limits_check_servers(x->a, x->cluster->name, x->cluster->servers_n + 1u);
     if (code != FSM_OK) return code;
+    if (x->c->zone[0] != '\0' && !fsm_name_is_valid(x->c->zone)) {
+        return FSM_REFUSE(x->a, FSM_INVALID, "the zone \"%s\" is not a name: letters and digits, inside also . _ -",
+                          x->c->zone);
+    }
     struct fsm_server *s = &x->cluster->servers[x->cluster->servers_n++];
     FSM_TEXT_SET(s->name, x->c->server);
     FSM_TEXT_SET(s->address, x->c->to);
+    FSM_TEXT_SET(s->zone, x->c->zone);
+    s->promote = x->c->promote;
     s->role = s->declared = ROLE_REPLICA;
     s->state = SERVER_NEW;
     redeclare(x);
@@ -89,6 +95,11 @@ static enum fsm_code enrol(const struct change *x)
     if (x->c->to[0] != '\0' && !text_equal(x->c->to, x->s->address)) {
         return FSM_REFUSE(x->a, FSM_EXISTS, "%s is declared at %s: regent server move changes its address", x->s->name,
                           x->s->address);
+    }
+    bool has_other_zone = x->c->zone[0] != '\0' && !text_equal(x->c->zone, x->s->zone);
+    if (has_other_zone || (x->c->promote != fsm_promotion_none && x->c->promote != x->s->promote)) {
+        return FSM_REFUSE(x->a, FSM_EXISTS, "%s is declared already: regent cluster apply changes zone and promote",
+                          x->s->name);
     }
     if (x->s->leaving != 0) {
         x->s->leaving = 0;

@@ -134,6 +134,8 @@ struct fsm_cmd_server_change {
     char to[FSM_ADDRESS_SIZE]; /* RENAME: the new name. MOVE, and ENROL of a new server: the address. */
     uint32_t server_id;        /* ENROL: of a server that the leader found rebuilt; else 0. */
     uint32_t leaving;          /* LEAVE: FSM_LEAVE_*. */
+    char zone[FSM_NAME_SIZE];  /* ENROL of a new server, as the next. Since version 3. */
+    enum fsm_promotion promote;
 };
 
 /* Operators propose ON and OFF, the leader the others: fsm/maintenance.c. */

@@ -250,7 +250,7 @@ static int start_modules(struct shell *s, struct err *e)
     shell_fill_ports(s);
     s->sessions = sessions_new(&s->loop, &sessions_hooks);
     if (s->sessions) sessions_limit_files(s->sessions, files_max());
-    s->peers = peers_new(&s->net, s->config->node, &peers_hooks);
+    s->peers = peers_new(&s->net, s->config->node, s->config->zone, &peers_hooks);
     s->observe = observe_new(&s->ports, shell_changed, s);
     s->execute = execute_new(&s->ports, s->observe, shell_changed, s);
     if (s->observe) s->accounts = accounts_new(&s->loop, &s->ports, s->observe);

@@ -266,6 +266,7 @@ static unsigned all_hellos(const struct shell *s, uint64_t id, struct hello *out
     /* While the manager stops, its peers are gone before the last client is answered. */
     unsigned n = s->stopping ? 0 : peers_hellos(s->peers, out, max - 1);
     out[n] = hello_own(id);
+    (void)TEXT_COPY(out[n].zone, s->config->zone);
     if (s->api != NULL) (void)TEXT_COPY(out[n].users_error, api_users_error(s->api));
     if (s->net.tls != NULL) out[n].not_after_s = tls_self(s->net.tls)->not_after_s;
     return n + 1;

@@ -87,6 +87,7 @@ struct client_request {
                              FAILOVER, SWITCHOVER, ADOPT: the epoch that is meant; 0: the current one. */
     enum fsm_server_act act; /* SERVER_CHANGE, with the new name or address in 'text'. */
     uint32_t leaving;        /* SERVER_CHANGE: FSM_LEAVE_*. */
+    char zone[FSM_NAME_SIZE], promote[FSM_NAME_SIZE]; /* SERVER_CHANGE, SERVER_ADD: of a new server, as in its file. */
     uint32_t kill_after_s;   /* SWITCHOVER */
     uint32_t for_s;          /* MAINTENANCE_ON, with its reason in 'text' and 'number' as for SERVER_CHANGE. Without
                                 'server', 'cluster' may name a server; also for MAINTENANCE_OFF. */

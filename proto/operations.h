@@ -40,7 +40,7 @@
 #define DATABASES_TEXT "continue although a new host has databases: they are moved aside, and kept"
 #define UNRELATED_TEXT "link clusters that share no transaction: each executes the whole binary log of its source"
 
-GROUP("watch", "status topology events explain actions alarm history plan note",
+GROUP("watch", "status topology events explain whatif actions alarm history plan note",
       "state, alarms, history, plans and notes")
 GROUP("master", "switchover failover accept-promotion site maintenance brake",
       "switchover, failover, sites, maintenance, release of the brake")
@@ -79,6 +79,16 @@ COMMAND(SHOW(render_explain), "explain", "CLUSTER", "show why Regent acts, or do
         "The diagnosis of the master, its evidence, and what would change it.",
         .op = CLIENT_EXPLAIN, .role = USER_VIEWER, .needs = {P_CLUSTER}, .schema = "explanation", .is_everyday = true,
         .example = "shop")
+
+READ(WHATIF, 54, OP_ANY_CLUSTER | OP_FRESH, answer_whatif)
+COMMAND(RUN(run_whatif), "whatif", "[CLUSTER|FILE]", "show what the loss of each host and each zone would do",
+        "The next master, what could be lost, what would stall, and whether the managers keep their majority. "
+        "FILE is a changed or a new cluster file. Changes nothing. See docs/operate/zones.md.",
+        .op = CLIENT_WHATIF, .role = USER_VIEWER, .takes = {P_CLUSTER, P_PAGE}, .schema = "whatif", .example = "shop")
+
+READ(WHATIF_FILE, 55, OP_FRESH, answer_whatif_file)
+COMMAND(PLAIN, "whatif file", NULL, "as whatif, for a changed or a new cluster file", "Changes nothing.",
+        .op = CLIENT_WHATIF_FILE, .role = USER_OPERATOR, .needs = {P_CLUSTER_FILE}, .schema = "whatif")
 
 READ(ACTIONS, 43, OP_FRESH, answer_actions)
 COMMAND(SHOW(render_actions), "actions", "CLUSTER", "list what can be done now, and why not the rest",
@@ -367,7 +377,8 @@ RENAMED("server enrol", run_change, "server register", "CLUSTER SERVER [ADDR]",
         "It copies no data; server add does. A new server needs its address, and is managed as soon as it is ready; "
         "status says what is missing. Without an address: examines a waiting server now, takes a rebuilt one, or "
         "cancels a removal.",
-        .op = CLIENT_SERVER_CHANGE, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER}, .takes = {P_ADDRESS},
+        .op = CLIENT_SERVER_CHANGE, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER},
+        .takes = {P_ADDRESS, P_ZONE, P_PROMOTE},
         .sets = {SET(act, SERVER_ACT_ENROL)}, .example = "shop db5 10.0.0.15:3306")
 COMMAND(RUN(run_server_remove), "server remove", "CLUSTER SERVER", "take a server out of its cluster",
         "A semi-sync replica is replaced and made unable to acknowledge first. Refused (exit code 5) for the master, "
@@ -415,7 +426,7 @@ COMMAND(PLAIN, "server add", "CLUSTER SERVER ADDR", "make a new replica by a cop
         "The host needs only the agent and the server's package, which host add installs. For a replica that has its "
         "data use server register. See docs/operate/agent.md.",
         .op = CLIENT_SERVER_ADD, .role = USER_ADMIN, .needs = {P_CLUSTER, P_SERVER, P_ADDRESS},
-        .takes = {P_WAIT, P_DRY_RUN, P_ANYWAY, P_FROM, P_DUMP, P_DISCARD_DATA},
+        .takes = {P_WAIT, P_DRY_RUN, P_ANYWAY, P_FROM, P_ZONE, P_PROMOTE, P_DUMP, P_DISCARD_DATA},
         .sets = {SET(job.act, JOB_ACT_BEGIN), SET(job.kind, JOB_REBUILD)}, .end = END_OF_ADDITION, .schema = "job",
         .example = "shop db5 10.0.0.15:3306", .texts = {{P_ANYWAY, DATABASES_TEXT}})
 

@@ -29,6 +29,7 @@ PARAMETER(ANSWERS, TEXT, "file", "the content of the file", .is_argument = true)
 PARAMETER(EPOCH, NUMBER, "epoch", "refuse unless the cluster still has this epoch, which the dry run has named",
           INTO(number))
 PARAMETER(SINCE, NUMBER, "since", "begin with the events of this index", INTO(number))
+PARAMETER(PAGE, NUMBER, "page", "continue an answer: the value of its `next`", INTO(number))
 PARAMETER(STREAM, FLAG, "follow", "true (the default): a stream of server-sent events; false: one page of events",
           INTO(follow))
 PARAMETER(WAIT, FLAG, "wait", "false: answer with 202 once the change has begun")
@@ -101,6 +102,9 @@ OPTION(APPLY, FLAG, apply, "apply", NULL,
 OPTION(WRITE, TEXT, write, "write", "FILE", "write the cluster file there, unless it exists")
 OPTION(FROM, NAME, from, "from", "NAME", "the server to copy from, instead of Regent's choice",
        .key = "from", INTO(job.peer))
+OPTION(ZONE, NAME, zone, "zone", "NAME", "the zone of the new server", .key = "zone", INTO(zone))
+OPTION(PROMOTE, NAME, promote, "promote", "RANK", "its rank as a candidate: prefer, neutral, last or never",
+       .key = "promote", INTO(promote))
 OPTION(NDB_BACKUP, NUMBER, backup, "backup", "N", "restore this backup of NDB, and take no new one", .most = UINT32_MAX)
 OPTION(CREATE_INDEX, FLAG, create_index, "create-index", NULL,
        "NDB: create the index on ndb_binlog_index, and show what it saves")

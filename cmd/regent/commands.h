@@ -42,6 +42,7 @@ struct cli {
     const char *from, *name, *master, *slave, *cluster;
     bool dump, all, create_index;
     const char *table, *channel;
+    const char *zone, *promote;
     bool repair;
     const char *mail, *mail_from, *mail_server, *deb, *ssh;
     enum fsm_policy policy;

@@ -34,10 +34,10 @@ static const struct schema {
     {"server", "name address role state identity health reason maintenance:maintenance differs:boolean doubt:doubt "
                "durable:boolean? lag_ms:integer? gtid? read_only:boolean? version? source? receiver? applier? "
                "other_channels:other_channel[] acker:boolean semi_sync:boolean? | uuid delay_s:integer job:job "
-               "agent:agent codes[] fields:object"},
+               "agent:agent zone promote codes[] fields:object"},
     {"server_facts", "cluster server answers:boolean age_ms:integer? facts:fact[]"},
     {"fact", "group key label text ..."}, /* "value" is a text, a number or a boolean. */
-    {"node", "name role id:integer address | health reason"},
+    {"node", "name role id:integer address | zone health reason"},
     {"other_channel", "name source receiver applier"},
     {"brake", "name text"},
     {"lease", "state length_ms:integer confirmers[] assume_no_pause:boolean"},
@@ -53,6 +53,10 @@ static const struct schema {
     {"explanation", "cluster state text master? verdict means acts:boolean evidence[] change next brakes:brake[] "
                     "plan:running_plan servers:health[] advice[] | problems:problem[] failover:failover"},
     {"health", "name role health reason"},
+    {"whatif", "clusters:whatif_cluster[] next:integer?"},
+    {"whatif_cluster", "cluster master? standby:boolean voters:integer notes[] cases:whatif_case[]"},
+    {"whatif_case", "kind name servers[] managers[] voters_left:integer majority:boolean master? ackers[] writes "
+                    "may_lose:boolean text"},
     {"actions", "cluster epoch:integer actions:action[]"},
     {"action", "command server? possible:boolean reason | needs"},
     {"events", "events:event[] next:integer more:boolean stale:boolean"},
@@ -97,7 +101,7 @@ static const struct schema {
     {"members", "leader? term:integer index:integer group_version:integer stale:boolean from group "
                 "election_ms:integer members:member[] tokens:token[]"},
     {"member", "id:integer name address leader:boolean self:boolean role want match_index:integer? lag:integer? "
-               "contact_ms:integer? round_trip_ms:number? version? certificate_expires? | answers:boolean"},
+               "contact_ms:integer? round_trip_ms:number? version? certificate_expires? | answers:boolean zone"},
     {"token", "id:integer name address expires"},
     {"member_change", "name want index:integer"},
     {"transfer", "leader"},

@@ -17,7 +17,7 @@ struct peers {
     struct peers_hooks hooks;
     uint64_t id, term;
     char name[FSM_NAME_SIZE];
-    char users_error[HELLO_ERROR_SIZE]; /* For our hello. */
+    char zone[HELLO_ZONE_SIZE], users_error[HELLO_ERROR_SIZE]; /* For our hello. */
     uint64_t leader_id;  /* The manager to which we connect; 0: none. */
     char leader_address[FSM_ADDRESS_SIZE];
     struct stream *out;  /* NULL: none. */
@@ -38,13 +38,14 @@ static void peers_unref(struct peers *p)
     if (--p->refs == 0) free(p);
 }
 
-struct peers *peers_new(struct conn_net *net, const char *self_name, const struct peers_hooks *hooks)
+struct peers *peers_new(struct conn_net *net, const char *self_name, const char *zone, const struct peers_hooks *hooks)
 {
     struct peers *p = calloc(1, sizeof *p);
     if (!p) return NULL;
     p->net = net;
     p->hooks = *hooks;
     TEXT_COPY(p->name, self_name);
+    TEXT_COPY(p->zone, zone);
     uv_timer_init(net->loop, &p->retry);
     p->retry.data = p;
     p->refs = 1;
@@ -111,6 +112,7 @@ static void say_hello(struct peers *p)
 {
     struct hello hello = hello_own(p->id);
     hello.sent = clock_mono();
+    (void)TEXT_COPY(hello.zone, p->zone);
     (void)TEXT_COPY(hello.users_error, p->users_error);
     struct frame_header header = {.type = PEERS_FRAME_HELLO};
     void *data = NULL;

@@ -39,7 +39,7 @@ struct peers_hooks {
 };
 
 /* Copies 'hooks'; borrows 'net'. NULL when memory is out. */
-struct peers *peers_new(struct conn_net *net, const char *self_name, const struct peers_hooks *hooks);
+struct peers *peers_new(struct conn_net *net, const char *self_name, const char *zone, const struct peers_hooks *hooks);
 /* Follows the leader: connects to it, or drops the connection to another one. Called once a round. */
 void peers_run(struct peers *peers, const struct raft_node_status *status);
 /* Sends this manager's observations of a cluster; nothing happens without a leader or when this one leads. */

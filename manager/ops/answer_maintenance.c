@@ -119,7 +119,9 @@ void answer_maintenance_applied(const struct answer_world *w, const struct clien
     if (r->op == CLIENT_ACK) say_released(cluster, result->value != 0, &t);
     if (r->op == CLIENT_MAINTENANCE_OFF)
         say_ended(cluster, server != NULL ? server : cluster->name, result->value != 0, &t);
-    attach(a, json_pack("{s:s, s:I, s:b, s:s, s:s?}", "result", fsm_code_name(FSM_OK), "index",
-                        (json_int_t)result->index, "repeated", (int)result->repeated, "cluster", cluster->name,
-                        "server", server));
+    json_t *json = json_pack("{s:s, s:I, s:b, s:s, s:s?}", "result", fsm_code_name(FSM_OK), "index",
+                             (json_int_t)result->index, "repeated", (int)result->repeated, "cluster", cluster->name,
+                             "server", server);
+    answer_add_warning(r, cluster, NULL, json);
+    attach(a, json);
 }

@@ -41,6 +41,10 @@ enum answer_kind answer_server(const struct answer_world *w, const struct client
     TEXT_COPY(c->server, r->server);
     c->act = r->act;
     c->leaving = r->leaving;
+    TEXT_COPY(c->zone, r->zone);
+    c->promote = fsm_promotion_parse(r->promote);
+    if (r->promote[0] != '\0' && c->promote == fsm_promotion_none)
+        return say(a, CLIENT_FAILED, "promote is \"%s\", expected prefer, neutral, last or never", r->promote);
 
     /* The rules of the state alone decide these. */
     uint8_t server = fsm_server_find(cluster, r->server);

@@ -2,6 +2,7 @@
  * does. A file may be older than the last failover, so applying it never moves the master. */
 #include "manager/ops/answer_private.h"
 #include "model/words.h"
+#include "plan/zones.h"
 
 /* Takes both texts. They are made of declared names, which are ASCII. */
 static void add(json_t *list, json_t *difference, json_t *command)
@@ -35,6 +36,7 @@ static void compare_role(const struct fsm_cluster *c, uint8_t server, enum fsm_r
         add(list, json_sprintf("%s is master in the file, but %s is the master", name, c->servers[c->master].name),
             json_sprintf("regent switchover %s --to %s", c->name, name));
     } else if (wanted == ROLE_BACKUP && server != c->backup && c->backup != FSM_SERVER_NONE) {
+        if (!fsm_set_has(zones_allowed_ackers(c, c->master), server)) return; /* The file's own rule comes first. */
         add(list, json_sprintf("%s is backup master in the file, but %s has that role until it is ready", name,
                                c->servers[c->backup].name),
             json_sprintf("regent status %s    # Regent moves the role by itself", c->name));

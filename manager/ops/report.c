@@ -266,6 +266,8 @@ static json_t *status_server(const struct report_cluster *c, uint8_t i)
     put_string(out, "name", s->name);
     put_string(out, "address", s->address);
     put_string(out, "role", fsm_role_name(s->role));
+    if (s->zone[0] != '\0') put_string(out, "zone", s->zone);
+    if (s->promote != fsm_promotion_none) put_string(out, "promote", fsm_promotion_name(s->promote));
     put_string(out, "state", fsm_server_state_name(s->state));
     put_string(out, "identity", s->identity);
     put_string(out, "health", health);

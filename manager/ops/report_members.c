@@ -78,6 +78,7 @@ static void put_seen(json_t *out, const struct report_node *node, uint64_t id)
     const struct hello *hello = upgrade_find_hello(node->hellos, node->hellos_n, id);
     if (hello == NULL) return;
     set_at(out, "version", json_string(hello->program));
+    if (hello->zone[0] != '\0') set_at(out, "zone", report_string(hello->zone));
     set_at(out, "certificate_expires", report_time((struct wall){hello->not_after_s * 1000000}));
 }
 

@@ -40,6 +40,7 @@ json_t *report_nodes(const struct fsm_cluster *cluster, const struct report_clus
         struct text text = TEXT_ON(reason);
         json_t *one = json_pack("{s:s, s:s, s:i, s:o}", "name", node->name, "role", fsm_node_role_name(node->role),
                                 "id", (int)node->id, "address", report_string(node->address));
+        if (node->zone[0] != '\0') MUST(json_object_set_new(one, "zone", report_string(node->zone)) == 0);
         if (c != NULL) {
             MUST(json_object_set_new(one, "health", json_string(report_node_health(c, node, &text))) == 0);
             MUST(json_object_set_new(one, "reason", report_string(reason)) == 0);

@@ -1,29 +1,14 @@
 /* One cluster as this manager sees it: seen.h. */
 #include "manager/ops/seen.h"
 
-#include <string.h>
-
 #include "fsm/invariant.h"
-
-/* Copies only the part of a view that the cluster uses: it has room for many more servers. */
-static void copy_view(struct view *copy, const struct view *view, uint8_t servers_n)
-{
-    copy->managers_n = view->managers_n;
-    copy->self = view->self;
-    for (uint8_t m = 0; m < view->managers_n; m++) {
-        copy->managers[m].heard = view->managers[m].heard;
-        copy->managers[m].id = view->managers[m].id;
-        memcpy(copy->managers[m].name, view->managers[m].name, sizeof(copy->managers[m].name));
-        memcpy(copy->managers[m].servers, view->managers[m].servers, servers_n * sizeof(copy->managers[m].servers[0]));
-    }
-}
 
 /* Fresh memory for each cluster would cost more than all the rest of a status. Loop thread only. */
 static void foresee(const struct plan_input *input, const struct fsm_cluster *cluster, struct foresight *out)
 {
     static struct view view;
     static struct plan_update update;
-    copy_view(&view, input->view, cluster->servers_n);
+    foresee_copy_view(&view, input->view, cluster->servers_n);
     plan_foresee(input, &view, &update, out);
 }
 

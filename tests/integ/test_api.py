@@ -375,12 +375,14 @@ def test_cluster_is_run_by_the_api(scene):
     group.start()
     leader, follower = sides(group)
     with open(stage.cluster.file(timeout="3s")) as f:
-        assert api.ask(follower, "/v1/cluster/add", {"file": f.read()})[0] == 200
+        file = {"file": f.read()}
+    assert api.ask(follower, "/v1/whatif/file", file)[1]["clusters"][0]["cases"][0]["master"] == "db2"
+    assert api.ask(follower, "/v1/cluster/add", file)[0] == 200
     assert api.ask(follower, "/v1/cluster/confirm", {"cluster": "shop"})[0] == 200
     group.wait_ok("db1")
     for path, words in [("status", ()), ("explain?cluster=shop", ("shop",)), ("plan/list", ()), ("member/list", ()),
                         ("cluster/show?cluster=shop", ("shop",)), ("agent/list", ()), ("channel/list", ()),
-                        ("salvage/list", ()), ("alarm/list", ())]:
+                        ("salvage/list", ()), ("alarm/list", ()), ("whatif", ())]:
         command = path.partition("?")[0].split("/")
         wait_for(f"/v1/{path} equals regent --json", 10, lambda: without_ages(api.ask(follower, f"/v1/{path}")[1]) ==
                  without_ages(json.loads(group.regent("--json", *command, *words)[1])))

@@ -17,6 +17,7 @@
 #include "lib/base/text.h"
 #include "manager/ops/report.h"
 #include "model/traits.h"
+#include "plan/zones.h"
 
 /* The suffix of the group's name, and the purpose of the account (docs/reference/accounts.md). */
 static const struct kind {
@@ -194,6 +195,17 @@ static void print_text(const struct cli *cli, const struct report *r)
     if (r->findings != NULL) render_findings(&s, r->findings, prefix, false);
 }
 
+/* These need no server. Where the servers were read, they are among the findings. */
+static void warn_of_rules(const struct fsm_cluster_spec *spec)
+{
+    static struct fsm_cluster cluster;
+    struct zones_finding found[ZONES_FAULTS_N];
+
+    declaration_apply(spec, &cluster);
+    unsigned found_n = zones_check(&cluster, FSM_SERVER_NONE, found);
+    for (unsigned i = 0; i < found_n; i++) fprintf(stderr, "regent: WARNING: %s %s\n", found[i].what, found[i].next);
+}
+
 static void print_as_json(const struct report *r)
 {
     json_t *json = spec_json(&r->spec);
@@ -244,6 +256,7 @@ enum client_code run_cluster_check(const struct cli *cli)
     if (rv == 0 && cli->write != NULL) rv = write_file(&r.spec, cli->write, &e);
     if (rv == 0 && cli->json) print_as_json(&r);
     else if (rv == 0) print_text(cli, &r);
+    if (rv == 0 && r.findings == NULL) warn_of_rules(&r.spec);
     bool is_hindered = findings_count(r.findings, FINDINGS_BLOCKING) > 0;
     json_decref(r.findings);
     json_decref(r.accounts);

@@ -25,6 +25,7 @@ void render_status(const struct style *s, json_t *status);
 void render_topology(const struct style *s, json_t *status);
 void render_event(const struct style *s, json_t *event, bool is_verbose);
 void render_explain(const struct style *s, json_t *explain);
+void render_whatif(const struct style *s, json_t *answer);
 void render_plans(const struct style *s, json_t *plans);
 void render_plan(const struct style *s, json_t *plan);
 void render_members(const struct style *s, json_t *members);
@@ -93,6 +94,8 @@ struct libscols_line;
  * with '|' carries a tree). Memory failure is MUST. */
 struct libscols_table *table_new(const struct style *s, const char *const *columns);
 struct libscols_line *table_line(struct libscols_table *t, struct libscols_line *parent, const char *const *cells);
+/* Appends a column with the value at 'key' of each of 'rows', one for each line of the table, if any row has one. */
+void table_add_optional(struct libscols_table *t, const char *column, json_t *rows, const char *key);
 /* Gives a cell the colour of a state or health word. */
 void colour_cell(const struct style *s, struct libscols_line *line, size_t column, const char *word);
 /* Prints with 'indent' spaces before each line, and releases the table. */

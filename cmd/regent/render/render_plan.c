@@ -218,6 +218,7 @@ void render_members(const struct style *s, json_t *members)
                                                   known_day(m, "certificate_expires"), cell_of(m, "round_trip_ms"),
                                                   NULL});
     }
+    table_add_optional(t, "ZONE", list, "zone");
     if (is_stale)
         fprintf(s->out, "NO LEADER: this is the last state that %s knows.\n", field(members, "from"));
     table_print(s, t, 0);

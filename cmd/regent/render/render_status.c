@@ -303,6 +303,8 @@ static void render_servers(const struct style *s, json_t *cluster)
                                                       field_position(server, "gtid", cluster), NULL});
         colour_cell(s, line, 3, word);
     }
+    table_add_optional(t, "ZONE", servers, "zone");
+    table_add_optional(t, "PROMOTE", servers, "promote");
     table_print(s, t, 2);
     if (!lists_problems(cluster)) render_reasons(s, servers);
     json_array_foreach(servers, i, server)

@@ -216,6 +216,17 @@ struct libscols_line *table_line(struct libscols_table *t, struct libscols_line 
     return line;
 }
 
+void table_add_optional(struct libscols_table *t, const char *column, json_t *rows, const char *key)
+{
+    size_t at = scols_table_get_ncols(t), i;
+    bool is_used = false;
+    json_t *row;
+    json_array_foreach(rows, i, row) is_used |= field(row, key)[0] != '\0';
+    if (!is_used) return;
+    MUST(scols_table_new_column(t, column, 0, 0) != NULL);
+    json_array_foreach(rows, i, row) MUST(scols_line_set_data(scols_table_get_line(t, i), at, cell_of(row, key)) == 0);
+}
+
 void colour_cell(const struct style *s, struct libscols_line *line, size_t column, const char *word)
 {
     const char *colour = colour_name(s, word);

@@ -134,6 +134,7 @@ static void list_no_failover(struct listing *l)
     struct problem p;
     if (f == NULL || !f->is_known || f->is_possible || !observed_by_leader(l->c)) return;
     if (fsm_brake_find(l->c->cluster) != BRAKE_NONE || l->has[PROBLEM_UNCONFIRMED]) return; /* That is the cause. */
+    if (l->has[PROBLEM_NO_CANDIDATE]) return;
     problem_clear(&p, "");
     problem_add_failover_obstacle(l->c, &obstacle);
     problem_is(&p, PROBLEM_NO_FAILOVER, "The master would not be replaced if it failed now%s.", buffer);

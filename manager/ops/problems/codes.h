@@ -22,6 +22,8 @@ PROBLEM(PAUSED, "paused", WARNING, AT_RISK, "cluster-is-paused", "cluster is pau
 PROBLEM(BRAKE, "brake_set", WARNING, AT_RISK, "brake-is-set", "brake is set")
 PROBLEM(UNCONFIRMED, "unconfirmed", WARNING, AT_RISK, "no-failover-possible", "settings are not confirmed")
 PROBLEM(NO_FAILOVER, "no_failover", WARNING, AT_RISK, "no-failover-possible", "no safe failover possible")
+PROBLEM(NO_CANDIDATE, "no_candidate", WARNING, AT_RISK, "rule-is-not-met", "rules leave no server to promote")
+PROBLEM(RULE_NOT_MET, "rule_not_met", WARNING, DEGRADED, "rule-is-not-met", "zone or promotion rule is not met")
 PROBLEM(UNPROTECTED, "unprotected", WARNING, AT_RISK, "writes-are-not-protected", "writes are not protected")
 PROBLEM(NOT_REGISTERED, "not_registered", WARNING, DEGRADED, "cluster-is-degraded", "cluster is not registered")
 PROBLEM(MASTER_SUSPECT, "master_suspect", WARNING, DEGRADED, "master-is-down", "master may be failing")

@@ -6,6 +6,7 @@
 #include "plan/channels.h"
 #include "plan/lease.h"
 #include "plan/unit.h"
+#include "plan/zones.h"
 
 static void quote(const struct problem_search *s, enum problem_code code, const char *subject, const char *finding)
 {
@@ -75,6 +76,21 @@ static void find_protection(const struct problem_search *s, const struct report_
     }
     problem_next(&p, "If that lasts, repair or add a replica.");
     s->found(s->arg, &p);
+}
+
+static void find_rules(const struct problem_search *s, const struct fsm_cluster *cluster)
+{
+    struct zones_finding found[ZONES_FAULTS_N];
+    unsigned found_n = zones_check(cluster, cluster->master, found);
+    for (const struct zones_finding *z = found; z < found + found_n; z++) {
+        struct problem p;
+        problem_clear(&p, "");
+        problem_is(&p, z->fault == ZONES_NO_CANDIDATE ? PROBLEM_NO_CANDIDATE : PROBLEM_RULE_NOT_MET, "%s", z->what);
+        problem_doing(&p, "%s", z->doing);
+        problem_next(&p, "%s", z->next);
+        if (z->fault == ZONES_MASTER_NEVER) problem_offer(&p, "switchover", cluster);
+        s->found(s->arg, &p);
+    }
 }
 
 static void find_nodes(const struct problem_search *s, const struct report_cluster *c)
@@ -179,6 +195,7 @@ void problems_of_degraded(const struct problem_search *s, const struct report_cl
     struct problem_search of_ring = *s;
     find_nodes(s, c);
     find_protection(s, c);
+    find_rules(s, c->cluster);
     find_lease(s, c);
     bool is_explained = problems_of_standby(s, c);
     for (uint8_t i = 0; !is_explained && c->input != NULL && i < c->cluster->channels_n; i++) {
