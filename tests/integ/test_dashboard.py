@@ -149,6 +149,8 @@ def test_switchover_by_a_click(scene):
     page.getByRole("link", name="shop").click()
     page.see("Failover is possible now. db2 would take over. No acknowledged write would be lost")
     page.see("The expected outage is under 1 s.")
+    page.getByText("The loss of each host and each zone").click()
+    page.see("db2 takes over; commits are acknowledged by db3", "section:has(h2:text-is('What if'))")
     page.see("acknowledges commits", "[aria-label='Replicas of db1'] .node:has-text('db2')")
     why_not(page, "Switch over", "This needs the role operator")
     page.button("Switch over").click(force=True)

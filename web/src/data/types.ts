@@ -47,6 +47,8 @@ export interface Agent {
 export interface Server {
     name: string;
     address: string;
+    zone?: string;
+    promote?: string;
     role: string;
     health: string;
     reason: string;
@@ -140,6 +142,24 @@ export interface Status {
     managers?: { name: string; answers: boolean }[];
 }
 
+export interface WhatIfCase {
+    kind: "host" | "zone";
+    name: string;
+    servers: string[];
+    managers: string[];
+    voters_left: number;
+    majority: boolean;
+    master: string | null;
+    writes: "continue" | "pause" | "stall" | "stop" | "unknown";
+    may_lose: boolean;
+    text: string;
+}
+
+export interface WhatIf {
+    /** Missing in the answer of a manager without a leader. */
+    clusters?: { standby: boolean; voters: number; notes: string[]; cases: WhatIfCase[] }[];
+}
+
 export interface Explanation {
     means: string;
     evidence: string[];
@@ -196,6 +216,7 @@ export interface Channels {
 export interface Member {
     name: string;
     address: string;
+    zone?: string;
     leader: boolean;
     role: string;
     want: string;

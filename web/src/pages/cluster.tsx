@@ -11,6 +11,7 @@ import { Evidence, outlookOf } from "../parts/outlook";
 import { Condition, Problems } from "../parts/problems";
 import { Rings } from "../parts/ring";
 import { Tree } from "../parts/tree";
+import { WhatIfPanel } from "../parts/whatif";
 import { RecentIncidents } from "./incidents";
 
 /** Plans come and go, so "plan abort" is the last: it moves no other button. */
@@ -120,6 +121,7 @@ export function ClusterPage({ name }: { name: string }) {
                     <ActionList cluster={cluster} server={null} commands={COMMANDS} query={actions} />
                 </Panel>
             </div>
+            <WhatIfPanel cluster={name} />
             <HistoryPanel cluster={cluster} />
             <Rings only={cluster} />
             <RecentIncidents cluster={name} />

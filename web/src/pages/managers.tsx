@@ -71,7 +71,10 @@ export function ManagersPage() {
                 <>
                     <strong>{member.name}</strong>
                     {member.name === user.manager && " (serves this page)"}
-                    <div class="faint">{member.address}</div>
+                    <div class="faint">
+                        {member.address}
+                        {member.zone && ` · zone ${member.zone}`}
+                    </div>
                 </>,
                 <Contact member={member} isKnown={isKnown} />,
                 member.want === member.role

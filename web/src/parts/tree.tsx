@@ -40,6 +40,8 @@ function Node({ server, cluster }: { server: Server; cluster: Cluster }) {
             </span>
             <span class="faint">
                 {server.address}
+                {server.zone && ` · zone ${server.zone}`}
+                {server.promote && ` · promote: ${server.promote}`}
                 {server.version && ` · ${shortVersion(server.version)}`}
             </span>
             <span>{replication(server, cluster)}</span>
