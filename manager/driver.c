@@ -199,7 +199,8 @@ static bool verdict_is_due(struct driver_cluster *dc, struct mono now)
 /* Then Regent itself keeps its master closed, and the events of the ring say why. */
 static bool is_out_of_ring(const struct driver *d, const struct driver_cluster *dc)
 {
-    return d->ports->consensus.state(d->ports->ctx)->clusters[dc->cluster].ring.absence != fsm_absence_none;
+    const struct fsm_ring *ring = &d->ports->consensus.state(d->ports->ctx)->clusters[dc->cluster].ring;
+    return ring->absence != fsm_absence_none && !ring->is_open;
 }
 
 static void report_verdict(struct driver *d, struct driver_cluster *dc, struct mono now)

@@ -96,6 +96,16 @@ static uint32_t note_clients(struct observe_server *s, const struct view_facts *
     return ms > UINT32_MAX ? UINT32_MAX : (uint32_t)ms;
 }
 
+/* Returns view_ring.quiet_ms. Only a server that reads other clusters logs their transactions as master. */
+static int64_t note_quiet(enum fsm_flavour flavour, struct observe_server *s, const struct view_facts *was,
+                          const struct view_facts *is, struct mono now)
+{
+    bool has_written = !text_equal(was->binlog, is->binlog) &&
+                       (is->outside_n == 0 || position_has_own(flavour, is->binlog, was->binlog, is));
+    if (has_written || !was->set || !mono_is_set(s->wrote_at)) s->wrote_at = now;
+    return mono_since_ms(now, s->wrote_at);
+}
+
 static bool has_hanging(const struct view_commits *commits)
 {
     return commits->pending_n + commits->space_n + commits->locked_n > 0;
@@ -284,6 +294,7 @@ static void note_attempt(struct observe *o, struct observe_server *s, enum view_
         note_stopped(s, &mine->facts, facts, now);
         keep_unlogged(s, &mine->facts, facts);
         uint32_t clients_ms = note_clients(s, &mine->facts, facts, now);
+        facts->ring.quiet_ms = note_quiet(cl->flavour, s, &mine->facts, facts, now);
         const struct view_ndb *ndb = &mine->facts.ndb;
         facts->ndb.ends_loose = ndb->has_more && facts->ndb.has_more && ndb->logged == facts->ndb.logged;
         mine->facts = *facts;

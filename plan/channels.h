@@ -34,13 +34,18 @@ bool ring_node_works(const struct plan_input *in, const struct fsm_node *node, b
 /* Why Regent does not use the SQL node with these facts, and what to do: a static text, or NULL. */
 const char *ring_sql_node_obstacle(const struct plan_input *in, uint8_t server, const struct view_facts *facts);
 
+/* --- ring_return.c --- */
+
+/* True when the lost in->cluster returns without a command: all channels from it say on_cluster_back: merge. */
+bool ring_returns_by_itself(const struct plan_input *in);
+
 /* --- ring_operator.c --- */
 
 /* Each fills the zeroed command, or refuses; 't' gets the steps, one a line, or the reason. */
 enum fsm_code ring_operator_heal(const struct plan_input *in, bool may_drop, bool may_mix, struct fsm_command *command,
                                  struct text *t);
-enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy policy, struct fsm_command *command,
-                                   struct text *t);
+enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy policy, bool anyway,
+                                   struct fsm_command *command, struct text *t);
 
 /* --- ring_check.c --- */
 

@@ -5,6 +5,7 @@
 #include "plan/due/protect.h"
 #include "plan/due/repair.h"
 #include "plan/members/fence.h"
+#include "plan/rules/events.h"
 #include "plan/rules/proof.h"
 #include "plan/rules/ring.h"
 #include "plan/servers.h"
@@ -28,7 +29,7 @@ bool plan_kind_begin(struct work *w)
         /* A channel or a server does not replicate. */
         link_begin, follow_begin, switchover_set_aside, neutralise_begin, plan_kind_rejoin.begin, plan_kind_admit.begin,
         /* Writes have less protection than declared. */
-        protect_begin, proof_restore, attach_begin_further, count_begin_raise,
+        protect_begin, proof_restore, attach_begin_further, count_begin_raise, ring_note_bound,
         /* These can wait. */
         plan_kind_account.begin, attach_begin_declared, plan_kind_shape.begin, plan_kind_tune.begin,
         servers_drop, servers_release, ring_identify,

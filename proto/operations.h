@@ -557,8 +557,9 @@ COMMAND(RUN(run_channel_change), "channel return", "CLUSTER", "take a lost clust
         "It catches up, its readers return to it, and it becomes writable last. Transactions that it had not sent "
         "hold it back (exit code 5), unless --policy merges or discards them; discarded ones are kept: see salvage "
         "list.",
-        .op = CLIENT_CHANNEL_RETURN, .role = USER_OPERATOR, .needs = {P_CLUSTER}, .takes = {P_DRY_RUN, P_POLICY},
-        .end = END_OF_RING, .example = "east --policy merge")
+        .op = CLIENT_CHANNEL_RETURN, .role = USER_OPERATOR, .needs = {P_CLUSTER},
+        .takes = {P_DRY_RUN, P_POLICY, P_ANYWAY}, .end = END_OF_RING, .example = "east --policy merge",
+        .texts = {{P_ANYWAY, "make it writable without all that other clusters wrote meanwhile"}})
 
 CHANGE(VERIFY, 45, OP_ANY_CLUSTER | OP_NEEDS_MASTER, answer_verify, say_verifying)
 COMMAND(PLAIN, "verify", "[CLUSTER]", "compare the data of the replicas, or of two clusters",

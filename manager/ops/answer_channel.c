@@ -177,7 +177,7 @@ static enum fsm_code try_move(struct trial *t, const struct client_request *r, s
     if (turn_to(&t->in, place)->view == NULL) return FSM_BUSY;
     bool heals = r->op == CLIENT_CHANNEL_HEAL;
     enum fsm_code code = heals ? ring_operator_heal(&t->in, r->accept_loss, r->anyway, command, &steps)
-                               : ring_operator_return(&t->in, r->policy, command, &steps);
+                               : ring_operator_return(&t->in, r->policy, r->anyway, command, &steps);
     if (code == FSM_OK) code = try_command(t, command);
     /* The statements that are shown are those of all its stages. */
     if (code == FSM_OK && !heals) t->after->clusters[place].ring.absence = ABSENCE_OPENING;

@@ -137,7 +137,8 @@ bool restarted_too_often(const struct work *w)
 
 static bool is_restarted(const struct work *w)
 {
-    if (w->cluster->ring.absence != fsm_absence_none) return false; /* restarted_return() opens it. */
+    const struct fsm_ring *ring = &w->cluster->ring;
+    if (ring->absence != fsm_absence_none && !ring->is_open) return false; /* restarted_return() opens it. */
     return w->in->state->version >= 2 && w->update->diagnosis.row == DIAGNOSIS_RESTARTED && !w->cluster->paused;
 }
 

@@ -2,7 +2,8 @@
  *
  * A server whose position REVOKE did not read, above all the old master, may have sent another cluster transactions
  * that no replica has. On MariaDB the new master would reuse their numbers, and that cluster would skip the new ones.
- * So each such reader is cut first, by a plan of its own cluster, and commits what it has received.
+ * So each such reader is cut first, by a plan of its own cluster, and commits what it has received. One that is
+ * down cannot do that, and need not if the log says how much it has at most (plan/rules/ring_bound.c).
  *
  * Happy path: every channel reads an acker, and there is nothing to do. Failure modes: a reader is not cut, or cannot
  * send: the failover fails, unless an operator accepts the loss. A standby site is waited for only briefly: it has no
@@ -85,6 +86,7 @@ static bool find_reader(const struct work *w, struct reader *r)
         if (!fsm_cluster_reads(to)) continue;
         if (is_standby_passed_over(w, c)) continue;
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
+            if (ring_is_bounded(w, c, ch, w->plan->target)) continue;
             bool is_awaited = collect_awaits(state, w->cluster, ch);
             if (is_awaited || (r->channel == NULL && has_more(w, ch))) *r = (struct reader){c, ch, !is_awaited};
             if (is_awaited) return true;

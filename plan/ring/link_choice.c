@@ -133,8 +133,9 @@ static bool has_lost_tail(struct choosing *c, const struct work *f)
         if (!position_is_ahead(f->cluster->flavour, has, master->binlog, s->server_id)) continue;
         text_addf(&c->problem,
                   "%s has transactions of %s that the master of %s lacks, and would skip new ones with the "
-                  "same numbers: rebuild one of the two clusters from the other",
+                  "same numbers: rebuild it from that cluster. ",
                   c->w->cluster->name, s->name, f->cluster->name);
+        ring_add_only_here(c->w, &c->problem);
         return true;
     }
     return false;

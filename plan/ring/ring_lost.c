@@ -58,7 +58,9 @@ bool ring_is_lost(const struct work *w, uint32_t timeout_ms, struct text *t)
 {
     const struct fsm_state *state = w->in->state;
     ring_set others = ring_others(state, w->in->cluster);
-    bool has_survivor = false, is_lost = true;
+    /* For an operator the others need no master: they may be waiting for this verdict. */
+    bool by_operator = timeout_ms == 0, is_lost = true;
+    bool has_survivor = false;
     if (!is_unreached(w, timeout_ms)) {
         text_addf(t, "a server of %s answers a manager, or too few managers report\n", w->cluster->name);
         return false;
@@ -66,8 +68,10 @@ bool ring_is_lost(const struct work *w, uint32_t timeout_ms, struct text *t)
     text_addf(t, "%s: no server answers any manager\n", w->cluster->name);
     RING_EACH(c, others) {
         const struct fsm_cluster *to = &state->clusters[c];
+        has_survivor |= by_operator && ring_answers(w, c);
         if (!fsm_cluster_reads(to)) continue;
         has_survivor |= read_any(w, c) != NULL;
+        if (by_operator && ring_master_is_gone(w, c)) continue;
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (text_equal(ch->source.cluster, w->cluster->name)) is_lost &= has_lost_source(w, c, ch, t);
         }
@@ -101,9 +105,14 @@ bool ring_lose(struct work *w)
     char evidence[FSM_EVIDENCE_SIZE];
     struct text t = TEXT_ON(evidence);
     bool asks;
-    if (ring->absence == ABSENCE_LOST) return false;
+    if (ring->absence == ABSENCE_LOST && !ring->is_open) return false;
     if (ring->is_undoing) return false; /* Its rows may be half undone. */
     if (!ring_has_timed_out(w, &asks, &t)) return false;
+    if (ring->absence == ABSENCE_LOST) {
+        (void)ring_propose(w, RING_ACT_SILENT, w->cluster);
+        WORK_WHY(w, "%s is lost again", w->cluster->name);
+        return true;
+    }
     if (asks) return false; /* The declaration leaves this to an operator. */
     (void)TEXT_COPY(ring_move(w, ABSENCE_LOST, work_propose(w, CMD_RING))->evidence, evidence);
     WORK_WHY(w, "%s is lost to its ring", w->cluster->name);

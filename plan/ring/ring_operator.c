@@ -15,7 +15,23 @@ struct fsm_cmd_ring *ring_move(const struct work *w, enum fsm_absence to, struct
     c->was = w->cluster->ring.absence;
     c->absence = to;
     (void)TEXT_COPY(c->cluster, w->cluster->name);
+    if (c->was == fsm_absence_none) ring_find_before(w, c->position);
     return c;
+}
+
+/* R2: no failover waits for a lost reader. Returns a cluster whose failover waits for this one now, or NULL. */
+static const struct fsm_cluster *find_waiting(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->channels_n && !traits_of(w->cluster)->has_sql_nodes; i++) {
+        const struct fsm_channel *channel = &w->cluster->channels[i];
+        uint8_t place = ring_place(w->in->state, channel->source.cluster);
+        struct ring_other room;
+        const struct work *from = ring_other(w, place, &room);
+        if (from == NULL || ring_master(w, place) != NULL || !ring_answers(w, place)) continue;
+        if (channel->source.server_id != from->cluster->servers[from->cluster->master].server_id) continue;
+        if (!ring_replica_has_all(from, w->in->cluster, channel)) return from->cluster;
+    }
+    return NULL;
 }
 
 enum fsm_code ring_operator_heal(const struct plan_input *in, bool may_drop, bool may_mix, struct fsm_command *command,
@@ -31,7 +47,15 @@ enum fsm_code ring_operator_heal(const struct plan_input *in, bool may_drop, boo
                                       "failover replaces a lost primary site", name);
     }
     if (w.cluster->ring.absence != ABSENCE_LOST && !ring_is_lost(&w, 0, &evidence)) {
-        return REFUSE(t, FSM_UNSAFE, "%s is not lost; to give it up, stop its servers first:\n%s", name, buffer);
+        const char *next = ring_answers(&w, in->cluster) ? "; to give it up, stop its servers first"
+                                                         : " by the evidence so far; try again when this has changed";
+        return REFUSE(t, FSM_UNSAFE, "%s is not lost%s:\n%s", name, next, buffer);
+    }
+    const struct fsm_cluster *waiting = find_waiting(&w);
+    if (waiting != NULL && !may_drop) {
+        return REFUSE(t, FSM_UNSAFE, "%s may have transactions that only the failed master of %s had: bring one of "
+                      "them back. To let %s fail over without these: regent channel heal %s --accept-loss",
+                      name, waiting->name, waiting->name, name);
     }
     if (may_drop) text_add(&evidence, "an operator accepts the loss of relay logs with its updates\n");
     if (may_mix) text_add(&evidence, "an operator lets survivors fetch updates that they are not declared to get\n");
@@ -57,7 +81,7 @@ static enum fsm_code hold(const struct work *w, uint64_t unsent_n, const char *b
                   name, unsent_n, POSITION_PAIR(binlog, kept), name, name);
 }
 
-static void add_steps(const struct work *w, uint64_t unsent_n, bool discards, struct text *t)
+static void add_steps(const struct work *w, uint64_t unsent_n, bool discards, bool misses, struct text *t)
 {
     const char *name = w->cluster->name;
     if (unsent_n == 0) text_addf(t, "%s has no transaction that it had not sent\n", name);
@@ -65,7 +89,11 @@ static void add_steps(const struct work *w, uint64_t unsent_n, bool discards, st
                    discards ? "saved, and undone on its servers" : "merged");
     if (discards)
         text_addf(t, "%s is made read-only first; if they cannot be undone, it stays read-only and out\n", name);
-    text_addf(t, "%s fetches what it has missed\nits readers return to it\nit becomes writable\n", name);
+    if (w->cluster->channels_n > 0)
+        text_addf(t, "%s fetches what %s\n", name, misses ? "its channels bring" : "it has missed");
+    if (misses) text_addf(t, "%s goes without some of what other clusters wrote meanwhile\n", name);
+    bool is_open = !discards && !ring_master(w, w->in->cluster)->read_only;
+    text_addf(t, "its readers return to it\nit %s writable\n", is_open ? "stays" : "becomes");
 }
 
 static enum fsm_code judge_master(const struct work *w, const struct view_facts *master, const char *kept,
@@ -74,54 +102,37 @@ static enum fsm_code judge_master(const struct work *w, const struct view_facts 
     const char *name = w->cluster->name, *server = work_name(w, w->cluster->master);
     const char *obstacle = master->read_only ? restarted_obstacle(w) : NULL;
     if (!position_contains(w->cluster->flavour, master->binlog, kept)) {
-        return REFUSE(t, FSM_UNSAFE,
-                      "other clusters have transactions of %s that its master %s lacks (they have %s, it "
-                      "has %s): first read the GTIDs of its replicas. If one has them: regent failover %s. If not, "
-                      "rebuild %s from a survivor",
-                      name, server, POSITION_PAIR(kept, master->binlog), name, name);
+        text_addf(t, "other clusters have transactions of %s that its master %s lacks (they have %s, it has %s): "
+                     "first read the GTIDs of its replicas. If one has them: regent failover %s. If not, rebuild %s "
+                     "from a survivor. ", name, server, POSITION_PAIR(kept, master->binlog), name, name);
+        ring_add_only_here(w, t);
+        return FSM_UNSAFE;
     }
     if (obstacle == NULL) return FSM_OK;
     return REFUSE(t, FSM_UNSAFE, "its master %s cannot be made writable: %s; regent failover %s",
                   server, obstacle, name);
 }
 
-static void find_due(const struct work *w, char due[FSM_GTID_SIZE])
+enum fsm_code ring_begin_return(const struct work *w, enum fsm_policy policy, bool anyway, struct fsm_command *command,
+                                struct text *t)
 {
-    ring_set upstream = ring_upstream(w->in->state, w->in->cluster);
-    RING_EACH(c, upstream) {
-        bool is_due = fsm_cluster_feeds(&w->in->state->clusters[c]);
-        const struct view_facts *master = is_due ? ring_master(w, c) : NULL;
-        char part[FSM_GTID_SIZE];
-        if (master != NULL && ring_part(w->in->state, ring_one(c), master->binlog, part)) {
-            (void)position_add(w->cluster->flavour, due, part);
-        }
-    }
-}
-
-enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy policy, struct fsm_command *command,
-                                   struct text *t)
-{
-    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
-    const struct view_facts *master = ring_master(&w, in->cluster);
-    const char *name = w.cluster->name;
-    char kept[FSM_GTID_SIZE];
-    if (w.cluster->ring.absence == fsm_absence_none) return REFUSE(t, FSM_INVALID, "%s is not out of a ring", name);
-    if (w.cluster->ring.absence != ABSENCE_LOST) {
-        return REFUSE(t, FSM_STALE, "%s is returning already: see regent ring status", name);
-    }
-    if (traits_of(w.cluster)->has_sql_nodes) return ndb_operator_return(&w, policy, command, t);
+    const struct plan_input *in = w->in;
+    const struct view_facts *master = ring_master(w, in->cluster);
+    const char *name = w->cluster->name;
+    char kept[FSM_GTID_SIZE], missed[2 * FSM_TEXT_SIZE];
+    struct text why = TEXT_ON(missed);
     if (master == NULL) {
         return REFUSE(t, FSM_UNSAFE, "its master %s cannot be read: start it; if it is gone for good, regent failover "
                                      "%s first, which makes the new master writable",
-                      work_name(&w, w.cluster->master), name);
+                      work_name(w, w->cluster->master), name);
     }
-    const char *problem = ring_sent(&w, master->binlog, kept);
+    const char *problem = ring_sent(w, master->binlog, kept);
     if (problem != NULL) return REFUSE(t, FSM_UNSAFE, "what %s had sent is not known: %s", name, problem);
-    enum fsm_code code = judge_master(&w, master, kept, t);
+    enum fsm_code code = judge_master(w, master, kept, t);
     if (code != FSM_OK) return code;
     ring_set readers = ring_downstream(in->state, in->cluster);
-    uint64_t unsent_n = !ring_is_empty(readers) ? position_lacks(w.cluster->flavour, kept, master->binlog) : 0;
-    if (unsent_n > 0 && policy == POLICY_HOLD) return hold(&w, unsent_n, master->binlog, kept, t);
+    uint64_t unsent_n = !ring_is_empty(readers) ? position_lacks(w->cluster->flavour, kept, master->binlog) : 0;
+    if (unsent_n > 0 && policy == POLICY_HOLD) return hold(w, unsent_n, master->binlog, kept, t);
     bool discards = unsent_n > 0 && policy == POLICY_DISCARD;
     RING_EACH(c, readers) {
         if (!discards || fsm_cluster_reads(&in->state->clusters[c])) continue;
@@ -129,10 +140,41 @@ enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy 
                                      "Only --policy merge, which keeps them, need not wait for it",
                       in->state->clusters[c].name);
     }
-    struct fsm_cmd_ring *c = ring_move(&w, discards ? ABSENCE_DISCARDING : ABSENCE_CATCHING_UP, command);
+    bool misses = ring_would_miss(w, &why);
+    /* To keep out a cluster that takes writes would only hold these back too. */
+    if (misses && !anyway && (master->read_only || discards)) {
+        return REFUSE(t, FSM_UNSAFE, "%s. Only if %s does not need those rows: regent channel return %s --anyway",
+                      missed, name, name);
+    }
+    if (command == NULL) return FSM_OK;
+    struct fsm_cmd_ring *c = ring_move(w, discards ? ABSENCE_DISCARDING : ABSENCE_CATCHING_UP, command);
     struct text evidence = TEXT_ON(c->evidence);
-    find_due(&w, c->due);
-    add_steps(&w, unsent_n, discards, &evidence);
-    add_steps(&w, unsent_n, discards, t);
+    ring_find_due(w, c->due);
+    add_steps(w, unsent_n, discards, misses, &evidence);
+    text_add(t, c->evidence);
     return FSM_OK;
+}
+
+/* Ends the wait of a cluster that is catching up. */
+static enum fsm_code open_anyway(const struct work *w, struct fsm_command *command, struct text *t)
+{
+    struct fsm_cmd_ring *c = ring_move(w, ABSENCE_OPENING, command);
+    TEXT_FORMAT(c->evidence, "an operator lets %s become writable before it has caught up\n", w->cluster->name);
+    text_add(t, c->evidence);
+    return FSM_OK;
+}
+
+enum fsm_code ring_operator_return(const struct plan_input *in, enum fsm_policy policy, bool anyway,
+                                   struct fsm_command *command, struct text *t)
+{
+    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
+    const char *name = w.cluster->name;
+    if (w.cluster->ring.absence == fsm_absence_none) return REFUSE(t, FSM_INVALID, "%s is not out of a ring", name);
+    if (w.cluster->ring.absence == ABSENCE_CATCHING_UP && anyway && !traits_of(w.cluster)->has_sql_nodes)
+        return open_anyway(&w, command, t);
+    if (w.cluster->ring.absence != ABSENCE_LOST) {
+        return REFUSE(t, FSM_STALE, "%s is returning already: see regent ring status", name);
+    }
+    if (traits_of(w.cluster)->has_sql_nodes) return ndb_operator_return(&w, policy, command, t);
+    return ring_begin_return(&w, policy, anyway, command, t);
 }

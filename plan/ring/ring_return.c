@@ -1,11 +1,16 @@
 /* A cluster that is out of its ring, and its way back: ring.h. PURE. R4.
  *
- * An operator begins it (ring_operator.c). Then: DISCARDING, if so chosen (kind_discard.c). CATCHING_UP: the closed
+ * An operator begins it (ring_operator.c), or on_cluster_back: merge. A cluster that was only cut off takes writes all
+ * the time, and has the usual plans beside these stages.
+ *
+ * First DISCARDING, if so chosen (kind_discard.c). CATCHING_UP: the closed
  * master gets its ackers and its links, and executes what it has missed. OPENING: its readers leave their detours; then
  * it opens. Each stage waits without a limit and says for what: the ring works without this cluster. */
 #include "model/position.h"
+#include "plan/channels.h"
 #include "plan/evidence.h"
 #include "plan/restarted.h"
+#include "plan/rules/choose.h"
 #include "plan/rules/ring.h"
 
 enum { LAG_MS = 1000 };
@@ -20,7 +25,8 @@ const char *ring_sent(const struct work *w, const char *binlog, char kept[FSM_GT
         const struct fsm_cluster *to = &state->clusters[c];
         if (!fsm_cluster_reads(to)) continue;
         const struct view_facts *master = ring_master(w, c);
-        if (master == NULL) return "the master of a cluster that gets its updates cannot be read";
+        if (master == NULL)
+            return "the master of a cluster that gets its updates cannot be read: bring it back, or heal that cluster";
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (text_equal(ch->source.cluster, w->cluster->name)) return "a channel from it is not cut yet";
         }
@@ -78,6 +84,37 @@ static const struct fsm_channel *find_away(const struct work *w)
     return NULL;
 }
 
+/* Like cluster_timeout, the key is about the cluster that a channel comes from. */
+bool ring_returns_by_itself(const struct plan_input *in)
+{
+    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
+    const struct fsm_plan *discard = work_newest_ended(&w, PLAN_DISCARD);
+    ring_set readers = ring_readers(in->state, in->cluster);
+    unsigned merging_n = 0;
+    if (discard != NULL && discard->token > w.cluster->ring.since) return false; /* An operator wanted no merge. */
+    RING_EACH(c, readers) {
+        const struct fsm_cluster *to = &in->state->clusters[c];
+        for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
+            if (!text_equal(ch->spec.from, w.cluster->name)) continue;
+            if (!ch->spec.merges) return false;
+            merging_n++;
+        }
+    }
+    /* One that is not read has nothing to merge. */
+    for (uint8_t i = 0; i < w.cluster->channels_n; i++) merging_n += w.cluster->channels[i].spec.merges;
+    return merging_n > 0;
+}
+
+static void add_merge(const struct work *w, const struct view_facts *master, struct text *t)
+{
+    if (master == NULL) {
+        text_add(t, "it returns by itself when its master answers again");
+        return;
+    }
+    text_addf(t, "its master answers again and %s; ", master->read_only ? "stays read-only" : "takes writes");
+    if (ring_begin_return(w, POLICY_MERGE, false, NULL, t) == FSM_OK) text_add(t, "it returns by itself");
+}
+
 static void add_lost(const struct work *w, struct text *t)
 {
     const struct fsm_plan *discard = work_newest_ended(w, PLAN_DISCARD);
@@ -98,11 +135,16 @@ void ring_add_return(const struct work *w, struct text *t)
     enum fsm_absence absence = w->cluster->ring.absence;
     const struct fsm_channel *awaited = absence == ABSENCE_CATCHING_UP ? find_lagging(w) : find_away(w);
     const char *obstacle = master != NULL && master->read_only ? restarted_obstacle(w) : NULL;
-    if (absence == ABSENCE_LOST) add_lost(w, t);
+    uint8_t author = master != NULL && absence == ABSENCE_CATCHING_UP ? ring_find_awaited(w) : RING_NONE;
+    if (absence == ABSENCE_LOST && ring_returns_by_itself(w->in)) add_merge(w, master, t);
+    else if (absence == ABSENCE_LOST) add_lost(w, t);
     else if (master == NULL)
         text_addf(t, "its master %s cannot be read: bring it back", work_name(w, w->cluster->master));
     else if (absence == ABSENCE_DISCARDING) text_add(t, "the transactions that it had not sent are saved and undone");
     else if (obstacle != NULL) text_addf(t, "its master cannot be made writable: %s", obstacle);
+    else if (awaited == NULL && author != RING_NONE)
+        text_addf(t, "it waits for what %s wrote meanwhile; to go without that: regent channel return %s --anyway",
+                  w->in->state->clusters[author].name, w->cluster->name);
     else if (awaited == NULL) text_add(t, "it is about to become writable");
     else if (absence == ABSENCE_CATCHING_UP) text_addf(t, "channel %s fetches what it has missed", awaited->spec.name);
     else text_addf(t, "it becomes writable when channel %s reads it again", awaited->spec.name);
@@ -119,17 +161,46 @@ static bool move(struct work *w, enum fsm_absence to)
 static bool advance(struct work *w, const struct view_facts *master)
 {
     enum fsm_absence absence = w->cluster->ring.absence;
-    if (absence == ABSENCE_CATCHING_UP && find_lagging(w) == NULL) return move(w, ABSENCE_OPENING);
+    if (absence == ABSENCE_CATCHING_UP && find_lagging(w) == NULL && ring_find_awaited(w) == RING_NONE)
+        return move(w, ABSENCE_OPENING);
     if (absence != ABSENCE_OPENING || find_away(w) != NULL) return false;
     if (!master->read_only) return move(w, fsm_absence_none);
     restarted_return(w, true);
     return true;
 }
 
+/* Records that it takes writes, or that an operator has made it read-only. True when it proposed. */
+static bool note_open(struct work *w, const struct view_facts *master)
+{
+    const struct fsm_ring *ring = &w->cluster->ring;
+    bool is_closed = master->read_only && w->update->diagnosis.row == DIAGNOSIS_CLOSED;
+    if (w->in->state->version < FSM_VERSION_RING_NOTES || ring->absence == ABSENCE_OPENING) return false;
+    if (ring->is_open ? !is_closed : master->read_only) return false;
+    (void)ring_propose(w, ring->is_open ? RING_ACT_SILENT : RING_ACT_OPEN, w->cluster);
+    return true;
+}
+
+static bool merge(struct work *w)
+{
+    char steps[FSM_EVIDENCE_SIZE];
+    struct text unused = TEXT_ON(steps);
+    if (w->cluster->ring.absence != ABSENCE_LOST || !ring_returns_by_itself(w->in)) return false;
+    if (ring_begin_return(w, POLICY_MERGE, false, NULL, &unused) != FSM_OK) return false;
+    return ring_begin_return(w, POLICY_MERGE, false, work_propose(w, CMD_RING), &unused) == FSM_OK;
+}
+
+/* True when the usual plans have to give it a writable master again. */
+static bool needs_master(const struct work *w)
+{
+    const struct diagnosis *d = &w->update->diagnosis;
+    return d->acts || d->row == DIAGNOSIS_RESTARTED || choose_unfinished_successor(w) != FSM_SERVER_NONE;
+}
+
 bool ring_return(struct work *w)
 {
     enum fsm_absence absence = w->cluster->ring.absence;
     if (absence == fsm_absence_none) return false;
+    if (w->cluster->ring.is_open && needs_master(w)) return false;
     const struct view_facts *master = ring_master(w, w->in->cluster);
     struct text why = work_why(w);
     text_addf(&why, "%s is out of its ring: ", w->cluster->name);
@@ -140,6 +211,7 @@ bool ring_return(struct work *w)
         discard_begin(w);
         return true;
     }
+    if (note_open(w, master) || merge(w)) return true;
     /* The applier of a link waits for acknowledgements like a client, so the ackers come first. */
     if (master->read_only && absence != ABSENCE_LOST && restarted_lacks_acker(w)) {
         restarted_return(w, false);

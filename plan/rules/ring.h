@@ -5,8 +5,12 @@
 #ifndef REGENT_PLAN_RULES_RING_H
 #define REGENT_PLAN_RULES_RING_H
 
+#include "fsm/version.h"
 #include "plan/ring_graph.h"
 #include "plan/rules/work.h"
+
+/* Ends all advice to replace a cluster, after the words on what it would lose. */
+#define RING_SAVE_FIRST "first save that by a dump of its master (docs/operate/channels.md#replace-a-cluster)"
 
 /* --- ring_position.c --- */
 
@@ -35,6 +39,16 @@ const struct work *ring_other(const struct work *w, uint8_t cluster, struct ring
 const struct work *ring_primary_site(const struct work *w, struct ring_other *o);
 /* The leader's fresh reading of that cluster's master; NULL: there is none. */
 const struct view_facts *ring_master(const struct work *w, uint8_t cluster);
+/* The leader's observation of that master, with facts of any age; NULL: it has never read it. */
+const struct view_observation *ring_master_seen(const struct work *w, uint8_t cluster);
+/* True when the leader reads any server of that cluster. */
+bool ring_answers(const struct work *w, uint8_t cluster);
+/* True when all managers that are heard, and they are a majority, find that the process of that master has ended. */
+bool ring_master_is_gone(const struct work *w, uint8_t cluster);
+/* Appends what a new copy of w's cluster would lose, and how to save that. Its master is read. */
+void ring_add_only_here(const struct work *w, struct text *t);
+/* Proposes that act on 'cluster', and returns it to be filled. */
+struct fsm_cmd_ring *ring_propose(struct work *w, enum fsm_ring_act act, const struct fsm_cluster *cluster);
 /* The whole name of a channel's link. */
 void ring_link_name(const char *channel, char name[FSM_NAME_SIZE]);
 /* The link of 'channel' in 'facts' (may be NULL), or NULL. */
@@ -43,8 +57,28 @@ const struct view_channel *ring_link(const struct view_facts *facts, const struc
 void ring_source(const struct work *w, struct verb *verb, uint8_t cluster, uint8_t server);
 /* Records the UUID of a MySQL server of a cluster with channels. True when it proposed. */
 bool ring_identify(struct work *w);
+/* ring_is_bounded() by what any replica of w's cluster has received. */
+bool ring_replica_has_all(const struct work *w, uint8_t reader, const struct fsm_channel *channel);
 /* False when a failover of w's cluster would wait for a reader that cannot be read; 't' gets what to do. */
 bool collect_is_possible(const struct work *w, struct text *t);
+
+/* --- ring_bound.c --- */
+
+/* Records fsm_channel.at_most for a dead reader of w's cluster, or withdraws it. True when it proposed. */
+bool ring_note_bound(struct work *w);
+/* True when 'channel' of cluster 'reader' has provably got nothing of w's cluster that 'position' lacks. */
+bool ring_is_bounded(const struct work *w, uint8_t reader, const struct fsm_channel *channel, const char *position);
+
+/* --- ring_missed.c --- */
+
+/* These add to an empty position, for the members of struct fsm_ring with their names. */
+void ring_find_before(const struct work *w, char before[FSM_GTID_SIZE]);
+void ring_find_due(const struct work *w, char due[FSM_GTID_SIZE]);
+/* True when the channels of w's lost cluster would not bring it all that others wrote meanwhile; 't' gets what to do.
+ * For this and the next its master is read. */
+bool ring_would_miss(const struct work *w, struct text *t);
+/* A cluster whose part of fsm_ring.due the master has not executed; RING_NONE: it has all. */
+uint8_t ring_find_awaited(const struct work *w);
 
 /* --- link_choice.c, kind_link.c --- */
 
@@ -81,7 +115,10 @@ bool ring_lose(struct work *w);
 bool ring_is_lost(const struct work *w, uint32_t timeout_ms, struct text *t);
 /* The same for as long as its channels declare. '*asks': only an operator declares it. */
 bool ring_has_timed_out(const struct work *w, bool *asks, struct text *t);
-/* Plans for a cluster that is out of its ring. False: its master is open, and the usual plans come. */
+/* ring_operator_return() for a lost cluster with GTIDs. With 'command' NULL it only judges. */
+enum fsm_code ring_begin_return(const struct work *w, enum fsm_policy policy, bool anyway, struct fsm_command *command,
+                                struct text *t);
+/* Plans for a cluster that is out of its ring. False: it takes writes, and the usual plans come. */
 bool ring_return(struct work *w);
 /* Appends what a cluster that is out of its ring waits for. */
 void ring_add_return(const struct work *w, struct text *t);

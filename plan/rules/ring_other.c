@@ -1,6 +1,8 @@
 /* The other clusters of a ring, as the leader sees them: ring.h. PURE. */
 #include "fsm/site.h"
+#include "model/position.h"
 #include "plan/evidence.h"
+#include "plan/rules/choose.h"
 #include "plan/rules/ring.h"
 
 static const struct view *view_of(const struct work *w, uint8_t cluster)
@@ -37,6 +39,62 @@ const struct view_facts *ring_master(const struct work *w, uint8_t cluster)
     return &evidence_self(other->in->view, other->cluster->master)->facts;
 }
 
+const struct view_observation *ring_master_seen(const struct work *w, uint8_t cluster)
+{
+    const struct view *view = view_of(w, cluster);
+    if (view == NULL || w->in->state->clusters[cluster].master == FSM_SERVER_NONE) return NULL;
+    const struct view_observation *o = evidence_self(view, w->in->state->clusters[cluster].master);
+    return o->facts.set ? o : NULL;
+}
+
+bool ring_answers(const struct work *w, uint8_t cluster)
+{
+    struct ring_other room;
+    const struct work *other = ring_other(w, cluster, &room);
+    for (uint8_t i = 0; other != NULL && i < other->cluster->servers_n; i++) {
+        if (work_reads(other, i)) return true;
+    }
+    return false;
+}
+
+bool ring_master_is_gone(const struct work *w, uint8_t cluster)
+{
+    const struct fsm_cluster *its = &w->in->state->clusters[cluster];
+    const struct view *view = view_of(w, cluster);
+    unsigned heard_n = 0;
+    if (view == NULL || its->master == FSM_SERVER_NONE) return false;
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        const struct view_observation *o = &view->managers[m].servers[its->master];
+        if (!evidence_heard(view, m)) continue;
+        if (!evidence_fails(its, o) || o->outcome != VIEW_REFUSED) return false;
+        heard_n++;
+    }
+    return heard_n >= evidence_majority(view);
+}
+
+void ring_add_only_here(const struct work *w, struct text *t)
+{
+    const char *binlog = ring_master(w, w->in->cluster)->binlog;
+    ring_set others = ring_others(w->in->state, w->in->cluster);
+    char elsewhere[FSM_GTID_SIZE] = "";
+    RING_EACH(c, others) {
+        const struct view_facts *master = ring_master(w, c);
+        if (master != NULL) (void)position_add(w->cluster->flavour, elsewhere, master->binlog);
+    }
+    text_addf(t, "%s would lose what only it has: %llu transactions (it is at %s, the others have %s), and any "
+                 "unlogged change; " RING_SAVE_FIRST,
+              w->cluster->name, (unsigned long long)position_lacks(w->cluster->flavour, elsewhere, binlog),
+              POSITION_PAIR(binlog, elsewhere));
+}
+
+struct fsm_cmd_ring *ring_propose(struct work *w, enum fsm_ring_act act, const struct fsm_cluster *cluster)
+{
+    struct fsm_cmd_ring *c = &work_propose(w, CMD_RING)->u.ring;
+    c->act = act;
+    (void)TEXT_COPY(c->cluster, cluster->name);
+    return c;
+}
+
 void ring_link_name(const char *channel, char name[FSM_NAME_SIZE])
 {
     struct text t = text_on(name, FSM_NAME_SIZE);
@@ -64,13 +122,20 @@ bool ring_identify(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const char *uuid = facts_of(w, i)->mysql.uuid;
         if (!work_reads(w, i) || text_equal(uuid, w->cluster->servers[i].uuid)) continue;
-        struct fsm_cmd_ring *c = &work_propose(w, CMD_RING)->u.ring;
-        c->act = RING_ACT_IDENTIFY;
-        (void)TEXT_COPY(c->cluster, w->cluster->name);
+        struct fsm_cmd_ring *c = ring_propose(w, RING_ACT_IDENTIFY, w->cluster);
         (void)TEXT_COPY(c->name, work_name(w, i));
         (void)TEXT_COPY(c->uuid, uuid);
         WORK_WHY(w, "recording the UUID of %s", work_name(w, i));
         return true;
+    }
+    return false;
+}
+
+bool ring_replica_has_all(const struct work *w, uint8_t reader, const struct fsm_channel *channel)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == w->cluster->master || !work_reads(w, i)) continue;
+        if (ring_is_bounded(w, reader, channel, choose_received(w, i))) return true;
     }
     return false;
 }
@@ -85,9 +150,10 @@ bool collect_is_possible(const struct work *w, struct text *t)
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (ch->source.server_id != master_id || !text_equal(ch->source.cluster, w->cluster->name)) continue;
             if (ring_master(w, c) != NULL && !to->paused) continue;
+            if (ring_replica_has_all(w, c, ch)) continue;
             text_addf(
-                t, "%s may have transactions that only %s had (channel %s): %s it, or regent failover %s --accept-loss",
-                to->name, work_name(w, w->cluster->master), ch->spec.name, to->paused ? "resume" : "bring back",
+                t, "%s may have transactions that only %s had (channel %s): %s, or regent failover %s --accept-loss",
+                to->name, work_name(w, w->cluster->master), ch->spec.name, to->paused ? "resume it" : "bring it back",
                 w->cluster->name);
             return false;
         }

@@ -6,7 +6,10 @@
  *     channel FROM TO [SOURCE]    has CLUSTER POSITION    down CLUSTER MS    up CLUSTER    set CLUSTER SETTING
  *     link                        shows what each channel gets, and lets that happen
  *     lose CLUSTER                the leader's own verdict
- *     check    status    heal CLUSTER    return CLUSTER POLICY */
+ *     check    status    heal CLUSTER [accept-loss]    return CLUSTER POLICY [anyway]
+ *     version N    merges READER (on_cluster_back)    silent CLUSTER MS    master-down CLUSTER    copied CLUSTER
+ *     step CLUSTER                what the leader records, or the next stage of a return
+ *     collect CLUSTER             whether its readers let it fail over */
 #include <glob.h>
 #include <stdio.h>
 
@@ -43,6 +46,7 @@ static void observe(uint8_t cluster, enum view_outcome outcome, int64_t failing_
         views[cluster]->managers[i / 4].heard = true;
         o->outcome = outcome;
         o->failing_ms = failing_ms;
+        o->ok_age_ms = o->refused_span_ms = failing_ms;
     }
 }
 
@@ -165,6 +169,8 @@ static void ask_cluster(const char *question, uint8_t c)
 static void set(struct view_facts *f, const char *setting)
 {
     if (text_equal(setting, "closed")) f->read_only = true;
+    else if (text_equal(setting, "quiet")) f->ring.quiet_ms = 60000;
+    else if (text_equal(setting, "event")) f->events = (struct view_events){.has_keys = true, .on_n = 1, .keys = {7}};
     else if (text_equal(setting, "receives-nothing")) f->channels[0].io = VIEW_IO_CONNECTING;
     else if (text_equal(setting, "server_id=11")) f->server_id = 11;
     else if (text_equal(setting, "domain=1")) f->ring.domain = 1;
@@ -186,11 +192,47 @@ static void lose(uint8_t c)
     free(update);
 }
 
+static void step(uint8_t c)
+{
+    struct plan_update *update = calloc(1, sizeof(*update));
+    struct work w = {.in = input(c), .cluster = &x->state->clusters[c], .update = update};
+    in.wall.us = INT64_MAX / 2; /* Long after the last plan. */
+    update->diagnosis.row = facts(c, 0)->read_only ? DIAGNOSIS_CLOSED : DIAGNOSIS_OK;
+    facts(c, 0)->source_enabled = true;
+    facts(c, 0)->source_clients = 1;
+    if (!ring_return(&w)) (void)ring_note_bound(&w);
+    if (update->command.kind == CMD_RING) {
+        x->command = update->command;
+        text_addf(&out, "%s [%s]\n", fsm_ring_act_name(x->command.u.ring.act), x->command.u.ring.position);
+        apply();
+    }
+    if (w.cluster->ring.absence != fsm_absence_none) text_addf(&out, "%s\n", fsm_absence_name(w.cluster->ring.absence));
+    free(update);
+}
+
+static void collect(uint8_t c)
+{
+    const struct work w = {.in = input(c), .cluster = &x->state->clusters[c]};
+    text_add(&out, collect_is_possible(&w, &out) ? "it can fail over\n" : "\n");
+}
+
+static void end_master(uint8_t c)
+{
+    for (uint8_t m = 0; m < MANAGERS_N; m++) views[c]->managers[m].servers[0].outcome = VIEW_REFUSED;
+}
+
+static void copy_to_backup(uint8_t c)
+{
+    (void)TEXT_COPY(facts(c, 1)->channels[0].received, facts(c, 0)->binlog);
+    (void)TEXT_COPY(facts(c, 1)->executed, facts(c, 0)->binlog);
+}
+
 static void command(uint8_t c, char **words)
 {
     enum fsm_policy policy = words[2] == NULL ? POLICY_HOLD : words[2][0] == 'm' ? POLICY_MERGE : POLICY_DISCARD;
-    enum fsm_code code = text_equal(words[0], "heal") ? ring_operator_heal(input(c), false, false, &x->command, &out)
-                                                      : ring_operator_return(input(c), policy, &x->command, &out);
+    enum fsm_code code = text_equal(words[0], "heal")
+                             ? ring_operator_heal(input(c), words[2] != NULL, false, &x->command, &out)
+                             : ring_operator_return(input(c), policy, words[3] != NULL, &x->command, &out);
     if (code == FSM_OK) apply();
     else text_addf(&out, "(%s)\n", fsm_code_name(code));
 }
@@ -205,6 +247,13 @@ static void perform(char **words)
     else if (text_equal(words[0], "up")) observe(c, VIEW_OK, 0);
     else if (text_equal(words[0], "set")) set(facts(c, 0), words[2]);
     else if (text_equal(words[0], "lose")) lose(c);
+    else if (text_equal(words[0], "version")) x->state->version = (uint32_t)strtoul(words[1], NULL, 10);
+    else if (text_equal(words[0], "merges")) x->state->clusters[c].channels[0].spec.merges = true;
+    else if (text_equal(words[0], "silent")) observe(c, VIEW_TIMED_OUT, strtol(words[2], NULL, 10));
+    else if (text_equal(words[0], "master-down")) end_master(c);
+    else if (text_equal(words[0], "copied")) copy_to_backup(c);
+    else if (text_equal(words[0], "step")) step(c);
+    else if (text_equal(words[0], "collect")) collect(c);
     else if (words[1] != NULL) command(c, words);
     for (c = 0; words[1] == NULL && c < clusters_n; c++) ask_cluster(words[0], c);
 }

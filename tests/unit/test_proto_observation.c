@@ -147,8 +147,8 @@ static void no_field_was_added_without_its_bytes(void **arg)
 {
     (void)arg;
     assert_int_equal(sizeof(struct view_channel), 1952);
-    assert_int_equal(sizeof(struct view_facts), 12424);
-    assert_int_equal(sizeof(struct view_observation), 13464);
+    assert_int_equal(sizeof(struct view_facts), 12944);
+    assert_int_equal(sizeof(struct view_observation), 13984);
     assert_int_equal(sizeof(struct fsm_server), 2072);
     assert_int_equal(sizeof(struct fsm_reign), 688);
     assert_int_equal(sizeof(struct fsm_cluster), 63072);

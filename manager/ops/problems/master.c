@@ -250,6 +250,12 @@ static void find_lost_to_ring(const struct report_cluster *c, enum problem_code 
     else if (observed_master_is_writable(c)) master = " Its master takes writes, which no other cluster gets.";
     else master = " Its master answers again, and stays read-only.";
     problem_is(p, code, "The cluster was lost to its ring.%s", master);
+    if (ring_returns_by_itself(c->input)) {
+        problem_doing(p, "Regent leads the channels around it, and takes it back as soon as it can.");
+        problem_next(p, "If that lasts, read what it waits for.");
+        (void)TEXT_COPY(p->command, "regent ring status");
+        return;
+    }
     problem_doing(p, "Regent leads the channels around it, and takes it back only on your command.");
     problem_next(p, "%s", next);
     problem_offer(p, "channel return", c->cluster);
@@ -347,7 +353,9 @@ static enum report_state find_state(const struct report_cluster *c, struct probl
     }
     if (problem_of_fork(c, p, detail)) return REPORT_NO_MASTER;
     if (cluster->flavour == FLAVOUR_NDB) return state_of_ndb(c, p, detail);
-    if (c->input != NULL && ring_report(c->input, detail)) {
+    /* A cluster that takes writes outside its ring has the problems of any other, and these come first. */
+    bool has_trouble = cluster->ring.is_open && !observed_is(c, DIAGNOSIS_OK) && !observed_is(c, DIAGNOSIS_PAUSED);
+    if (c->input != NULL && !has_trouble && ring_report(c->input, detail)) {
         find_out_of_ring(c, observed_master_is_writable(c), detail->base, p);
         return observed_master_is_writable(c) ? REPORT_DEGRADED : REPORT_NO_MASTER;
     }
