@@ -166,6 +166,20 @@ static uint32_t names_n(const char *set)
     return n;
 }
 
+/* False when the set is missing, as in the answer of an older procedure, or is not whole. */
+static bool read_event_keys(const char *set, struct view_events *events)
+{
+    uint32_t n = 0;
+
+    if (set == NULL || names_n(set) != (uint64_t)events->on_n + events->parked_n) return false;
+    if (names_n(set) > VIEW_EVENT_KEYS_MAX) return false;
+    for (; *set != '\0'; set++) {
+        if (*set == ',') n++;
+        else events->keys[n] = events->keys[n] << 4 | (uint32_t)(*set <= '9' ? *set - '0' : *set - 'A' + 10);
+    }
+    return true;
+}
+
 bool facts_read_events(const struct db_result *result, struct view_events *events)
 {
     struct db_reader in = db_reader_of(result, "events_known");
@@ -182,6 +196,7 @@ bool facts_read_events(const struct db_result *result, struct view_events *event
     events->scheduler = text_equal(scheduler, "ON");
     /* With a set that is cut, here or by group_concat_max_len, a new master would run events that were switched off. */
     if (!TEXT_COPY(events->off, off) || names_n(off) != events->off_n) events->known = false;
+    events->has_keys = events->known && read_event_keys(db_read(&in, 0, "events_keys"), events);
     return true;
 }
 

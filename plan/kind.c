@@ -32,7 +32,7 @@ bool plan_kind_begin(struct work *w)
         protect_begin, proof_restore, attach_begin_further, count_begin_raise, ring_note_bound,
         /* These can wait. */
         plan_kind_account.begin, attach_begin_declared, plan_kind_shape.begin, plan_kind_tune.begin,
-        servers_drop, servers_release, ring_identify,
+        servers_drop, servers_release, ring_identify, events_note_foreign,
     };
     for (unsigned i = 0; i < ARRAY_LEN(beginnings); i++) {
         if (beginnings[i](w)) return true;

@@ -13,7 +13,7 @@
 /* One statement, with ';'. It does not fail when the account may not read mysql.event: then events are not known. */
 extern const char events_probe[];
 
-/* Appends an SQL condition that is true for a row of mysql.event in the set 'off' of struct view_events. */
-void events_add_is_off(struct text *sql, const char *off);
+/* Appends an SQL condition that is true for a row of mysql.event in a set such as view_events.off. */
+void events_add_is_in(struct text *sql, const char *keys);
 
 #endif

@@ -16,14 +16,14 @@
 
 #define EVENT_NAME "CONCAT('`', REPLACE(db, '`', '``'), '`.`', REPLACE(name, '`', '``'), '`')"
 
-/* Sends one ALTER for each event whose status is 'status'; 'then' is an SQL expression for the end of the statement. */
-static enum verb_next alter_all(struct script *s, const char *status, const char *then)
+/* Sends one ALTER for each event that matches 'where'; 'then' is an SQL expression for the end of the statement. */
+static enum verb_next alter_all(struct script *s, const char *where, const char *then)
 {
     script_block(s);
     script_guard(s);
     text_addf(&s->sql, "FOR r IN (SELECT CONCAT('ALTER DEFINER=', " DEFINER ", ' EVENT ', " EVENT_NAME ", %s) AS a,"
                        " character_set_client AS s, collation_connection AS c"
-                       " FROM mysql.event WHERE status = '%s') DO\n", then, status);
+                       " FROM mysql.event WHERE %s) DO\n", then, where);
     script_guard(s);
     /* No error of an event (denied, dropped meanwhile, no definer) ends the loop; an error of the guard does. */
     text_add(&s->sql, "BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;"
@@ -35,17 +35,24 @@ static enum verb_next alter_all(struct script *s, const char *status, const char
 
 enum verb_next maria_events_on(struct script *s)
 {
-    char then[VIEW_EVENTS_SIZE + 256];
-    struct text text = TEXT_ON(then);
+    const struct verb *verb = &s->run->verb;
+    char then_buffer[sizeof verb->events_off + 256];
+    char where_buffer[sizeof verb->foreign_events + sizeof verb->foreign_ids + 256];
+    struct text then = TEXT_ON(then_buffer), where = TEXT_ON(where_buffer);
 
-    text_add(&text, "IF(");
-    events_add_is_off(&text, s->run->verb.events_off);
-    text_add(&text, ", ' DISABLE', ' ENABLE')");
-    MUST(!text.cut);
-    return alter_all(s, "SLAVESIDE_DISABLED", then);
+    text_add(&then, "IF(");
+    events_add_is_in(&then, verb->events_off);
+    text_add(&then, ", ' DISABLE', ' ENABLE')");
+    text_add(&where, "status = 'SLAVESIDE_DISABLED' AND NOT (FIND_IN_SET(originator, ");
+    text_add_sql(&where, verb->foreign_ids);
+    text_add(&where, ") > 0 OR ");
+    events_add_is_in(&where, verb->foreign_events);
+    text_add(&where, ")");
+    MUST(!then.cut && !where.cut);
+    return alter_all(s, where_buffer, then_buffer);
 }
 
 enum verb_next maria_events_park(struct script *s)
 {
-    return alter_all(s, "ENABLED", "' DISABLE ON SLAVE'");
+    return alter_all(s, "status = 'ENABLED'", "' DISABLE ON SLAVE'");
 }

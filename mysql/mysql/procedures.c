@@ -120,7 +120,9 @@ static void add_probe(struct script *s)
               " SELECT 1 AS events_known, COUNT(IF(STATUS = 'ENABLED', 1, NULL)) AS"
               " events_on, COUNT(IF(STATUS IN ('ENABLED', 'DISABLED'), NULL, 1)) AS events_parked, COUNT(IF(STATUS ="
               " 'DISABLED', 1, NULL)) AS events_off, IFNULL(GROUP_CONCAT(IF(STATUS = 'DISABLED', " MY_EVENT_KEY
-              ", NULL)), '') AS events_off_set, @@GLOBAL.event_scheduler AS event_scheduler FROM"
+              ", NULL)), '') AS events_off_set, CONCAT_WS(',', GROUP_CONCAT(IF(STATUS = 'ENABLED', " MY_EVENT_KEY
+              ", NULL)), GROUP_CONCAT(IF(STATUS IN ('ENABLED', 'DISABLED'), NULL, " MY_EVENT_KEY
+              "))) AS events_keys, @@GLOBAL.event_scheduler AS event_scheduler FROM"
               " information_schema.EVENTS; SELECT epochs AS reign_epochs, %d AS procedures_version, %zu - COUNT(*) AS"
               " procedures_missing FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = 'regent' AND ROUTINE_NAME IN"
               " ('make_reign_1'", MY_PROCEDURES_VERSION, ARRAY_LEN(procedures) + 1);

@@ -17,6 +17,15 @@ static const char alter_head[] =
     " 'ALTER DEFINER=', QUOTE(LEFT(DEFINER, CHAR_LENGTH(DEFINER) - CHAR_LENGTH(" HOST ") - 1)), '@',"
     " QUOTE(" HOST "), ' EVENT `', REPLACE(EVENT_SCHEMA, '`', '``'), '`.`', REPLACE(EVENT_NAME, '`', '``'), '` ', ";
 
+static void add_is_own_and_parked(struct script *s)
+{
+    text_add(&s->sql, "STATUS NOT IN ('ENABLED', 'DISABLED') AND FIND_IN_SET(ORIGINATOR, ");
+    text_add_sql(&s->sql, s->run->verb.foreign_ids);
+    text_add(&s->sql, ") = 0 AND FIND_IN_SET(" MY_EVENT_KEY ", ");
+    text_add_sql(&s->sql, s->run->verb.foreign_events);
+    text_add(&s->sql, ") = 0");
+}
+
 static enum verb_next ask_next(struct script *s, enum my_request request)
 {
     struct mysql_run *run = &s->run->mysql;
@@ -29,9 +38,10 @@ static enum verb_next ask_next(struct script *s, enum my_request request)
         text_add_sql(&s->sql, s->run->verb.events_off);
         text_add(&s->sql, ") > 0, 'DISABLE', 'ENABLE')");
     }
-    text_addf(&s->sql, ") AS alter_event FROM information_schema.EVENTS WHERE STATUS %s ORDER BY EVENT_SCHEMA,"
-                       " EVENT_NAME LIMIT %u, 1",
-              run->parking != NULL ? "= 'ENABLED'" : "NOT IN ('ENABLED', 'DISABLED')", run->unchanged_n);
+    text_add(&s->sql, ") AS alter_event FROM information_schema.EVENTS WHERE ");
+    if (run->parking != NULL) text_add(&s->sql, "STATUS = 'ENABLED'");
+    else add_is_own_and_parked(s);
+    text_addf(&s->sql, " ORDER BY EVENT_SCHEMA, EVENT_NAME LIMIT %u, 1", run->unchanged_n);
     if (s->sql.cut) return script_fail(s, "the name of a scheduled event is too long");
     run->awaited = request;
     return VERB_SEND;

@@ -191,14 +191,22 @@ static void establish(struct work *w)
     }
 }
 
+/* They are parked on a new primary site, and after a discard. */
+static bool starts_events(const struct work *w)
+{
+    const struct fsm_plan *discard = work_newest_ended(w, PLAN_DISCARD);
+    if (w->cluster->site.stage == SITE_OPENING) return true;
+    return w->cluster->ring.absence == ABSENCE_OPENING && discard != NULL && discard->epoch == w->cluster->epoch;
+}
+
 static void open_master(struct work *w)
 {
     uint8_t master = w->plan->to;
     const struct verb_outcome *cleared = work_outcome(w, master, VERB_CLEAR);
     if (cleared == NULL) failover_ask_open(w);
     if (cleared == NULL && !await(w, master, VERB_OPEN)) return;
-    /* The scheduled events of a new primary site get one attempt: status reports those that stay parked. */
-    if (w->cluster->site.stage == SITE_OPENING && (cleared == NULL || cleared->state == VERB_STATE_RUNNING)) {
+    /* The scheduled events get one attempt: status reports those that stay parked. */
+    if (starts_events(w) && (cleared == NULL || cleared->state == VERB_STATE_RUNNING)) {
         events_hand_over(w, work_ask(w, master, VERB_CLEAR));
         return;
     }

@@ -3,6 +3,7 @@
 #include "model/position.h"
 #include "plan/evidence.h"
 #include "plan/ndb/ndb.h"
+#include "plan/rules/events.h"
 
 struct checking {
     const struct work *w;
@@ -233,12 +234,13 @@ static void check_history(struct checking *c, const struct fsm_cluster *from, co
     if (fork != NULL) {
         REPORT(c, RING_REFUSAL, "history",
                "%s and %s have both written in GTID domain %u, so their positions cannot be "
-               "compared: make one a copy of the other (docs/operate/channels.md)",
-               c->w->cluster->name, from->name, fork->domain);
+               "compared (%s and %s): make one a copy of the other. It loses what it has written since they parted, "
+               "so " RING_SAVE_FIRST,
+               c->w->cluster->name, from->name, fork->domain, POSITION_PAIR(has, source->binlog));
     } else if (position_intersect(from->flavour, has, source->binlog) && has[0] == '\0') {
         REPORT(c, RING_DOUBT, "history", "%s shares no transaction with %s, and would execute its whole binary log, "
-               "accounts included: make one a copy of the other (docs/operate/channels.md). Only if you want that "
-               "whole log, add --anyway", c->w->cluster->name, from->name);
+               "accounts included: make one a copy of the other. It loses all its rows, so " RING_SAVE_FIRST
+               ". Only if you want that whole log, add --anyway", c->w->cluster->name, from->name);
     }
 }
 
@@ -248,6 +250,12 @@ static void check_channel(struct checking *c, const struct fsm_channel *channel)
     const struct fsm_cluster *from = cluster_at(c, place);
     const struct view_facts *source = ring_master(c->w, place);
     if (source != NULL && channel->epoch == 0) check_history(c, from, source);
+    uint32_t shared_n = source != NULL ? events_count_shared(&c->facts->events, &source->events) : 0;
+    if (shared_n > 0) {
+        REPORT(c, RING_ADVICE, "events", "%u scheduled events are ENABLED here and in %s, and would run twice: in the "
+               "cluster that is the copy, ALTER DEFINER=... EVENT ... %s with sql_log_bin = 0", shared_n, from->name,
+               words_for(c->facts, WORD_DISABLE_ON_REPLICA));
+    }
     if (from->durability == DURABILITY_ASYNC || text_equal(channel->spec.source, FSM_SOURCE_ACKER)) return;
     REPORT(c, RING_ADVICE, "source", "channel %s reads %s of %s, and may get what no semi-sync replica has: a "
                                      "failover of %s then waits for %s. With source: acker it does not",

@@ -4,6 +4,7 @@
  * started only when a manager has read those of the old master; else they stay parked, and status says so. */
 #include "plan/rules/events.h"
 
+#include "fsm/site.h"
 #include "model/advice.h"
 #include "plan/evidence.h"
 
@@ -30,19 +31,30 @@ static uint8_t find_origin(const struct work *w)
     return w->plan->from;
 }
 
-void events_hand_over(const struct work *w, struct verb *clear)
+static const struct view_events *read_former_primary(const struct work *w)
 {
-    const struct view_events *old = last_read(w->in->view, find_origin(w));
-    if (clear == NULL || old == NULL) return;
-    clear->has_events = true;
-    /* A master that continues knows which of its own events are off. */
-    if (find_origin(w) != w->plan->to) (void)TEXT_COPY(clear->events_off, old->off);
+    const struct fsm_cluster *former = fsm_cluster_find(w->in->state, w->cluster->site.former);
+    if (former == NULL || former->master == FSM_SERVER_NONE) return NULL;
+    const struct view *view =
+        former == w->cluster ? w->in->view : w->in->others[fsm_cluster_index(w->in->state, former)];
+    return view != NULL ? last_read(view, former->master) : NULL;
 }
 
-bool events_are_parked(const struct view *view, uint8_t server)
+void events_hand_over(const struct work *w, struct verb *clear)
 {
-    const struct view_events *newest = last_read(view, server);
-    return evidence_self(view, server)->facts.events.parked_n > 0 || (newest != NULL && newest->parked_n > 0);
+    bool opens_site = w->cluster->site.stage == SITE_OPENING;
+    const struct view_events *old = opens_site ? read_former_primary(w) : last_read(w->in->view, find_origin(w));
+    if (clear == NULL || old == NULL || fsm_site_stays_closed(w->cluster)) return;
+    clear->has_events = true;
+    /* A master that continues knows which of its own events are off. */
+    if (opens_site || find_origin(w) != w->plan->to) (void)TEXT_COPY(clear->events_off, old->off);
+}
+
+bool events_are_parked(const struct work *w)
+{
+    const struct view_events *newest = last_read(w->in->view, w->cluster->master);
+    if (newest != NULL && events_count_idle(w, newest->parked_n) > 0) return true;
+    return events_count_idle(w, facts_of(w, w->cluster->master)->events.parked_n) > 0;
 }
 
 bool events_are_unread(const struct work *w)
@@ -66,23 +78,30 @@ void events_add_result(const struct work *w, struct text *t)
     text_add(t, "\n");
 }
 
-void plan_report_events(const struct fsm_cluster *cluster, const struct view *view, uint8_t server, struct text *t)
+void plan_report_events(const struct fsm_cluster *cluster, const struct view *view, const struct plan_input *in,
+                        uint8_t server, struct text *t)
 {
+    const struct work w = {.in = in, .cluster = cluster};
     if (cluster->epoch == 0 || cluster->master >= cluster->servers_n || server >= cluster->servers_n) return;
     const struct view_events *here = last_read(view, server), *master = last_read(view, cluster->master);
     const struct view_facts *f = words_speaker(cluster, view, server);
     if (here == NULL) return;
-    if (server == cluster->master && here->parked_n > 0) {
+    uint32_t idle_n = server == cluster->master ? here->parked_n : 0;
+    if (in != NULL) idle_n = events_count_idle(&w, idle_n);
+    else if (cluster->channels_n > 0) idle_n = 0;
+    if (idle_n > 0) {
         text_addf(t, "%u scheduled events do not run: they are %s since it was a replica (SHOW "
                      "EVENTS). ALTER DEFINER=... EVENT ... ENABLE those that are to run, DISABLE the others",
-                  here->parked_n, words_for(f, WORD_PARKED));
+                  idle_n, words_for(f, WORD_PARKED));
+        if (cluster->channels_n > 0) text_add(t, ", but leave those of other clusters as they are");
     }
     /* OFF is the default of MariaDB, so after a failover it may be off by mistake. */
-    if (server == cluster->master && cluster->epoch > 1 && here->on_n > 0 && !here->scheduler) {
+    bool is_to_run = server == cluster->master && !fsm_site_stays_closed(cluster);
+    if (is_to_run && (cluster->epoch > 1 || cluster->site.epoch > 1) && here->on_n > 0 && !here->scheduler) {
         text_addf(t, "its event_scheduler is OFF, so its %u scheduled events do not run: SET GLOBAL event_scheduler ="
                      " ON, and in its option file", here->on_n);
     }
-    if (server != cluster->master && here->on_n > 0) {
+    if (!is_to_run && here->on_n > 0) {
         text_addf(t, "%u scheduled events are ENABLED there as on a master: ALTER DEFINER=... EVENT ... %s with %s",
                   here->on_n, words_for(f, WORD_DISABLE_ON_REPLICA),
                   ADVICE(f, "sql_log_bin = 0, ", ADVICE_BY_FLAVOUR("before its event_scheduler is switched on",

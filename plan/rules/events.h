@@ -5,16 +5,29 @@
 
 #include "plan/rules/work.h"
 
-/* Lets 'clear' (may be NULL), asked of the running failover's new master, start the events that ran on the old one. */
+/* Lets 'clear' (may be NULL), asked of the running failover's new master, start the events that ran on the old one,
+ * or on the former primary site. */
 void events_hand_over(const struct work *w, struct verb *clear);
 
-/* True when the leader's reading of 'server', or the newest of any manager, shows events that wait for a promotion. */
-bool events_are_parked(const struct view *view, uint8_t server);
+/* True when the leader's reading of the master, or the newest of any manager, shows events that would begin to run
+ * with a promotion. */
+bool events_are_parked(const struct work *w);
 
 /* True when events are to run on the new master, and it was not read since 'clear' was done there. */
 bool events_are_unread(const struct work *w);
 
 /* Appends a line that says how many events run now; nothing when there are none. */
 void events_add_result(const struct work *w, struct text *t);
+
+/* --- events_foreign.c --- */
+
+/* How many of the master's 'parked_n' events run neither in another cluster nor on the primary site. */
+uint32_t events_count_idle(const struct work *w, uint32_t parked_n);
+/* How many events are enabled on both servers. */
+uint32_t events_count_shared(const struct view_events *a, const struct view_events *b);
+/* Keeps fsm_cluster.foreign_events up to date. True when it proposed. */
+bool events_note_foreign(struct work *w);
+/* Keeps a CLEAR or a THAW from starting the events of other clusters. */
+void events_exclude_foreign(const struct work *w, struct verb *verb);
 
 #endif

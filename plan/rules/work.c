@@ -10,6 +10,7 @@
 #include "lib/base/mutant.h"
 #include "plan/evidence.h"
 #include "plan/outside.h"
+#include "plan/rules/events.h"
 #include "plan/rules/stopped.h"
 
 enum { CLOCKS_MS = 100 }; /* Between the clocks of two managers. */
@@ -187,6 +188,7 @@ struct verb *work_ask_again(struct work *w, uint8_t server, enum verb_kind kind)
     (void)TEXT_COPY(v->cluster_name, w->cluster->name);
     outside_name(facts_of(w, server), v);
     v->is_for_ring = facts_of(w, server)->ring.ignores_duplicates;
+    if (kind == VERB_CLEAR || kind == VERB_THAW) events_exclude_foreign(w, v);
     return v;
 }
 

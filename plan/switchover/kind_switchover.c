@@ -23,6 +23,7 @@
 #include "plan/ring_graph.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/head.h"
+#include "plan/rules/events.h"
 #include "plan/rules/kind.h"
 #include "plan/switchover/switchover.h"
 
@@ -375,6 +376,8 @@ static void repoint(struct work *w)
 
 static void step(struct work *w)
 {
+    /* The freeze parks all events, and after it those of other clusters cannot be told apart. */
+    if (is_rehearsal(w) && events_note_foreign(w)) return;
     switch ((int)w->plan->step) {
     case STEP_VERIFY: switchover_verify(w); return;
     case STEP_PREPARE: switchover_prepare(w); return;

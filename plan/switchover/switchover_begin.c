@@ -107,7 +107,7 @@ static const char *master_problem(const struct work *w)
                "set it up on the new master";
     }
     if (filter_is_unlogged(w->cluster, f)) return "does not log all data (binlog_do_db, binlog_ignore_db)";
-    if (!fsm_site_stays_closed(w->cluster) && events_are_parked(w->in->view, w->cluster->master)) {
+    if (events_are_parked(w)) {
         return ADVICE(f, "has ", ADVICE_PARKED,
                       " events, which would begin to run: ALTER EVENT ... ENABLE or DISABLE them");
     }

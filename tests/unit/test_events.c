@@ -55,6 +55,22 @@ static void a_set_that_is_cut_is_not_believed(void **arg)
     assert_false(e.known);
 }
 
+static void names_count_only_when_all_are_there(void **arg)
+{
+    static const char *const columns[] = {"events_known",   "events_on",       "events_parked", "events_off",
+                                          "events_off_set", "event_scheduler", "events_keys"};
+    const char *cells[] = {"1", "1", "1", "0", "", "ON", "F6987D77,A0"};
+    struct db_result result = {.status = DB_OK};
+    struct view_events e;
+    (void)arg;
+    result.sets[result.sets_n++] = (struct db_set){.rows_n = 1, .columns_n = 7, .names = columns, .cells = cells};
+    assert_true(facts_read_events(&result, &e) && e.has_keys);
+    assert_int_equal(e.keys[0], 0xF6987D77);
+    assert_int_equal(e.keys[1], 0xA0);
+    cells[2] = "2";
+    assert_true(facts_read_events(&result, &e) && e.known && !e.has_keys);
+}
+
 static void status_names_events_that_do_not_run(void **arg)
 {
     static struct fsm_cluster cluster = {.servers_n = 2, .epoch = 1, .master = 0, .backup = 1};
@@ -66,20 +82,20 @@ static void status_names_events_that_do_not_run(void **arg)
     master->set = backup->set = true;
     master->events = (struct view_events){.known = true, .scheduler = true, .on_n = 2};
     backup->events = (struct view_events){.known = true, .scheduler = true, .parked_n = 2};
-    plan_report_events(&cluster, &view, 0, &t);
-    plan_report_events(&cluster, &view, 1, &t);
+    plan_report_events(&cluster, &view, NULL, 0, &t);
+    plan_report_events(&cluster, &view, NULL, 1, &t);
     assert_string_equal(buffer, "");
     backup->events.scheduler = false;
-    plan_report_events(&cluster, &view, 1, &t);
+    plan_report_events(&cluster, &view, NULL, 1, &t);
     assert_non_null(strstr(buffer, "event_scheduler is OFF"));
     t = TEXT_ON(buffer);
     master->events.parked_n = 1;
-    plan_report_events(&cluster, &view, 0, &t);
+    plan_report_events(&cluster, &view, NULL, 0, &t);
     assert_non_null(strstr(buffer, "1 scheduled events do not run"));
     t = TEXT_ON(buffer);
     master->events.known = false;
-    plan_report_events(&cluster, &view, 0, &t);
-    plan_report_events(&cluster, &view, 1, &t);
+    plan_report_events(&cluster, &view, NULL, 0, &t);
+    plan_report_events(&cluster, &view, NULL, 1, &t);
     assert_string_equal(buffer, "");
 }
 
@@ -88,6 +104,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_answer_is_read),
         cmocka_unit_test(a_set_that_is_cut_is_not_believed),
+        cmocka_unit_test(names_count_only_when_all_are_there),
         cmocka_unit_test(status_names_events_that_do_not_run),
     };
     return cmocka_run_group_tests_name("events", tests, NULL, NULL);

@@ -48,7 +48,7 @@ static bool add_findings(const struct report_cluster *c, uint8_t server, struct 
     add_idle_applier(c, server, text);
     outside_add_trouble(report_facts(c->view, server), text);
     outside_add_missing(c->cluster, c->view, server, text);
-    plan_report_events(c->cluster, c->view, server, text);
+    plan_report_events(c->cluster, c->view, c->input, server, text);
     return text->len > 0;
 }
 
