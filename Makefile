@@ -236,7 +236,7 @@ unit golden sql integ compat tidy: deps
 # One ring at a time: six servers under load take both processors.
 test-channels: deps
 	$(test_builds)
-	@$(RUN_TESTS) --flavour mariadb,mysql --workers 1 -k "test_channels.py or test_verify_channel.py" integ
+	@$(RUN_TESTS) --flavour mariadb,mysql --workers 1 -k "test_channels or test_verify_channel.py" integ
 
 test-ndb: deps
 	$(test_builds)

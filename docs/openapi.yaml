@@ -169,6 +169,16 @@ components:
         lease: {$ref: "#/components/schemas/lease"}
         problems: {type: array, items: {$ref: "#/components/schemas/problem"}}
         privileged: {type: array, items: {type: string}}
+        site: {$ref: "#/components/schemas/site_role"}
+    site_role:
+      type: object
+      required: [role, primary, epoch, lag_ms, behind]
+      properties:
+        role: {type: string}
+        primary: {type: string}
+        epoch: {type: integer}
+        lag_ms: {type: integer, nullable: true}
+        behind: {type: integer, nullable: true}
     server:
       type: object
       required: [name, address, role, state, identity, health, reason, maintenance, differs, doubt, durable, lag_ms, gtid, read_only, version, source, receiver, applier, other_channels, acker, semi_sync]
@@ -465,6 +475,7 @@ components:
         server: {type: string, nullable: true}
         by: {type: string, nullable: true}
         data_loss: {type: string, nullable: true}
+        site: {type: string}
     position:
       type: object
       required: [server, received, executed]
@@ -583,6 +594,35 @@ components:
         left_s: {type: integer}
         server: {type: string}
         warning: {type: string}
+    sites:
+      type: object
+      required: [sets, stale]
+      properties:
+        sets: {type: array, items: {$ref: "#/components/schemas/site_set"}}
+        stale: {type: boolean}
+    site_set:
+      type: object
+      required: [primary, epoch, plan, sites]
+      properties:
+        primary: {type: string}
+        epoch: {type: integer}
+        plan: {$ref: "#/components/schemas/plan"}
+        sites: {type: array, items: {$ref: "#/components/schemas/site"}}
+    site:
+      type: object
+      required: [name, role, stage, master, writable, channel, lag_ms, behind, primary_seen_ms, unfenced, problem]
+      properties:
+        name: {type: string}
+        role: {type: string}
+        stage: {type: string, nullable: true}
+        master: {type: string, nullable: true}
+        writable: {type: boolean, nullable: true}
+        channel: {type: string, nullable: true}
+        lag_ms: {type: integer, nullable: true}
+        behind: {type: integer, nullable: true}
+        primary_seen_ms: {type: integer, nullable: true}
+        unfenced: {type: array, items: {type: string}}
+        problem: {type: string}
     ring:
       type: object
       required: [clusters, channels, stale]
@@ -600,7 +640,7 @@ components:
         problem: {type: string}
     channel:
       type: object
-      required: [name, from, to, position, source, sink, cluster_timeout_ms, on_cluster_lost, epoch, state, source_cluster, source_server, sink_server, lag_ms, behind, problem]
+      required: [name, from, to, position, source, sink, cluster_timeout_ms, on_cluster_lost, on_cluster_back, verify, verification, difference, epoch, state, source_cluster, source_server, sink_server, lag_ms, behind, problem]
       properties:
         name: {type: string}
         from: {type: string}
@@ -610,6 +650,10 @@ components:
         sink: {type: string}
         cluster_timeout_ms: {type: integer}
         on_cluster_lost: {type: string}
+        on_cluster_back: {type: string}
+        verify: {type: object}
+        verification: {$ref: "#/components/schemas/verification"}
+        difference: {type: string, nullable: true}
         epoch: {type: integer}
         state: {type: string}
         source_cluster: {type: string}
@@ -941,6 +985,84 @@ paths:
                 wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 accept_loss: {type: boolean, description: "continue although acknowledged writes may be lost; the possible loss is reported"}
+      responses:
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/plan"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/site/status:
+    get:
+      operationId: site_status
+      x-role: viewer
+      summary: "show the primary site, and the lag of its standbys"
+      parameters:
+        - name: cluster
+          in: query
+          required: false
+          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+      responses:
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/sites"}}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/site/switchover:
+    post:
+      operationId: site_switchover
+      x-role: operator
+      summary: "make a standby site the primary, as planned"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [to]
+              properties:
+                epoch: {type: integer, format: int64, minimum: 0, description: "refuse unless the cluster still has this epoch, which the dry run has named"}
+                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
+                anyway: {type: boolean, description: "switch over although clients that read_only does not stop could write to the old master"}
+                to: {type: string, minLength: 1, maxLength: 63, description: "the standby site that takes over"}
+      responses:
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {anyOf: [{$ref: "#/components/schemas/plan"}, {$ref: "#/components/schemas/dry_run"}]}}
+        "202":
+          description: The change has begun, and continues.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/site/failover:
+    post:
+      operationId: site_failover
+      x-role: operator
+      summary: "replace a primary site that is lost"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [to]
+              properties:
+                epoch: {type: integer, format: int64, minimum: 0, description: "refuse unless the cluster still has this epoch, which the dry run has named"}
+                wait: {type: boolean, description: "false: answer with 202 once the change has begun"}
+                dry_run: {type: boolean, description: "show what would be done, change nothing"}
+                accept_loss: {type: boolean, description: "for a site that is primary already: give up the transactions that it waits for"}
+                primary_is_down: {type: boolean, description: "you state that its servers which do not answer take no writes, and will take none"}
+                to: {type: string, minLength: 1, maxLength: 63, description: "the standby site that takes over"}
       responses:
         "200":
           description: Done.
@@ -1997,6 +2119,7 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 policy: {type: string, enum: [hold, merge, discard], description: "for transactions that a cluster had not sent: hold (the default), merge or discard"}
+                anyway: {type: boolean, description: "make it writable without all that other clusters wrote meanwhile"}
       responses:
         "200":
           description: Done.
@@ -2011,7 +2134,7 @@ paths:
     post:
       operationId: verify
       x-role: operator
-      summary: "compare the data of the replicas with the master's"
+      summary: "compare the data of the replicas, or of two clusters"
       parameters: [{$ref: "#/components/parameters/key"}]
       requestBody:
         required: true
@@ -2020,9 +2143,9 @@ paths:
             schema:
               type: object
               additionalProperties: false
-              required: [cluster]
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                channel: {type: string, minLength: 1, maxLength: 63, description: "instead of one cluster, the two that this channel connects"}
                 table: {type: string, minLength: 1, description: "only this table: DATABASE.TABLE, or TABLE for that of each database"}
                 repair: {type: boolean, description: "give the replicas the master's rows where theirs differ, whatever the policy"}
       responses:
@@ -2048,9 +2171,9 @@ paths:
             schema:
               type: object
               additionalProperties: false
-              required: [cluster]
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                channel: {type: string, minLength: 1, maxLength: 63, description: "instead of one cluster, the two that this channel connects"}
       responses:
         "200":
           description: Done.
