@@ -76,7 +76,8 @@ void fsm_site_note_caught_up(struct fsm_apply *a, struct fsm_cluster *cluster, c
 /* Refuses the step 'next' where it would open a head, or leave another master closed (G1). */
 enum fsm_code fsm_site_check_step(struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_plan *plan,
                                   enum fsm_step next);
-/* After a plan of any cluster has finished. */
+/* After a plan of any cluster has begun, and after it has finished. */
+void fsm_site_note_begun(struct fsm_cluster *cluster, const struct fsm_plan *plan);
 void fsm_site_note_finished(struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan);
 
 /* After its key `standby_of` has changed. */

@@ -114,7 +114,7 @@ static bool is_head(const struct checked *c, uint8_t server)
 static void judge(const struct checked *c, uint8_t server, enum admit_point point, bool hinders)
 {
     struct check_finding f;
-    if (point == ADMIT_OPEN && is_head(c, server)) return;
+    if ((point == ADMIT_OPEN || point == ADMIT_WRITES) && is_head(c, server)) return;
     if (point == ADMIT_LOG_UPDATES && admit_problem(c->w, point, server, c->master) == NULL) hinders = false;
     if (!findings_describe(c, server, point, &f)) return;
     if (f.level == CHECK_YOU && findings_is_managed(c, server) && is_for_managers(point)) {

@@ -197,6 +197,8 @@ def test_a_new_primary_loses_its_head_before_it_has_caught_up(scene: Scene) -> N
         with ThreadPoolExecutor() as pool:
             pool.submit(sites.regent, "site", "failover", "--to", "west", "--primary-is-down", "--yes", check=False)
             wait_problem(sites, "west", "master_read_only")
+            # MariaDB does not start again when it was killed within a change of a named channel.
+            sites.wait_states({"site-west": "ok"})
             assert not head.is_writable()
             head.kill()
             wait_for("its successor is writable", 90, successor.is_writable)
