@@ -6,6 +6,7 @@
 #include "fsm/channel.h"
 #include "fsm/kinds/kind_parts.h"
 #include "fsm/salvage.h"
+#include "fsm/site_move.h"
 
 static struct fsm_cluster *writable(const struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
@@ -54,20 +55,33 @@ static void mark_server(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_
     if (!text_equal(s->reason, reason)) fsm_quarantine(a, cluster, server, reason);
 }
 
-/* It may have received more than its successor. A former master is left to plan REJOIN, which knows where its own
- * history ends. */
-static bool is_former_head(const struct fsm_state *state, const struct fsm_cluster *cluster, uint8_t server)
+/* The plan that has replaced the server as master or head; NULL: there is none. */
+static const struct fsm_plan *find_end(const struct fsm_state *state, const struct fsm_cluster *cluster, uint8_t server)
 {
     uint8_t place = fsm_cluster_index(state, cluster);
     const struct fsm_plan *plans = fsm_plans_of(state, place), *end = NULL;
 
-    if (!fsm_server_is_replaced(&cluster->servers[server])) return false;
+    if (fsm_server_has_overrun(&cluster->servers[server])) return NULL;
     for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
-        if (p->token == 0 || p->cluster != place || p->from != server) continue;
-        if (p->kind == PLAN_REJOIN && p->state == PLAN_STATE_RUNNING) return false; /* Its successor has caught up. */
+        if (p->token == 0 || p->cluster != place || p->from != server || fsm_plan_moves_site(p)) continue;
         if (fsm_plan_moves_master(p) && (end == NULL || p->token > end->token)) end = p;
     }
-    return end != NULL && end->kind == PLAN_FAILOVER && end->step_at[STEP_OPEN].us == 0;
+    return end;
+}
+
+/* Plan REJOIN would take it back only to where its successor began, which may be beyond the fork. */
+static void mark_replaced(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *position)
+{
+    const struct fsm_plan *end = find_end(a->state, cluster, server), *now = fsm_plan_find(a->state, cluster->plan);
+    bool was_head = end != NULL && end->kind == PLAN_FAILOVER && end->step_at[STEP_OPEN].us == 0;
+
+    if (now != NULL && now->kind == PLAN_REJOIN && now->from == server) return; /* It is checked as a member. */
+    if (was_head) {
+        mark_server(a, cluster, server, position); /* It may have received more than its successor. */
+    } else if (fsm_is_forked(cluster)) {
+        mark_server(a, cluster, server, end != NULL ? end->target : ""); /* Its first fork, which may move back. */
+        cluster->servers[server].fork.was_primary = true;
+    }
 }
 
 void fsm_fork_leave_behind(struct fsm_apply *a, struct fsm_cluster *cluster, fsm_set servers)
@@ -75,7 +89,8 @@ void fsm_fork_leave_behind(struct fsm_apply *a, struct fsm_cluster *cluster, fsm
     const char *position = fsm_is_forked(cluster) ? cluster->fork.at : cluster->last_fork;
 
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
-        if (fsm_set_has(servers, i) || is_former_head(a->state, cluster, i)) mark_server(a, cluster, i, position);
+        if (fsm_set_has(servers, i)) mark_server(a, cluster, i, position);
+        else if (fsm_server_is_replaced(&cluster->servers[i])) mark_replaced(a, cluster, i, position);
     }
 }
 

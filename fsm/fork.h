@@ -29,7 +29,7 @@ void fsm_fork_site(struct fsm_apply *a, const struct fsm_cluster *old, struct fs
 void fsm_fork_note(struct fsm_apply *a, const struct fsm_cluster *primary, const char *position);
 /* The same for a master that was promoted by hand, and has written already. */
 void fsm_fork_note_adopted(struct fsm_apply *a, const struct fsm_cluster *primary, const struct fsm_plan *plan);
-/* These servers, and the former heads, miss the check of their cluster. */
+/* These servers, and the former masters and heads, miss the check of their cluster. */
 void fsm_fork_leave_behind(struct fsm_apply *a, struct fsm_cluster *cluster, fsm_set servers);
 /* fsm_fork_of(), to be changed. */
 struct fsm_fork *fsm_fork_change(struct fsm_cluster *cluster, uint8_t server);

@@ -215,11 +215,11 @@ static void take_new_data(const struct change *x)
 static enum fsm_code advance(const struct change *x)
 {
     enum fsm_job_step next = x->c->step;
-    bool is_site = fsm_job_copies_site(x->job);
+    bool is_site = fsm_job_copies_site(x->job), takes_data = next == JOB_STEP_DISCARD || next == JOB_STEP_SWAP;
     const struct fsm_server *s = &x->cluster->servers[x->server];
 
     if (!is_next(x->job, next)) return FSM_REFUSE(x->a, FSM_INVALID, "the job has no such next step");
-    enum fsm_code code = next == JOB_STEP_DISCARD || next == JOB_STEP_SWAP ? check_aside(x) : FSM_OK;
+    enum fsm_code code = takes_data ? check_aside(x) : FSM_OK;
     if (code != FSM_OK) return code;
     if (next == JOB_STEP_FOLLOW && x->cluster->servers[x->server].state == SERVER_MEMBER && !MUTANT(swaps_member)) {
         return FSM_REFUSE(x->a, FSM_STALE, "%s is in service: only plans change its channel", x->c->server);
@@ -228,7 +228,7 @@ static enum fsm_code advance(const struct change *x)
     if (next == JOB_STEP_CLEAN && s->state != SERVER_MEMBER && !is_site && !MUTANT(cleans_early)) {
         return FSM_REFUSE(x->a, FSM_UNSAFE, "%s is not in service yet, so its old data stays", x->c->server);
     }
-    if (is_site && (next == JOB_STEP_DISCARD || next == JOB_STEP_SWAP)) fsm_site_unenrol(x->a, x->cluster, x->server);
+    if (is_site && takes_data) fsm_site_unenrol(x->a, x->cluster, x->server);
     if (next == JOB_STEP_SWAP) x->job->rebuilt = x->a->command->time;
     if (x->job->step == JOB_STEP_SWAP) take_new_data(x);
     /* S9: the old data is the way back from a copy that was not found equal. */

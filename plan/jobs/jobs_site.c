@@ -1,7 +1,7 @@
 /* Copies for a whole standby site: one from the primary site for its head, then local ones. PURE. G5, S5, S8.
  *
  * Happy path: the head copies beside its old data, so the site could still take over. With the step SWAP the site is no
- * longer enrolled (fsm/site_copy.c), and is like one on empty hosts. The other servers copy from the head, and follow it.
+ * longer enrolled (fsm/site_copy.c), like one on empty hosts. The other servers copy from the head, and follow it.
  * Then the site is enrolled, gets its channel, and is compared.
  * Failure modes: the primary fails over during the copy, which may then be beyond the fork: it begins again. A server
  * has no agent, or its copy fails for good: the site is enrolled without it. */

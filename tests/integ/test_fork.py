@@ -2,7 +2,6 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
 from typing import Any
 
 import pytest
@@ -16,10 +15,8 @@ Rows = set[tuple[str, int, int]]
 
 
 @pytest.fixture
-def sites(scene: Scene, request: pytest.FixtureRequest) -> Iterator[Sites]:
-    made = Sites(scene, **getattr(request, "param", {}))
-    yield made
-    print(made.describe(), made.regent("events", "--last", "150", check=False)[1])
+def sites(scene: Scene, request: pytest.FixtureRequest) -> Sites:
+    return Sites(scene, **getattr(request, "param", {}))
 
 
 def start(sites: Sites, durability: str = "prefer-lossless") -> None:
@@ -87,6 +84,7 @@ def lose_in_failover(sites: Sites, *statements: str) -> Rows:
     sites.kill("west")
     master.kill()
     backup.start()
+    backup.wait_ready()
     wait_for("east fails over", 90, backup.is_writable)
     sites.writers["app"].is_paused = False
     sites.write(20)  # MariaDB has used the numbers of the lost transactions again.
@@ -228,7 +226,6 @@ def test_a_standby_is_made_from_empty_hosts(sites: Sites) -> None:
 @pytest.mark.only_in_full
 def test_a_standby_is_rebuilt_when_its_binary_logs_are_purged(sites: Sites) -> None:
     start(sites)
-    sites.group.switch_over("west")  # Its head is not the declared one.
     sites.kill("west")
     sites.write(5)
     sites.wait_flowing()
@@ -238,6 +235,8 @@ def test_a_standby_is_rebuilt_when_its_binary_logs_are_purged(sites: Sites) -> N
             return len(server.sql("SHOW BINARY LOGS")) == 1
 
         wait_for("the logs are purged", 60, is_purged)
+    sites["west"].backup.start()  # So the head is not the declared one.
+    sites.group.wait_cluster(lambda c: c["master"] == "west2", "west fails over", 90, "west")
     sites.restart("west")
     assert "binary logs" in wait_problem(sites, "west", "site_diverged")["what"]
     start_agents(sites, "east")
@@ -247,3 +246,48 @@ def test_a_standby_is_rebuilt_when_its_binary_logs_are_purged(sites: Sites) -> N
     code, out, err = sites.regent("server", "rebuild", "west", "west2", check=False)
     assert code == 5 and "--anyway" in out + err
     assert "from east1" in sites.regent("server", "rebuild", "west", "west2", "--anyway", "--dry-run")[1]
+
+
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("sites", [{"names": ("east", "west", "north")}], indirect=True, ids=["three_sites"])
+def test_a_standby_that_was_down_has_more_than_the_new_primary(sites: Sites) -> None:
+    start(sites)
+    hold_writer(sites)
+    sites.kill("west")
+    rows = write_tail(sites)
+    sites.wait_flowing()
+    sites.kill("north")
+    master, backup = sites["east"].servers
+    master.kill()  # Its successor begins beyond the fork of the site failover.
+    wait_for("east fails over", 60, backup.is_writable)
+    sites.kill("east")
+    sites.restart("west")
+    take_over(sites)
+    sites.restart("north")
+    sites.restart("east")
+    assert not rows & finish(sites)
+    wait_compared(sites, "north")
+
+
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("sites", [{"servers_n": 3}], indirect=True, ids=["three"])
+def test_a_copy_begins_again_after_a_failover_of_the_primary(sites: Sites) -> None:
+    sites.start_primary("lossless")
+    sites.start_writers()
+    sites["west"].servers[2].force("CREATE DATABASE precious", logged=False)
+    start_agents(sites, "east")
+    agents = Agents(sites.group, sites["west"].servers, "west")
+    agents["west1"].write_config(limit="1MB/s")
+    agents.start()
+    sites.group.add_cluster(sites.cluster_file("west"))
+    agents.wait_job("west1", "the copy runs", lambda job: job["done_bytes"] > 0)
+    wait_problem(sites, "west", "site_copy")
+    sites["east"].master.kill()
+    wait_for("the copy is given up", 90, lambda: texts(sites, "job.failed"), 0.5)
+    agents["west1"].stop()
+    agents["west1"].write_config()
+    agents["west1"].start()
+    agents.wait_job("west2", "it has its copy", lambda job: job["state"] == "finished", 240)
+    assert sites["west"].servers[2].has_schema("precious")
+    sites.begin("server", "rebuild", "west", "west3", "--anyway")
+    finish(sites)
