@@ -26,7 +26,7 @@ EXAMPLES := $(wildcard docs/*.example)
 CONNECTIONS := $(filter-out %_test.yml, \
     $(wildcard $(patsubst %,deploy/%/*,haproxy proxysql mysqlrouter prometheus grafana)))
 DEMO_FILES := $(wildcard deploy/demo/*.py) $(B)/tests/tools/writer
-HARNESS_SCRIPTS := jepsen/run jepsen/lab/host jepsen/stage/fetch-mysql jepsen/stage/build-ndb
+HARNESS_SCRIPTS := jepsen/run jepsen/lab/host jepsen/stage/fetch-mysql
 HARNESS_FILES := $(HARNESS_SCRIPTS) deploy/regentd.service.in deploy/regent-agent.service.in \
     deploy/script/ssh.sh jepsen/lab/remote_look.sh $(wildcard deploy/haproxy/*) \
     $(wildcard jepsen/*.py jepsen/*/*.py jepsen/stage/*.sql $(addprefix jepsen/report/*.,js css html))

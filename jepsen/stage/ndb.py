@@ -1,6 +1,6 @@
 """MySQL NDB clusters of one management node, one data node and two SQL nodes, prepared as docs/operate/ndb.md says.
 
-NDB_HOME names the installation: a directory with bin/ndb_mgm, or a tar archive of one. build-ndb makes one.
+NDB_HOME names the installation: a directory with bin/ndb_mgm, or a tar archive of one.
 """
 import functools
 import hashlib
@@ -17,8 +17,8 @@ from jepsen.stage import accounts, cache, mysql
 from jepsen.stage.scene import Failure, signal_group, version_of, wait_for
 from jepsen.stage.servers import Server, template
 
-HOW = ("NDB_HOME must name an installation of MySQL NDB Cluster; "
-       f"{os.path.join(os.path.dirname(os.path.abspath(__file__)), 'build-ndb')} DIR builds one")
+HOW = ("NDB_HOME must name an installation of MySQL NDB Cluster: unpack Oracle's generic Linux archive from "
+       "https://dev.mysql.com/downloads/cluster/")
 
 SETTINGS = """\
 ndb_log_bin=ON
