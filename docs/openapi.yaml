@@ -638,6 +638,7 @@ components:
         master: {type: string}
         state: {type: string}
         problem: {type: string}
+        server_ids: {type: array, items: {type: integer}}
     channel:
       type: object
       required: [name, from, to, position, source, sink, cluster_timeout_ms, on_cluster_lost, on_cluster_back, verify, verification, difference, epoch, state, source_cluster, source_server, sink_server, lag_ms, behind, problem]

@@ -2,6 +2,7 @@
  *
  * A removal is two commands. LEAVE records the operator's request; the server keeps its state, so its acknowledgements
  * still count while plans replace it. DROP, proposed by the leader, deletes it once no listed reign needs it. */
+#include "fsm/channel.h"
 #include "fsm/internal.h"
 
 struct change {
@@ -182,7 +183,9 @@ const char *fsm_removal_problem(const struct fsm_cluster *cluster, uint8_t serve
 
 static enum fsm_code check_removal(const struct change *x, uint32_t leaving)
 {
-    const char *problem = fsm_removal_problem(x->cluster, x->server, leaving);
+    const char *problem = x->cluster->flavour == FLAVOUR_NDB
+                              ? fsm_sql_node_removal_problem(x->a->state, x->cluster, x->server)
+                              : fsm_removal_problem(x->cluster, x->server, leaving);
 
     if ((leaving & FSM_LEAVE_ASKED) == 0 || leaving > FSM_LEAVE_ALL) {
         return FSM_REFUSE(x->a, FSM_INVALID, "no operator has asked to remove %s", x->s->name);
@@ -243,6 +246,29 @@ static enum fsm_code drop(const struct change *x)
     return FSM_OK;
 }
 
+static enum fsm_code drop_sql_node(const struct change *x)
+{
+    enum fsm_code code = check_removal(x, x->s->leaving);
+
+    if (code != FSM_OK) return code;
+    if (fsm_sql_node_channel(x->a->state, x->cluster, x->server) != NULL) {
+        return FSM_REFUSE(x->a, FSM_UNSAFE, "a channel still uses %s", x->s->name);
+    }
+    fsm_removed_ids_replace(x->cluster, 0, x->s->server_id);
+    (void)RECORD(x, server_removed, x->s->name, x->s->address);
+    fsm_server_delete(x->a->state, x->cluster, x->server);
+    redeclare(x);
+    return FSM_OK;
+}
+
+/* SQL nodes are added by the cluster file, so ENROL only cancels a removal. */
+static bool is_for_sql_node(const struct change *x)
+{
+    if (x->c->act == SERVER_ACT_MOVE) return x->cluster->flavour == FLAVOUR_NDB;
+    if (!fsm_sql_nodes_may_depart(x->a->state, x->cluster) || x->c->act == SERVER_ACT_RENAME) return false;
+    return x->c->to[0] == '\0' && x->c->server_id == 0;
+}
+
 enum fsm_code fsm_apply_server_change(struct fsm_apply *a)
 {
     const struct fsm_cmd_server_change *c = &a->command->u.server_change;
@@ -250,7 +276,7 @@ enum fsm_code fsm_apply_server_change(struct fsm_apply *a)
 
     if (x.cluster == NULL) return FSM_NOT_FOUND;
     if (x.cluster->plan != 0) return fsm_refuse_busy(a, x.cluster);
-    if (x.cluster->epoch == 0 && !(x.cluster->flavour == FLAVOUR_NDB && c->act == SERVER_ACT_MOVE)) {
+    if (x.cluster->epoch == 0 && !is_for_sql_node(&x)) {
         return FSM_REFUSE(a, FSM_INVALID, "%s is not registered yet: correct its file, then regent cluster remove and "
                                           "regent cluster add", c->cluster);
     }
@@ -266,7 +292,7 @@ enum fsm_code fsm_apply_server_change(struct fsm_apply *a)
     case SERVER_ACT_RENAME: return give_name(&x);
     case SERVER_ACT_MOVE: return move(&x);
     case SERVER_ACT_LEAVE: return leave(&x);
-    case SERVER_ACT_DROP: return drop(&x);
+    case SERVER_ACT_DROP: return x.cluster->flavour == FLAVOUR_NDB ? drop_sql_node(&x) : drop(&x);
     case fsm_server_act_none:
     case fsm_server_act_count: break;
     }

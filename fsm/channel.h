@@ -49,4 +49,20 @@ static inline bool fsm_source_equal(const struct fsm_source *a, const struct fsm
     return a->server_id == b->server_id && text_equal(a->cluster, b->cluster);
 }
 
+/* --- sql_nodes.c --- */
+
+/* The server ids under which the updates of an NDB cluster may be logged. Returns their number. */
+uint8_t fsm_sql_node_ids(const struct fsm_cluster *cluster, uint32_t ids[FSM_SQL_NODE_IDS_MAX]);
+unsigned fsm_removed_ids_count(const struct fsm_cluster *cluster);
+/* Replaces 'from' by 'to' in removed_ids, if it is there. */
+void fsm_removed_ids_replace(struct fsm_cluster *cluster, uint32_t from, uint32_t to);
+/* A channel whose source or sink it is, or NULL. */
+const struct fsm_channel *fsm_sql_node_channel(const struct fsm_state *state, const struct fsm_cluster *cluster,
+                                               uint8_t server);
+/* A static text, or NULL. */
+const char *fsm_sql_node_removal_problem(const struct fsm_state *state, const struct fsm_cluster *cluster,
+                                         uint8_t server);
+/* True when its SQL nodes can go into maintenance, and be removed. */
+bool fsm_sql_nodes_may_depart(const struct fsm_state *state, const struct fsm_cluster *cluster);
+
 #endif

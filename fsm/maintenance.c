@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fsm/brake.h"
+#include "fsm/channel.h"
 #include "fsm/internal.h"
 #include "lib/base/mutant.h"
 
@@ -118,7 +119,9 @@ static enum fsm_code check_ready(const struct change *x)
 {
     const char *problem = fsm_maintenance_problem(x->cluster, x->server);
 
-    if (x->cluster->epoch == 0) return FSM_REFUSE(x->a, FSM_INVALID, "%s is not registered yet", x->cluster->name);
+    if (x->cluster->epoch == 0 && !fsm_sql_nodes_may_depart(x->a->state, x->cluster)) {
+        return FSM_REFUSE(x->a, FSM_INVALID, "%s is not registered yet", x->cluster->name);
+    }
     if (x->cluster->plan != 0) return fsm_refuse_busy(x->a, x->cluster);
     return problem == NULL ? FSM_OK : FSM_REFUSE(x->a, FSM_UNSAFE, "%s: %s", name_of(x), problem);
 }
@@ -137,7 +140,8 @@ static enum fsm_code begin(const struct change *x)
     FSM_TEXT_SET(window->reason, x->c->reason);
     window->may_degrade = x->c->may_degrade;
     /* A renewal keeps it: the master may be down at this moment. */
-    window->is_in_place = x->server == x->cluster->master && (window->is_in_place || x->c->is_in_place);
+    bool is_master = x->server != FSM_SERVER_NONE && x->server == x->cluster->master;
+    window->is_in_place = is_master && (window->is_in_place || x->c->is_in_place);
     if (window->phase == WINDOW_ON) return record(x, PHRASE_maintenance_renewed, window->reason);
     if (x->server == FSM_SERVER_NONE) {
         window->phase = WINDOW_ON;
@@ -150,6 +154,14 @@ static enum fsm_code begin(const struct change *x)
     return record(x, PHRASE_maintenance_asked, window->reason);
 }
 
+static enum fsm_code hand_over(const struct change *x)
+{
+    x->cluster->servers[x->server].maintenance = true;
+    window_of(x)->phase = WINDOW_ON;
+    window_of(x)->is_in_place = false;
+    return record(x, PHRASE_maintenance_on, window_of(x)->reason);
+}
+
 static enum fsm_code grant(const struct change *x)
 {
     struct fsm_cluster *cluster = x->cluster;
@@ -160,6 +172,10 @@ static enum fsm_code grant(const struct change *x)
     if (x->server >= FSM_SERVERS_MAX || window_of(x)->phase != WINDOW_ASKED) {
         return FSM_REFUSE(x->a, FSM_STALE, "%s does not wait for maintenance", name_of(x));
     }
+    if (cluster->flavour == FLAVOUR_NDB) {
+        if (fsm_sql_node_channel(x->a->state, cluster, x->server) == NULL) return hand_over(x);
+        return FSM_REFUSE(x->a, FSM_UNSAFE, "a channel still uses %s", name_of(x));
+    }
     MUST(reign != NULL);
     bool is_listed = fsm_set_has(reign->ackers, x->server) && !MUTANT(maintenance_at_once);
     if (x->server == cluster->master || (is_listed && cluster->durability != DURABILITY_ASYNC)) {
@@ -168,10 +184,7 @@ static enum fsm_code grant(const struct change *x)
     if (is_listed) fsm_reign_lose_acker(reign, x->server); /* An async reign of version 1 lists its backup. */
     if (x->server == cluster->backup) cluster->backup = FSM_SERVER_NONE;
     fsm_roles_set(cluster);
-    cluster->servers[x->server].maintenance = true;
-    window_of(x)->phase = WINDOW_ON;
-    window_of(x)->is_in_place = false;
-    return record(x, PHRASE_maintenance_on, window_of(x)->reason);
+    return hand_over(x);
 }
 
 enum fsm_code fsm_apply_maintenance(struct fsm_apply *a)

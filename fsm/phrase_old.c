@@ -222,6 +222,7 @@ static const struct mark {
     [PHRASE_stays_master] = {.contains = "stays master"},
     [PHRASE_held_up] = {.contains = "the freeze"},
     [PHRASE_would_mix] = {.contains = "it would also send"},
+    [PHRASE_would_repeat] = {.contains = "it may repeat a statement"},
     [PHRASE_log_too_short] = {.contains = "its binary log does not reach back"},
 };
 

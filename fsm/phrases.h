@@ -199,6 +199,7 @@ PHRASE(needed_silent, "plan.", "{subject} does not answer: try again", subject)
 /* Causes of a failed verb. They need no words, since its error follows. */
 PHRASE(held_up, "plan.", "")
 PHRASE(would_mix, "plan.", "")
+PHRASE(would_repeat, "plan.", "")
 PHRASE(log_too_short, "plan.", "")
 
 /* A quarantine, and its reasons. They state the fact: the next step depends on the present, so status adds it. */

@@ -50,6 +50,7 @@ enum {
     FSM_CHANNELS_MAX = 4,         /* Channels from other clusters into one cluster. */
     FSM_UUID_SIZE = 37,
     FSM_EVENT_KEYS_SIZE = 1152,   /* 128 scheduled events, each as a hash of its name: "1A2B3C4D,...". */
+    FSM_SQL_NODE_IDS_MAX = 2 * FSM_SERVERS_MAX, /* Of one NDB cluster, with those that were removed. */
     FSM_NODES_MAX = 64,           /* Data and management nodes of one NDB cluster. */
     FSM_NODE_ID_MAX = 255,
 };
@@ -619,6 +620,7 @@ struct fsm_cluster {
     uint8_t servers_n;
     struct fsm_server servers[FSM_SERVERS_MAX];
     struct fsm_nodes nodes;
+    uint64_t removed_ids[FSM_SERVERS_MAX]; /* Of SQL nodes: logs may still hold them. 0: free. Since version 3. */
     uint8_t master; /* Index; FSM_SERVER_NONE before enrolment. */
     uint8_t backup; /* Promoted first; FSM_SERVER_NONE if there is none. */
     uint64_t epoch; /* Of the current reign; 0 before enrolment. Never falls. */

@@ -297,6 +297,8 @@ static void note_attempt(struct observe *o, struct observe_server *s, enum view_
         facts->ring.quiet_ms = note_quiet(cl->flavour, s, &mine->facts, facts, now);
         const struct view_ndb *ndb = &mine->facts.ndb;
         facts->ndb.ends_loose = ndb->has_more && facts->ndb.has_more && ndb->logged == facts->ndb.logged;
+        if (ndb->whole_since != 0 && ndb->incarnation == facts->ndb.incarnation)
+            facts->ndb.whole_since = ndb->whole_since;
         mine->facts = *facts;
         mine->facts.mysql.clients_ms = clients_ms;
         mine->facts.stalled_ms = stalled_ms;

@@ -81,12 +81,17 @@ enum { VERB_ORIGINS_MAX = 8 }; /* Clusters of one ring of NDB. */
 struct verb_origin {
     char name[FSM_NAME_SIZE];
     uint8_t ids_n;
-    uint32_t ids[FSM_SERVERS_MAX];
+    uint32_t ids[FSM_SQL_NODE_IDS_MAX];
     bool is_carried; /* Else the link ignores its ids. */
     bool is_new;     /* It is carried, and came by another route before. */
     bool is_fetched; /* It is lost, and the link catches up with it. */
     uint64_t has;    /* Its last epoch on the sink; 0: as ndb_apply_status says. */
+    uint8_t via;       /* The origin from which the source's cluster gets its updates; else itself. */
+    bool was_detoured; /* The link has read 'via' itself until now. */
 };
+
+/* With all but the first the link stays, and continues where it has stopped. */
+enum verb_route_act { ROUTE_SET_UP = 0, ROUTE_PASS_GAP, ROUTE_PASS_ECHOES, ROUTE_END_ECHOES };
 
 /* For ROUTE and UNROUTE. */
 struct verb_route {
@@ -100,8 +105,11 @@ struct verb_route {
     uint64_t due;       /* Of the origin that is fetched. */
     uint64_t logged_by; /* The source's cluster had applied that by this epoch. */
     bool only_fetches;  /* The sink is not to get the source's own updates, */
-    bool may_mix;       /* but for those in between. */
-    bool passes_gap;    /* The link stays, and continues behind the gap at which it has stopped. */
+    bool may_mix;       /* but for those in between. The catch-up may also repeat statements. */
+    bool is_new_sink;   /* Another SQL node may have applied while this one was down. */
+    enum verb_route_act act;
+    uint64_t echoes_until;  /* ROUTE_PASS_ECHOES: not beyond this epoch, if it is still to come. */
+    bool ends_behind_epoch; /* UNROUTE: not while a statement is the last that was executed. */
     bool drains;        /* UNROUTE: the relay log is executed first. */
 };
 

@@ -149,41 +149,61 @@ struct view_ring {
     int64_t quiet_ms;           /* For so long before this reading it has written no transaction of its own. */
 };
 
-enum { VIEW_NDB_IDS_MAX = 48 };
+enum { VIEW_NDB_IDS_MAX = 48, VIEW_NDB_ROWS_MAX = 64 };
 /* This row of ndb_apply_status has the cluster's own epoch at which its seeding ended. */
 #define VIEW_NDB_SEED_ID UINT32_MAX
+/* In this one an operator says how many statements behind an epoch are executed (docs/operate/ndb.md). */
+#define VIEW_NDB_DECISION_ID (UINT32_MAX - 1)
+/* A link that ignores a cluster's updates still brings its epochs. Meanwhile the true one is kept under a server id
+ * with this bit, which NDB allows to no server. */
+#define VIEW_NDB_PINNED 0x80000000u
 
 /* Facts of an SQL node and its NDB cluster. In this manager's own view only. */
 struct view_ndb {
     uint64_t incarnation; /* It changes with each start, and each time that the data nodes return. */
     uint64_t epoch;       /* No transaction of this SQL node is in a later one. */
     uint64_t logged;      /* The last epoch in its binary log; 0: none. */
-    bool has_epoch_in_file; /* That is in the current file. A gap always ends a file. */
+    uint64_t whole_since; /* The first that this manager has seen there in this incarnation; 0: none. */
+    bool has_epoch_in_file; /* The last is in the current file. A gap always ends a file. */
     bool has_more;          /* Something follows it in the log: a statement, or the next epoch. */
     bool ends_loose;        /* That was so in two probes, with no new epoch: it is a statement. */
     bool logs, logs_orig, logs_status, clears_status; /* ndb_log_bin, _orig, _apply_status; ndb_clear_apply_status */
     bool starts_replica, has_gtid;
     bool skips_ddl, skips_all; /* replica_skip_errors */
+    bool skips_status;         /* Its link leaves ndb_apply_status out, to pass echoes. */
+    bool is_before_until;      /* Its link was started with UNTIL, and is not there yet. */
+    uint32_t unfit;            /* A bit for each row of model/ndb_settings.h that it has wrong. */
     bool has_index;            /* On the origins in ndb_binlog_index. */
     bool has_tables;           /* The cluster has NDB tables of applications. */
     uint8_t nodes[FSM_NODE_ID_MAX / 8 + 1]; /* A bit for each node that works. */
     uint8_t attached_n;                     /* 0: not known. */
     uint32_t attached[VIEW_NDB_IDS_MAX];    /* Server ids of the SQL nodes that the data nodes serve. */
     uint8_t applied_n;                      /* Rows of ndb_apply_status. */
-    uint32_t applied_ids[VIEW_NDB_IDS_MAX];
-    uint64_t applied[VIEW_NDB_IDS_MAX];
+    uint32_t applied_ids[VIEW_NDB_ROWS_MAX];
+    uint64_t applied[VIEW_NDB_ROWS_MAX];
 };
 
-/* The last epoch that was applied of the cluster whose SQL nodes have these ids; 0: none. */
-static inline uint64_t view_ndb_applied(const struct view_ndb *ndb, const uint32_t *ids, unsigned ids_n)
+static inline uint64_t view_ndb_last(const struct view_ndb *ndb, const uint32_t *ids, unsigned ids_n, uint32_t bit)
 {
     uint64_t last = 0;
     for (unsigned row = 0; row < ndb->applied_n; row++) {
         for (unsigned i = 0; i < ids_n; i++) {
-            if (ndb->applied_ids[row] == ids[i] && ndb->applied[row] > last) last = ndb->applied[row];
+            if (ndb->applied_ids[row] == (ids[i] | bit) && ndb->applied[row] > last) last = ndb->applied[row];
         }
     }
     return last;
+}
+
+static inline uint64_t view_ndb_pinned(const struct view_ndb *ndb, const uint32_t *ids, unsigned ids_n)
+{
+    return view_ndb_last(ndb, ids, ids_n, VIEW_NDB_PINNED);
+}
+
+/* The last epoch that was applied of the cluster whose SQL nodes have these ids; 0: none. */
+static inline uint64_t view_ndb_applied(const struct view_ndb *ndb, const uint32_t *ids, unsigned ids_n)
+{
+    uint64_t pinned = view_ndb_pinned(ndb, ids, ids_n);
+    return pinned != 0 ? pinned : view_ndb_last(ndb, ids, ids_n, 0);
 }
 
 #define VIEW_UNBOUNDED_MS INT64_C(1000000000000)

@@ -3,22 +3,20 @@
 
 #include "mysql/facts.h"
 
-#define IS_OF_APPLICATION(schema) schema " NOT IN ('mysql', 'sys', 'regent')"
-#define KNOWN_TABLES                                                                                                  \
-    " FROM information_schema.TABLES WHERE ENGINE = 'ndbcluster' AND " IS_OF_APPLICATION("TABLE_SCHEMA")
 #define QUOTED "'`', REPLACE(SCHEMA_NAME, '`', '``'), '`'"
 #define PULSE "INSERT INTO regent.pulse VALUES (@@GLOBAL.server_id, 1) ON DUPLICATE KEY UPDATE beats = beats + 1"
 
 const char seed_survey_question[] =
     "SELECT @@GLOBAL.server_id AS server_id, @@GLOBAL.ndb_metadata_check AS checks, @@GLOBAL.ndb_metadata_sync AS"
     " syncs, (SELECT COUNT(*) FROM ndbinfo.dict_obj_info WHERE type = 2 AND fq_name NOT LIKE '%/NDB$%' AND"
-    " " IS_OF_APPLICATION("SUBSTRING_INDEX(fq_name, '/', 1)") ") AS tables_n, (SELECT COUNT(*)" KNOWN_TABLES ") AS"
+    " " SEED_IS_OF_APPLICATION("SUBSTRING_INDEX(fq_name, '/', 1)") ") AS tables_n, (SELECT COUNT(*)"
+    SEED_KNOWN_TABLES ") AS"
     " known_n, (SELECT COUNT(*) FROM ndbinfo.nodes WHERE CAST(status AS BINARY) = 'STARTED') AS"
     " started_n, @@GLOBAL.ndb_log_bin AND @@GLOBAL.gtid_mode = 'OFF' AS can_send;\n"
     "SELECT node_id FROM ndbinfo.config_nodes WHERE CAST(node_type AS BINARY) = 'NDB';\n"
     "SELECT CONCAT('CREATE DATABASE IF NOT EXISTS ', " QUOTED ", ' COLLATE ', DEFAULT_COLLATION_NAME) AS creation,"
     " CONCAT('SHOW TABLES FROM ', " QUOTED ") AS listing FROM information_schema.SCHEMATA WHERE SCHEMA_NAME IN (SELECT"
-    " TABLE_SCHEMA" KNOWN_TABLES ");\n"
+    " TABLE_SCHEMA" SEED_KNOWN_TABLES ");\n"
     "SHOW REPLICA STATUS";
 
 bool seed_survey_read(void *arg, const struct db_result *result)
@@ -69,19 +67,19 @@ void seed_write_logged_question(uint64_t restored, struct text *sql)
 }
 
 /* The positions are written once more, logged, so that ndb_binlog_index shows what this cluster began with. The row of
- * ndb_restore goes: it does not say whose epoch it has. */
+ * ndb_restore goes: it does not say whose epoch it has. So do Regent's own rows of the source. */
 void seed_write_positions(uint32_t source_id, uint64_t epoch, struct text *sql)
 {
     text_addf(sql,
               "SET SESSION sql_log_bin = 0;\n"
-              "DELETE FROM mysql.ndb_apply_status WHERE server_id IN (0, %u);\n"
+              "DELETE FROM mysql.ndb_apply_status WHERE server_id = 0 OR server_id >= %u;\n"
               "REPLACE INTO mysql.ndb_apply_status VALUES (%u, %llu, '', 0, 0);\n"
               "SET SESSION sql_log_bin = 1;\nBEGIN;\n"
               "REPLACE INTO mysql.ndb_apply_status SELECT server_id, epoch, '', 0, 0 FROM mysql.ndb_apply_status;\n"
               PULSE ";\nCOMMIT;\nSET SESSION sql_log_bin = 0;\n"
               "REPLACE INTO mysql.ndb_apply_status SELECT %u, VARIABLE_VALUE, '', 0, 0 FROM"
               " performance_schema.session_status WHERE VARIABLE_NAME = 'Ndb_last_commit_epoch_session'",
-              VIEW_NDB_SEED_ID, source_id, (unsigned long long)epoch, VIEW_NDB_SEED_ID);
+              VIEW_NDB_PINNED, source_id, (unsigned long long)epoch, VIEW_NDB_SEED_ID);
 }
 
 const char seed_lookup_question[] =

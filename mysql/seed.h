@@ -8,6 +8,10 @@
 
 enum { SEED_DATA_NODES_MAX = 144, SEED_SQL_SIZE = 1 << 16 };
 
+#define SEED_IS_OF_APPLICATION(schema) schema " NOT IN ('mysql', 'sys', 'regent')"
+#define SEED_KNOWN_TABLES                                                                                             \
+    " FROM information_schema.TABLES WHERE ENGINE = 'ndbcluster' AND " SEED_IS_OF_APPLICATION("TABLE_SCHEMA")
+
 /* An NDB cluster as one of its SQL nodes shows it. */
 struct seed_survey {
     uint32_t server_id;

@@ -21,7 +21,7 @@
 #include "mysql/ndb/run.h"
 #include "mysql/result.h"
 
-enum { VERB_SQL_SIZE = 10240 };
+enum { VERB_SQL_SIZE = 16384 };
 
 enum verb_next {
     VERB_SEND,      /* Send run->sql, then call again with its result. */

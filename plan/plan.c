@@ -24,6 +24,7 @@
 #include "plan/rules/overrun.h"
 #include "plan/rules/proof.h"
 #include "plan/rules/stopped.h"
+#include "plan/servers.h"
 #include "plan/sick.h"
 #include "plan/site/move.h"
 #include "plan/switchover/switchover.h"
@@ -143,6 +144,7 @@ static void begin_ndb(struct work *w)
     } else if (!ring_lose(w) && !route_begin(w) && !enlist_begin(w) && !ndb_return(w) && !enlist_begin_pulse(w)) {
         WORK_WHY(w, "its SQL nodes and channels are watched");
     }
+    if (!w->update->propose && !servers_drop(w)) maintenance_step(w);
 }
 
 /* Not all of it: it is large, and work_propose() and work_ask() clear what they hand out. */

@@ -168,7 +168,7 @@ COMMAND(PLAIN, "plan abort", "NUMBER", "end a running plan",
         "Refused (exit code 5) once the new master is being set up: then the plan continues to its end.",
         .op = CLIENT_PLAN_ABORT, .role = USER_OPERATOR, .needs = {P_TOKEN}, .example = "34")
 
-TRIAL(MAINTENANCE_ON, 30, OP_ONE_NAME | OP_NEEDS_MASTER | OP_NEEDS_READING,
+TRIAL(MAINTENANCE_ON, 30, OP_ONE_NAME | OP_NEEDS_READING,
       answer_maintenance, answer_maintenance_applied, describe_maintenance_on)
 COMMAND(RUN(run_maintenance_on), "maintenance on", "[CLUSTER] NAME", "take a server or a cluster to work on it",
         "Needs --reason. NAME is a cluster or a server. A semi-sync replica is replaced first, a master is switched "
@@ -179,7 +179,7 @@ COMMAND(RUN(run_maintenance_on), "maintenance on", "[CLUSTER] NAME", "take a ser
         .end = END_OF_PREPARATION, .is_everyday = true, .example = "shop db3 --reason 'kernel update' --for 2h",
         .texts = {{P_ANYWAY, HOLDS_TEXT}})
 
-TRIAL(MAINTENANCE_OFF, 31, OP_ONE_NAME | OP_NEEDS_MASTER | OP_NEEDS_READING,
+TRIAL(MAINTENANCE_OFF, 31, OP_ONE_NAME | OP_NEEDS_READING,
       answer_maintenance, answer_maintenance_applied, describe_maintenance_off)
 COMMAND(PLAIN, "maintenance off", "[CLUSTER] NAME", "give a server or a cluster back to Regent",
         "Waits until it works again; after 30 s the exit code is 4, and the command can be repeated.",
@@ -523,6 +523,15 @@ COMMAND(RUN(run_channel_seed), "channel seed", "CLUSTER", "fill an empty NDB clu
         .texts = {{P_DIR, "where the backup files of the source's data nodes are"},
                   {P_FROM, "the source cluster"},
                   {P_CREDENTIALS, "option file with the login of an administrator of both clusters"}})
+COMMAND(RUN(run_channel_replace), "channel replace", "CLUSTER", "give a lost NDB cluster the data of another one",
+        "Counts the row changes that only it has, and saves its data in a backup. Then drops its tables, does what "
+        "`channel seed` does, and takes it back into its ring. --credentials names an administrator of all its "
+        "clusters. See docs/operate/ndb.md.",
+        .takes = {P_DRY_RUN, P_YES, P_ACCEPT_LOSS, P_DIR, P_CREDENTIALS, P_FROM, P_NDB_BACKUP},
+        .example = "east --from north --dir /backups --credentials admin.cnf",
+        .texts = {{P_DIR, "where the backup files of the source's data nodes are"},
+                  {P_FROM, "a cluster that it reads"},
+                  {P_ACCEPT_LOSS, "continue although it has row changes that the source lacks"}})
 COMMAND(RUN(run_channel_change), "channel add", "FILE", "declare channels between clusters by their file",
         "Does what `channel check` does first, and waits until the channels run.",
         .op = CLIENT_CHANNEL_SET, .role = USER_ADMIN, .needs = {P_CHANNEL_FILE}, .takes = {P_DRY_RUN, P_ANYWAY},

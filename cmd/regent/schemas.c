@@ -93,7 +93,7 @@ static const struct schema {
     {"site", "name role stage? master? writable:boolean? channel? lag_ms:integer? behind:integer? "
              "primary_seen_ms:integer? unfenced[] problem"},
     {"ring", "clusters:ring_cluster[] channels:channel[] stale:boolean"},
-    {"ring_cluster", "name master state problem"},
+    {"ring_cluster", "name master state problem | server_ids:integer[]"},
     {"channel", "name from to position source sink cluster_timeout_ms:integer on_cluster_lost on_cluster_back "
                 "verify:object verification:verification difference? epoch:integer state "
                 "source_cluster source_server sink_server lag_ms:integer? behind:integer? problem"},

@@ -1,4 +1,5 @@
 /* ENLIST: an SQL node of an NDB cluster gets Regent's schema and its identity, and writes a pulse. PURE. N4. */
+#include "fsm/channel.h"
 #include "fsm/kinds/kind_parts.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
@@ -34,6 +35,7 @@ static void enact_prepare(const struct fsm_step_context *s)
     FSM_TEXT_SET(server->identity, s->c->identity[s->plan->from]);
     server->server_id = s->c->server_id[s->plan->from];
     server->state = SERVER_MEMBER;
+    fsm_removed_ids_replace(s->cluster, server->server_id, 0);
 }
 
 static const struct fsm_kind_step steps[] = {{STEP_PREPARE, NULL, check_prepare, enact_prepare, NULL}};

@@ -48,6 +48,9 @@ static enum fsm_code check_revoke(const struct fsm_step_context *s)
         fsm_server_with_id(from, link->source.server_id) == FSM_SERVER_NONE) {
         return FSM_REFUSE(s->a, FSM_STALE, "route: the channel or its source is gone");
     }
+    if (from->servers[fsm_server_with_id(from, link->source.server_id)].maintenance) {
+        return FSM_REFUSE(s->a, FSM_STALE, "route: its source is in maintenance");
+    }
     if (!fsm_cluster_feeds(from) || !fsm_cluster_reads(s->cluster)) {
         return FSM_REFUSE(s->a, FSM_UNSAFE, "route: %s must not read %s now", s->cluster->name, from->name);
     }

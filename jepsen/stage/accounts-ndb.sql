@@ -8,7 +8,7 @@ GRANT SELECT ON performance_schema.replication_applier_status_by_worker TO 'rege
 
 CREATE USER 'regent-control'@'%' IDENTIFIED WITH caching_sha2_password BY '...' PASSWORD EXPIRE NEVER;
 GRANT RELOAD, PROCESS, REPLICATION CLIENT, CONNECTION_ADMIN, SYSTEM_USER, SYSTEM_VARIABLES_ADMIN,
-  REPLICATION_SLAVE_ADMIN ON *.* TO 'regent-control'@'%';
+  REPLICATION_SLAVE_ADMIN, REPLICATION SLAVE ON *.* TO 'regent-control'@'%';
 GRANT CREATE, DROP, SELECT, INSERT, UPDATE, CREATE ROUTINE, ALTER ROUTINE, EXECUTE ON regent.*
   TO 'regent-control'@'%';
 GRANT SELECT ON performance_schema.* TO 'regent-control'@'%';

@@ -747,7 +747,11 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
 bool answer_is_not_for_ndb(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
-    bool is_not = client_op_is(r->op, OP_NEEDS_MASTER) || (r->op == CLIENT_SERVER_CHANGE && r->act != SERVER_ACT_MOVE);
+    bool is_naming = r->act == SERVER_ACT_RENAME || (r->act == SERVER_ACT_ENROL && r->text[0] != '\0');
+    bool is_not = client_op_is(r->op, OP_NEEDS_MASTER) || (r->op == CLIENT_SERVER_CHANGE && is_naming);
+    if (w->state->version < FSM_VERSION_SQL_NODES) {
+        is_not |= r->op == CLIENT_MAINTENANCE_ON || (r->op == CLIENT_SERVER_CHANGE && r->act != SERVER_ACT_MOVE);
+    }
     if (!is_not || cluster == NULL || cluster->flavour != FLAVOUR_NDB) return false;
     say(a, CLIENT_FAILED, "%s is an NDB cluster, and this command is for clusters with a master: Regent watches its "
                           "nodes and moves its channels; see docs/operate/ndb.md and `regent ring status`",

@@ -76,8 +76,8 @@ static json_t *describe_cluster(const struct plan_input *in)
     struct text t = TEXT_ON(problem);
     const char *state = ring_report(in, &t) ? "silent" : "in";
     if (cluster->ring.absence != fsm_absence_none) state = fsm_absence_name(cluster->ring.absence);
-    return json_pack("{s:s, s:s, s:s, s:o}", "name", cluster->name, "master", master_of(cluster), "state", state,
-                     "problem", report_string(problem));
+    return json_pack("{s:s, s:s, s:s, s:o, s:o*}", "name", cluster->name, "master", master_of(cluster), "state", state,
+                     "problem", report_string(problem), "server_ids", report_sql_node_ids(cluster));
 }
 
 enum answer_kind answer_channel_list(const struct answer_world *w, const struct client_request *r,

@@ -49,7 +49,7 @@ enum answer_kind answer_server(const struct answer_world *w, const struct client
     /* The rules of the state alone decide these. */
     uint8_t server = fsm_server_find(cluster, r->server);
     if (r->act != SERVER_ACT_LEAVE && r->act != SERVER_ACT_ENROL) return ANSWER_PROPOSE;
-    if (server == FSM_SERVER_NONE || cluster->epoch == 0) return ANSWER_PROPOSE;
+    if (server == FSM_SERVER_NONE || !fsm_cluster_is_managed(cluster)) return ANSWER_PROPOSE;
     if (has_address && !text_equal(c->to, cluster->servers[server].address)) return ANSWER_PROPOSE;
 
     struct plan_input input;

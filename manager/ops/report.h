@@ -180,6 +180,8 @@ const char *report_node_health(const struct report_cluster *c, const struct fsm_
 json_t *report_nodes(const struct fsm_cluster *cluster, const struct report_cluster *c);
 /* True when no SQL node works; 'text' says so. */
 bool report_ndb_is_down(const struct report_cluster *c, struct text *text);
+/* As fsm_sql_node_ids(); NULL for another flavour. */
+json_t *report_sql_node_ids(const struct fsm_cluster *cluster);
 
 /* report_forecast.c: how long a failover would take, or null when none is possible. c->foresight must be set. */
 json_t *report_forecast(const struct report_cluster *c);

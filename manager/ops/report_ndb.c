@@ -50,6 +50,17 @@ json_t *report_nodes(const struct fsm_cluster *cluster, const struct report_clus
     return list;
 }
 
+json_t *report_sql_node_ids(const struct fsm_cluster *cluster)
+{
+    uint32_t ids[FSM_SQL_NODE_IDS_MAX];
+    if (cluster->flavour != FLAVOUR_NDB) return NULL;
+    json_t *list = json_array();
+    for (uint8_t i = 0, n = fsm_sql_node_ids(cluster, ids); i < n; i++) {
+        MUST(json_array_append_new(list, json_integer(ids[i])) == 0);
+    }
+    return list;
+}
+
 bool report_ndb_is_down(const struct report_cluster *c, struct text *text)
 {
     bool is_detached = false, is_tried = c->view != NULL;

@@ -117,6 +117,7 @@ static bool try_one(struct trial *t, const struct client_request *r, struct fsm_
 static bool try_move(struct trial *t, const struct client_request *r, struct client_answer *a)
 {
     const struct fsm_cluster *after = &t->copy->clusters[t->input.cluster];
+    if (after->master == FSM_SERVER_NONE) return true;
     if (fsm_server_find(after, t->command.u.maintenance.server) != after->master || fsm_is_in_place(after)) return true;
     struct client_request move = {.op = CLIENT_SWITCHOVER, .kill_after_s = r->kill_after_s};
     struct fsm_command *command = &t->scratch.command;

@@ -29,7 +29,7 @@ static void write_grants(const struct account *account, enum survey_account kind
         {SURVEY_PROBE, "SELECT", "performance_schema.replication_applier_status_by_worker"},
         {SURVEY_CONTROL,
          "RELOAD, PROCESS, REPLICATION CLIENT, CONNECTION_ADMIN, SYSTEM_USER, SYSTEM_VARIABLES_ADMIN, "
-         "REPLICATION_SLAVE_ADMIN",
+         "REPLICATION_SLAVE_ADMIN, REPLICATION SLAVE",
          "*.*"},
         {SURVEY_CONTROL, "CREATE, DROP, SELECT, INSERT, UPDATE, CREATE ROUTINE, ALTER ROUTINE, EXECUTE", "regent.*"},
         {SURVEY_CONTROL, "SELECT", "performance_schema.*"},

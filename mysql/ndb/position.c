@@ -2,69 +2,30 @@
  *
  * The sink says which epoch it has of each cluster, and the source where that is. A link always begins at the end of an
  * epoch that the sink has, never at the beginning of the first that it lacks: statements and gaps lie between epochs.
+ * After a detour the sink is ahead in the updates that the source passes on: the link ignores those, and stops where
+ * the source had got as far (N5).
  * Failure modes: the log does not reach back so far (refused: another source may do); the source has not logged yet
  * what its cluster has applied (the verb waits). */
 #include "mysql/mysql/module.h"
 #include "mysql/ndb/module.h"
 
-#define U64(n) ((unsigned long long)(n))
-#define PLACE "SUBSTRING_INDEX(next_file, '/', -1) AS %s_file, next_position AS %s_offset FROM " NDB_INDEX
-
-void ndb_add_ids(struct text *sql, const struct verb_origin *origin)
-{
-    for (uint8_t i = 0; i < origin->ids_n; i++) text_addf(sql, "%s%u", i > 0 ? ", " : "", origin->ids[i]);
-}
-
-/* The rows of the epochs in which the source has logged updates of 'origin', through whichever of its SQL nodes.
- * 'is_backwards': the last one is wanted, which is near; the optimizer would sort them all. */
-static void add_rows_of(struct text *sql, const struct verb_origin *origin, bool is_backwards)
-{
-    text_addf(sql, " FROM " NDB_INDEX "%s WHERE orig_server_id IN (", is_backwards ? " FORCE INDEX (PRIMARY)" : "");
-    ndb_add_ids(sql, origin);
-    text_add(sql, ")");
-}
+enum { LOGGING_MS = 10, APPLYING_MS = 200 };
 
 /* An origin that the link did not carry from this cluster before: the source's own position says nothing about it. */
-static bool is_searched(const struct verb_route *route, unsigned k)
+static bool is_searched(const struct verb_run *run, unsigned k)
 {
-    return k != route->source && route->origins[k].is_new && route->origins[k].ids_n > 0;
+    const struct verb_origin *o = &run->verb.route.origins[k];
+
+    return k != run->verb.route.source && o->ids_n > 0 && (o->is_new || (run->ndb.detoured & NDB_ORIGIN(k)) != 0);
 }
 
-static uint64_t number(const struct script *s, const char *name, unsigned k)
+/* The origin whose epochs say how far the sink is in 'k'. A detour has brought all in the order of one log. */
+static unsigned measure_of(const struct verb_run *run, unsigned k)
 {
-    char column[FSM_NAME_SIZE];
-    struct text t = TEXT_ON(column);
-    uint64_t n = 0;
+    unsigned via = run->verb.route.origins[k].via;
+    ndb_origins both = NDB_ORIGIN(k) | NDB_ORIGIN(via);
 
-    text_addf(&t, "%s_%u", name, k);
-    const char *cell = script_cell(s->result, 0, column);
-    return cell != NULL && text_to_u64(cell, &n) ? n : 0;
-}
-
-static enum verb_next ask(struct script *s, enum ndb_question question)
-{
-    MUST(!s->sql.cut);
-    s->run->ndb.awaited = question;
-    return VERB_SEND_TO_SOURCE;
-}
-
-/* --- the epochs --- */
-
-/* "needed": the first epoch with something that the sink lacks. "known": the last one of that origin before it. */
-static void add_origin(struct script *s, unsigned k)
-{
-    const struct verb_origin *origin = &s->run->verb.route.origins[k];
-
-    text_add(&s->sql, "SET @needed = (SELECT MIN(epoch + 0)"); /* Else the optimizer may walk the primary key. */
-    add_rows_of(&s->sql, origin, false);
-    text_addf(&s->sql, " AND orig_epoch > %llu);\nSELECT @needed AS needed_%u, (SELECT epoch",
-              U64(s->run->ndb.has[k]), k);
-    add_rows_of(&s->sql, origin, true);
-    text_addf(&s->sql, " AND epoch < IFNULL(@needed, ~0) ORDER BY epoch DESC LIMIT 1) AS known_%u;\n", k);
-    if (!origin->is_fetched) return;
-    text_addf(&s->sql, "SELECT epoch AS last_%u, orig_epoch AS newest_%u", k, k);
-    add_rows_of(&s->sql, origin, true);
-    text_add(&s->sql, " ORDER BY epoch DESC LIMIT 1;\n");
+    return (run->ndb.detoured & both) == both ? via : k;
 }
 
 static bool is_fresh(const struct verb_run *run)
@@ -72,143 +33,237 @@ static bool is_fresh(const struct verb_run *run)
     return run->verb.route.may_be_fresh && run->ndb.has[run->verb.route.source] == 0;
 }
 
-enum verb_next ndb_find_position(struct script *s)
-{
-    const struct verb_route *route = &s->run->verb.route;
-    struct ndb_run *ndb = &s->run->ndb;
-
-    for (unsigned k = 0; k < route->origins_n; k++) {
-        const struct verb_origin *o = &route->origins[k];
-        ndb->has[k] = o->has != 0 ? o->has : view_ndb_applied(&s->facts->ndb, o->ids, o->ids_n);
-    }
-    uint64_t own = !is_fresh(s->run) ? ndb->has[route->source] : route->seeded_at != 0 ? route->seeded_at : UINT64_MAX;
-    text_addf(&s->sql, NDB_ASK_ENGINE "SELECT @@GLOBAL.server_id AS id_0, (SELECT MAX(epoch) FROM " NDB_INDEX " WHERE"
-                       " epoch <= %llu) AS own_0, (SELECT MAX(epoch) FROM " NDB_INDEX " WHERE epoch <= %llu) AS"
-                       " by_0;\n", U64(own), U64(route->logged_by));
-    for (unsigned k = 0; k < route->origins_n; k++) {
-        if (is_searched(route, k) && ndb->has[k] != 0) add_origin(s, k);
-    }
-    text_add(&s->sql, "SHOW " MY_SINCE(80200, "BINARY LOG", "MASTER") " STATUS");
-    return ask(s, NDB_ASKS_EPOCHS);
-}
-
-static enum verb_next refuse(struct script *s, unsigned k)
+static void refuse(struct script *s, unsigned k)
 {
     uint64_t epoch = s->run->ndb.has[k];
 
     s->run->outcome.refused = true;
     if (epoch == 0 && !is_fresh(s->run)) {
-        return script_fail(s, NDB_STATUS " has no epoch of %s, so the place to continue is not known",
-                           s->run->verb.route.origins[k].name);
+        (void)script_fail(s, NDB_STATUS " has no epoch of %s, so the place to continue is not known",
+                          s->run->verb.route.origins[k].name);
+        return;
     }
     s->run->outcome.cause = PHRASE_log_too_short;
-    return script_fail(s, "its binary log does not reach back to epoch %llu/%llu of %s", U64(epoch >> 32),
-                       U64(epoch & UINT32_MAX), s->run->verb.route.origins[k].name);
+    (void)script_fail(s, "its binary log does not reach back to epoch %llu/%llu of %s", U64(epoch >> 32),
+                      U64(epoch & UINT32_MAX), s->run->verb.route.origins[k].name);
 }
+
+/* --- the second question: the place --- */
+
+/* The epoch behind which the applier stops; 0: none. */
+static uint64_t find_last(const struct verb_run *run)
+{
+    if (!run->verb.route.only_fetches) return run->ndb.withheld_until;
+    return run->ndb.until != 0 ? run->ndb.until : run->ndb.start;
+}
+
+static void judge_place(struct script *s)
+{
+    const struct verb_route *route = &s->run->verb.route;
+    struct ndb_run *ndb = &s->run->ndb;
+    bool has_begin = ndb->begin.offset != 0 || NDB_READ_PLACE(s, "begin", &ndb->begin);
+    bool has_end = find_last(s->run) == 0 || NDB_READ_PLACE(s, "end", &ndb->end);
+
+    if (!has_begin || !has_end) {
+        refuse(s, route->source);
+        return;
+    }
+    if (ndb_number(s, "mixed", 0) > 0 && !route->may_mix) {
+        s->run->outcome.refused = true;
+        s->run->outcome.cause = PHRASE_would_mix;
+        (void)script_fail(s, "it would also send %llu row changes of its own cluster", U64(ndb_number(s, "mixed", 0)));
+        return;
+    }
+    for (unsigned k = 0; k < route->origins_n; k++) ndb->base[k] = ndb_number(s, "base", k);
+    if (!NDB_READ_PLACE(s, "new", &ndb->overlap_end)) {
+        (void)ndb_read_place(s->result, "File", "Position", &ndb->overlap_end);
+    }
+    ndb_check_statements(s);
+}
+
+static void ask_place(struct script *s)
+{
+    const struct verb_route *route = &s->run->verb.route;
+    const struct ndb_run *ndb = &s->run->ndb;
+
+    text_addf(&s->sql, NDB_ASK_LOG ";\nSET @start = %llu;\n", U64(ndb->start));
+    for (unsigned k = 0; k < route->origins_n; k++) {
+        if (is_searched(s->run, k)) ndb_add_base(&s->sql, route, k);
+    }
+    if (route->only_fetches) {
+        text_addf(&s->sql, "SELECT SUM(inserts + updates + deletes) AS mixed_0 FROM " NDB_INDEX " WHERE orig_epoch = 0"
+                           " AND epoch > @start AND epoch <= %llu;\n", U64(ndb->until));
+    }
+    text_addf(&s->sql, "SELECT " NDB_END_OF_EPOCH("end") " WHERE epoch = %llu LIMIT 1;\n", U64(find_last(s->run)));
+    text_addf(&s->sql, "SELECT SUBSTRING_INDEX(File, '/', -1) AS new_file, Position AS new_offset FROM " NDB_INDEX
+                       " WHERE epoch > %llu ORDER BY epoch LIMIT 1;\n", U64(ndb->overlap));
+    text_add(&s->sql, "SELECT " NDB_END_OF_EPOCH("begin") " WHERE epoch = @start LIMIT 1");
+    ndb_ask(s, true, judge_place);
+}
+
+/* --- the first question: the epochs --- */
 
 /* False: the source has still to log what is due. */
 static bool find_until(struct script *s, unsigned k)
 {
     const struct verb_route *route = &s->run->verb.route;
-    bool has_row = number(s, "newest", k) >= route->due;
+    bool has_row = ndb_number(s, "newest", k) >= route->due;
 
     /* An epoch of which nothing was applied has no row. */
-    s->run->ndb.until = has_row ? number(s, "last", k) : number(s, "by", 0);
+    s->run->ndb.until = has_row ? ndb_number(s, "last", k) : ndb_number(s, "by", 0);
     return ndb_engine_number(s->result, "latest_handled_binlog_epoch", 0) >= route->logged_by;
 }
 
-static enum verb_next ask_place(struct script *s);
+/* True when the source has logged all that the sink has of 'k'. If the last epoch has no row, a whole global checkpoint
+ * must have been logged since it was applied. */
+static bool has_reached_sink(struct script *s, unsigned k)
+{
+    struct ndb_run *ndb = &s->run->ndb;
 
-static enum verb_next judge_epochs(struct script *s)
+    if (ndb_number(s, "needed", k) != 0 || ndb_number(s, "top", k) == ndb->has[k]) return true;
+    if (ndb_number(s, "applied", k) < ndb->has[k]) return false;
+    if (ndb->awaited_epoch == 0) ndb->awaited_epoch = ndb_engine_number(s->result, "latest_epoch", 0);
+    return ndb_engine_number(s->result, "latest_handled_binlog_epoch", 0) >> 32 > (ndb->awaited_epoch >> 32) + 1;
+}
+
+static bool awaits_source(struct script *s, unsigned k)
+{
+    const struct verb_origin *origin = &s->run->verb.route.origins[k];
+    bool is_detoured = (s->run->ndb.detoured & NDB_ORIGIN(k)) != 0;
+
+    if (origin->is_fetched && !find_until(s, k)) {
+        text_add(&s->error, "not in time: its source has not logged what its cluster has applied");
+    } else if (is_detoured && !has_reached_sink(s, measure_of(s->run, k))) {
+        text_addf(&s->error, "not in time: its source is still behind in the updates of %s", origin->name);
+    } else {
+        return false;
+    }
+    s->run->wait_ms = origin->is_fetched ? LOGGING_MS : APPLYING_MS;
+    return true;
+}
+
+static void withhold(struct script *s, unsigned k)
+{
+    struct ndb_run *ndb = &s->run->ndb;
+    uint64_t known = ndb_number(s, "known", measure_of(s->run, k));
+
+    if (known == ndb->start && ndb_number(s, "merged", measure_of(s->run, k)) != 0) ndb->merged |= NDB_ORIGIN(k);
+    if (known <= ndb->start) return;
+    ndb->withheld |= NDB_ORIGIN(k);
+    if (ndb->withheld_until == 0 || known < ndb->withheld_until) ndb->withheld_until = known;
+}
+
+/* False: the verb waits, or has failed. */
+static bool find_start(struct script *s, uint64_t own)
 {
     const struct verb_route *route = &s->run->verb.route;
     struct ndb_run *ndb = &s->run->ndb;
-    uint64_t own = route->only_fetches ? UINT64_MAX : number(s, "own", 0);
 
-    if (number(s, "id", 0) != route->source_id) return script_fail(s, "another server answers at its source's address");
-    if (own == 0) return refuse(s, route->source);
     ndb->start = own;
     for (unsigned k = 0; k < route->origins_n; k++) {
-        uint64_t needed = number(s, "needed", k), known = number(s, "known", k);
-        bool is_fetched = route->origins[k].is_fetched;
+        uint64_t needed = ndb_number(s, "needed", k), known = ndb_number(s, "known", k);
 
-        if (is_fetched && !find_until(s, k)) {
-            text_add(&s->error, "not in time: its source has not logged what its cluster has applied");
-            s->run->wait_ms = 10;
-            return VERB_WAIT;
+        if (awaits_source(s, k)) return false;
+        if (!route->origins[k].is_fetched && (needed == 0 || needed > own)) continue;
+        if (known == 0) {
+            refuse(s, k);
+            return false;
         }
-        if (!is_fetched && (needed == 0 || needed > own)) continue;
-        if (known == 0) return refuse(s, k);
         if (known < ndb->start) ndb->start = known;
     }
-    ndb->rewinds = ndb->start < own;
-    if (ndb->until <= ndb->start) ndb->until = 0;
-    if (is_fresh(s->run) && route->seeded_at == 0 && !ndb->rewinds) { /* Earlier statements are not for this sink. */
-        struct db_reader in = db_reader_of(s->result, "Binlog_Do_DB");
-        (void)TEXT_COPY(ndb->begin.file, db_text(&in, 0, "File"));
-        ndb->begin.offset = db_read_u64(&in, 0, "Position", 0);
-    }
-    return ask_place(s);
+    return true;
 }
 
-/* --- the place --- */
+static void judge_epochs(struct script *s)
+{
+    const struct verb_route *route = &s->run->verb.route;
+    struct ndb_run *ndb = &s->run->ndb;
+    uint64_t own = route->only_fetches ? UINT64_MAX : ndb_number(s, "own", 0);
 
-static enum verb_next ask_place(struct script *s)
+    if (ndb_number(s, "id", 0) != route->source_id) {
+        (void)script_fail(s, "another server answers at its source's address");
+        return;
+    }
+    if (own == 0) refuse(s, route->source);
+    if (own == 0 || !find_start(s, own)) return;
+    ndb->rewinds = ndb->start < own;
+    ndb->overlap = route->only_fetches || ndb->until > own ? ndb->until : own;
+    if (ndb->until <= ndb->start) ndb->until = 0;
+    for (unsigned k = 0; k < route->origins_n; k++) {
+        if ((ndb->detoured & NDB_ORIGIN(k)) != 0) withhold(s, k);
+    }
+    if (is_fresh(s->run) && route->seeded_at == 0 && !ndb->rewinds) { /* Earlier statements are not for this sink. */
+        (void)ndb_read_place(s->result, "File", "Position", &ndb->begin);
+    }
+    ask_place(s);
+}
+
+/* "needed": the first epoch with something that the sink lacks. "known": the epoch by which the source had as much as
+ * the sink. "merged": "needed" has both, and then "known" is the epoch before it. */
+static void add_origin(struct script *s, unsigned k)
+{
+    const struct verb_origin *origin = &s->run->verb.route.origins[k];
+    uint64_t has = s->run->ndb.has[k];
+
+    text_add(&s->sql, "SET @needed = (SELECT MIN(epoch + 0)"); /* Else the optimizer may walk the primary key. */
+    ndb_add_rows_of(&s->sql, origin, false);
+    text_addf(&s->sql, " AND orig_epoch > %llu);\n", U64(has));
+    ndb_add_search(&s->sql, origin, has);
+    text_addf(&s->sql, "SELECT @needed AS needed_%u, @top AS top_%u, COUNT(*) AS merged_%u, IF(COUNT(*), (SELECT"
+                       " MAX(epoch) FROM " NDB_INDEX " WHERE epoch < @needed), @at) AS known_%u, (SELECT MAX(epoch)"
+                       " FROM " NDB_STATUS " WHERE server_id IN (", k, k, k, k);
+    ndb_add_ids(&s->sql, origin);
+    text_addf(&s->sql, ")) AS applied_%u", k);
+    ndb_add_rows_of(&s->sql, origin, true);
+    text_addf(&s->sql, " AND epoch = @needed AND orig_epoch > @top AND orig_epoch <= %llu;\n", U64(has));
+    if (!origin->is_fetched) return;
+    text_addf(&s->sql, "SELECT epoch AS last_%u, orig_epoch AS newest_%u", k, k);
+    ndb_add_rows_of(&s->sql, origin, true);
+    text_add(&s->sql, " ORDER BY epoch DESC LIMIT 1;\n");
+}
+
+static void ask_epochs(struct script *s)
 {
     const struct verb_route *route = &s->run->verb.route;
     const struct ndb_run *ndb = &s->run->ndb;
+    uint64_t own = !is_fresh(s->run) ? ndb->has[route->source] : route->seeded_at != 0 ? route->seeded_at : UINT64_MAX;
 
+    text_addf(&s->sql, NDB_ASK_ENGINE "SELECT @@GLOBAL.server_id AS id_0, (SELECT MAX(epoch) FROM " NDB_INDEX " WHERE"
+                       " epoch <= %llu) AS own_0, (SELECT MAX(epoch) FROM " NDB_INDEX " WHERE epoch <= %llu) AS"
+                       " by_0;\n", U64(own), U64(route->logged_by));
     for (unsigned k = 0; k < route->origins_n; k++) {
-        if (!is_searched(route, k)) continue;
-        text_addf(&s->sql, "SELECT orig_epoch AS base_%u", k);
-        add_rows_of(&s->sql, &route->origins[k], true);
-        text_addf(&s->sql, " AND epoch <= %llu ORDER BY epoch DESC LIMIT 1;\n", U64(ndb->start));
+        if (is_searched(s->run, k) && measure_of(s->run, k) == k && ndb->has[k] != 0) add_origin(s, k);
     }
-    if (route->only_fetches) {
-        text_addf(&s->sql, "SELECT " PLACE " WHERE epoch = %llu LIMIT 1;\n", "end", "end",
-                  U64(ndb->until != 0 ? ndb->until : ndb->start));
-        text_addf(&s->sql, "SELECT SUM(inserts + updates + deletes) AS mixed_0 FROM " NDB_INDEX " WHERE orig_epoch = 0"
-                           " AND epoch > %llu AND epoch <= %llu;\n", U64(ndb->start), U64(ndb->until));
-    }
-    text_addf(&s->sql, "SELECT " PLACE " WHERE epoch = %llu LIMIT 1", "begin", "begin", U64(ndb->start));
-    return ask(s, NDB_ASKS_PLACE);
+    text_add(&s->sql, NDB_ASK_LOG);
+    ndb_ask(s, true, judge_epochs);
 }
 
-static bool read_place(const struct script *s, const char *file, const char *offset, struct ndb_place *place)
+void ndb_read_has(struct script *s)
 {
-    struct db_reader in = db_reader_of(s->result, file);
+    struct ndb_run *ndb = &s->run->ndb;
 
-    place->offset = db_read_u64(&in, 0, offset, 0);
-    return TEXT_COPY(place->file, db_text(&in, 0, file)) && place->file[0] != '\0' && place->offset != 0;
+    for (unsigned k = 0; k < s->run->verb.route.origins_n; k++) {
+        const struct verb_origin *o = &s->run->verb.route.origins[k];
+
+        ndb->has[k] = o->has != 0 ? o->has : view_ndb_applied(&s->facts->ndb, o->ids, o->ids_n);
+        if (o->is_carried && view_ndb_pinned(&s->facts->ndb, o->ids, o->ids_n) != 0) ndb->pinned |= NDB_ORIGIN(k);
+    }
 }
 
-static enum verb_next judge_place(struct script *s)
+enum verb_next ndb_find_position(struct script *s)
 {
     const struct verb_route *route = &s->run->verb.route;
     struct ndb_run *ndb = &s->run->ndb;
 
-    if (ndb->begin.offset == 0 && !read_place(s, "begin_file", "begin_offset", &ndb->begin)) {
-        return refuse(s, route->source);
+    ndb_read_has(s);
+    ndb->detoured = ndb->pinned & ~NDB_ORIGIN(route->source);
+    for (unsigned k = 0; k < route->origins_n; k++) {
+        if (route->origins[k].was_detoured && ndb->has[k] != 0) ndb->detoured |= NDB_ORIGIN(k);
     }
-    if (route->only_fetches && !read_place(s, "end_file", "end_offset", &ndb->end)) return refuse(s, route->source);
-    if (number(s, "mixed", 0) > 0 && !route->may_mix) {
-        s->run->outcome.refused = true;
-        s->run->outcome.cause = PHRASE_would_mix;
-        return script_fail(s, "it would also send %llu row changes of its own cluster", U64(number(s, "mixed", 0)));
-    }
-    for (unsigned k = 0; k < route->origins_n; k++) ndb->base[k] = number(s, "base", k);
-    ndb->is_found = true;
-    s->run->wait_ms = 0;
-    return VERB_WAIT;
-}
-
-bool ndb_takes_answer(struct script *s, enum verb_next *next)
-{
-    enum ndb_question awaited = s->run->ndb.awaited;
-
-    s->run->ndb.awaited = NDB_ASKS_NOTHING;
-    if (awaited == NDB_ASKS_NOTHING) return false;
-    if (s->result->status != DB_OK) *next = script_fail(s, "its source answers: %s", s->result->error);
-    else *next = awaited == NDB_ASKS_EPOCHS ? judge_epochs(s) : judge_place(s);
-    return true;
+    const struct verb_origin *source = &route->origins[route->source];
+    uint64_t applied = view_ndb_applied(&s->facts->ndb, source->ids, source->ids_n);
+    ndb->is_decided =
+        ndb_number(s, "decided_source", 0) == route->source_id && ndb_number(s, "decided_epoch", 0) == applied;
+    ndb->decided_n = ndb_number(s, "decided_n", 0);
+    return ndb_take_step(s, ask_epochs);
 }

@@ -15,7 +15,11 @@ static const char ask_applied[] = "SELECT server_id AS applied_id, epoch AS appl
 static const char ask_settings[] =
     "SELECT @@GLOBAL.ndb_log_bin AS ndb_logs, @@GLOBAL.ndb_log_orig AS logs_orig, @@GLOBAL.ndb_log_apply_status AS"
     " logs_status, @@GLOBAL.ndb_clear_apply_status AS clears_status, @@GLOBAL.skip_replica_start AS skips_start,"
-    " @@GLOBAL.gtid_mode <> 'OFF' AS has_gtid, @@GLOBAL.replica_skip_errors AS skipped,"
+    " @@GLOBAL.gtid_mode <> 'OFF' AS has_gtid, @@GLOBAL.replica_skip_errors AS skipped, CONCAT(''"
+#define SETTING(end, name, condition, ...) ", " condition
+#include "model/ndb_settings.h"
+#undef SETTING
+    ") AS unfit,"
     " (SELECT MAX(epoch) FROM " NDB_INDEX ") AS logged,"
     " (SELECT SUBSTRING_INDEX(next_file, '/', -1) FROM " NDB_INDEX " ORDER BY epoch DESC LIMIT 1) AS logged_in,"
     " (SELECT next_position FROM " NDB_INDEX " ORDER BY epoch DESC LIMIT 1) AS logged_to,"
@@ -23,7 +27,7 @@ static const char ask_settings[] =
     " 'ndb_binlog_index' AND COLUMN_NAME = 'orig_server_id' AND SEQ_IN_INDEX = 1) AS has_index,"
     " EXISTS (SELECT 1 FROM ndbinfo.dict_obj_info WHERE type = 2 AND SUBSTRING_INDEX(fq_name, '/', 1) NOT IN"
     " ('mysql', 'sys', 'regent')) AS has_tables;\n"
-    "SHOW " MY_SINCE(80200, "BINARY LOG", "MASTER") " STATUS;\n";
+    NDB_ASK_LOG ";\n";
 
 /* A data node that is still starting is connected, and holds no data yet. */
 static const char ask_nodes[] =
@@ -45,7 +49,10 @@ void ndb_write_probe(struct text *sql)
 void ndb_write_probe_for_verb(struct text *sql, enum verb_kind kind, bool with_events)
 {
     text_add(sql, "ROLLBACK;\n"); /* An earlier verb may have failed in its transaction. */
-    if (kind == VERB_ROUTE) text_addf(sql, NDB_ASK_ENGINE "%s", ask_applied);
+    if (kind == VERB_ROUTE) {
+        text_addf(sql, NDB_ASK_ENGINE "%sSELECT epoch AS decided_epoch_0, start_pos AS decided_source_0, end_pos AS"
+                       " decided_n_0 FROM " NDB_STATUS " WHERE server_id = %u;\n", ask_applied, VIEW_NDB_DECISION_ID);
+    }
     if (kind == VERB_ENLIST) {
         text_add(sql, "SELECT COUNT(*) AS has_pulse, @@GLOBAL.ndb_log_bin AS ndb_logs FROM information_schema.TABLES"
                       " WHERE TABLE_SCHEMA = 'regent' AND TABLE_NAME = 'pulse';\n");
@@ -93,7 +100,7 @@ static bool read_applied(const struct db_result *result, struct view_ndb *ndb)
 {
     struct db_reader in = db_reader_of(result, "applied_id");
 
-    if (in.set != NULL && in.set->rows_n > VIEW_NDB_IDS_MAX) return false;
+    if (in.set != NULL && in.set->rows_n > VIEW_NDB_ROWS_MAX) return false;
     for (; in.set != NULL && ndb->applied_n < in.set->rows_n; ndb->applied_n++) {
         ndb->applied_ids[ndb->applied_n] = db_read_u32(&in, ndb->applied_n, "applied_id");
         ndb->applied[ndb->applied_n] = db_read_u64(&in, ndb->applied_n, "applied_epoch", 0);
@@ -105,7 +112,7 @@ static void read_settings(const struct db_result *result, struct view_facts *fac
 {
     struct db_reader in = db_reader_of(result, "logs_orig"), end = db_reader_of(result, "Binlog_Do_DB");
     struct view_ndb *ndb = &facts->ndb;
-    const char *skipped = db_text(&in, 0, "skipped");
+    const char *skipped = db_text(&in, 0, "skipped"), *unfit = db_text(&in, 0, "unfit");
 
     ndb->logs = facts_is_on(db_text(&in, 0, "ndb_logs")) && facts->binlog_on;
     ndb->logs_orig = facts_is_on(db_text(&in, 0, "logs_orig"));
@@ -113,10 +120,12 @@ static void read_settings(const struct db_result *result, struct view_facts *fac
     ndb->clears_status = facts_is_on(db_text(&in, 0, "clears_status"));
     ndb->starts_replica = !facts_is_on(db_text(&in, 0, "skips_start"));
     ndb->has_gtid = facts_is_on(db_text(&in, 0, "has_gtid"));
+    for (unsigned i = 0; i < 32 && unfit[i] != '\0'; i++) ndb->unfit |= (uint32_t)(unfit[i] == '1') << i;
     ndb->skips_all = db_is_name(skipped, "ALL");
     ndb->skips_ddl = strstr(skipped, "1050") != NULL;
     ndb->logged = db_read_u64(&in, 0, "logged", 0);
     ndb->has_epoch_in_file = ndb->logged != 0 && text_equal(db_text(&in, 0, "logged_in"), db_text(&end, 0, "File"));
+    ndb->whole_since = ndb->has_epoch_in_file ? ndb->logged : 0;
     ndb->has_more = db_read_u64(&end, 0, "Position", 0) > db_read_u64(&in, 0, "logged_to", 0);
     ndb->has_index = facts_is_on(db_text(&in, 0, "has_index"));
     ndb->has_tables = facts_is_on(db_text(&in, 0, "has_tables"));
@@ -139,6 +148,26 @@ static void read_nodes(const struct db_result *result, struct view_facts *facts)
     if (!is_whole || !has_self) ndb->attached_n = 0;
 }
 
+bool ndb_read_executed(const struct db_result *result, struct ndb_place *place)
+{
+    return ndb_read_place(result, "Relay_Source_Log_File", "Exec_Source_Log_Pos", place);
+}
+
+bool ndb_read_bound(const struct db_result *result, struct ndb_place *place)
+{
+    return ndb_read_place(result, "Until_Log_File", "Until_Log_Pos", place);
+}
+
+static void read_link(const struct db_result *result, struct view_ndb *ndb)
+{
+    struct db_reader in = db_reader_of(result, "Replicate_Ignore_Table");
+    struct ndb_place executed, bound;
+
+    (void)ndb_read_executed(result, &executed);
+    ndb->skips_status = text_equal(db_text(&in, 0, "Replicate_Ignore_Table"), NDB_STATUS);
+    ndb->is_before_until = ndb_read_bound(result, &bound) && ndb_is_before(&executed, &bound);
+}
+
 enum view_outcome ndb_read_probe(const struct db_result *result, struct view_facts *facts, struct text *error)
 {
     if (is_detached(result)) {
@@ -148,11 +177,12 @@ enum view_outcome ndb_read_probe(const struct db_result *result, struct view_fac
     enum view_outcome outcome = probe_mysql_read(result, facts, error);
     if (outcome != VIEW_OK) return outcome;
     if (!read_applied(result, &facts->ndb)) {
-        text_addf(error, NDB_STATUS " has more than %d rows: delete those of servers that are gone", VIEW_NDB_IDS_MAX);
+        text_addf(error, NDB_STATUS " has more than %d rows: delete those of servers that are gone", VIEW_NDB_ROWS_MAX);
         return VIEW_FAILED;
     }
     read_settings(result, facts);
     read_nodes(result, facts);
+    read_link(result, &facts->ndb);
     uint64_t closed = ndb_engine_number(result, "latest_epoch", 0);
     uint64_t used = ndb_engine_number(result, "latest_trans_epoch", 0);
     facts->ndb.epoch = closed > used ? closed : used;

@@ -72,6 +72,10 @@ void preview_maintenance_on(const struct plan_input *input, const struct fsm_cmd
     const char *name = server != FSM_SERVER_NONE ? c->server : c->cluster;
     if (window->phase == WINDOW_ON) {
         text_addf(t, "%s is in maintenance already: only its time and its reason change\n", name);
+    } else if (traits_of(w.cluster)->has_sql_nodes && server == FSM_SERVER_NONE) {
+        text_addf(t, "%s is paused: no channel into it is moved, and it is not declared lost\n", name);
+    } else if (traits_of(w.cluster)->has_sql_nodes) {
+        text_addf(t, "the channels that use %s move to other SQL nodes\n", name);
     } else if (server == FSM_SERVER_NONE) {
         text_addf(t, "%s is paused: no plan begins automatically, even if its master dies\n", name);
     } else if (move->kind == PLAN_SWITCHOVER) {
@@ -108,6 +112,8 @@ void preview_maintenance_off(const struct plan_input *input, const struct fsm_cm
     text_addf(t, "the maintenance of %s ends\n", name);
     if (s == NULL && w.cluster->stays_paused) {
         text_addf(t, "%s stays paused, until regent cluster resume\n", name);
+    } else if (traits_of(w.cluster)->has_sql_nodes) {
+        text_addf(t, "channels may be moved to %s again\n", name);
     } else if (s == NULL) {
         text_addf(t, "plans begin automatically again, and stopped replicas follow %s\n", master);
         stopped_add_recorded(&w, t);

@@ -1,4 +1,5 @@
 /* What the removal of a server or a cluster would do: preview.h. PURE. */
+#include "model/traits.h"
 #include "plan/dry_run.h"
 #include "plan/preview.h"
 
@@ -7,6 +8,11 @@ void preview_server_remove(const struct fsm_cluster *cluster, const struct fsm_c
     uint8_t server = fsm_server_find(cluster, c->server);
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     unsigned left_n = 0;
+    if (traits_of(cluster)->has_sql_nodes) {
+        text_addf(t, "the channels that use %s move to other SQL nodes\n%s is deleted from %s, which keeps its "
+                     "server_id, since binary logs may hold that\n", c->server, c->server, cluster->name);
+        return;
+    }
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         left_n += i != server && i != cluster->master && cluster->servers[i].leaving == 0;
     }

@@ -15,6 +15,7 @@
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
+#include "plan/rules/ndb.h"
 #include "plan/rules/stopped.h"
 
 /* A manager that starts measures from then on. So a restart prolongs a window by this time at most. */
@@ -98,7 +99,7 @@ bool maintenance_can_judge(const struct plan_input *input)
         const struct view_observation *o = evidence_self(input->view, i);
         if (o->outcome == VIEW_OK && !evidence_is_after(o, ended_ms)) return false;
     }
-    return w.cluster->plan == 0 && !stopped_is_pending(&w);
+    return w.cluster->plan == 0 && (traits_of(w.cluster)->has_sql_nodes || !stopped_is_pending(&w));
 }
 
 const char *maintenance_judge(const struct plan_input *input, struct fsm_cmd_maintenance *command)
@@ -107,7 +108,9 @@ const char *maintenance_judge(const struct plan_input *input, struct fsm_cmd_mai
     uint8_t server = fsm_server_find(w.cluster, command->server);
     command->counted = w.cluster->counted;
     command->passed_ms = input->uncounted_ms;
-    if (server == FSM_SERVER_NONE || w.cluster->epoch == 0 || w.cluster->servers[server].maintenance) return NULL;
+    if (server == FSM_SERVER_NONE || w.cluster->servers[server].maintenance) return NULL;
+    if (traits_of(w.cluster)->has_sql_nodes) return ndb_departure_problem(&w, server);
+    if (w.cluster->epoch == 0) return NULL;
     bool is_master = server == w.cluster->master;
     if (is_master && (command->is_in_place || fsm_is_in_place(w.cluster))) return NULL;
     if (!is_master && !w.cluster->replicas_from_backup && has_followers(&w, server)) {
@@ -121,6 +124,7 @@ static const char *find_duty(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_observation *o = evidence_best(w->cluster, w->in->view, server);
+    if (traits_of(w->cluster)->has_sql_nodes) return ndb_departure_wait(w, server);
     if (server == w->cluster->master) return "it is the master: regent switchover replaces it";
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (evidence_self(w->in->view, i)->age_ms < 0) return "waiting for the next probe of the servers";
@@ -149,6 +153,7 @@ static const char *find_lack(const struct work *w, uint8_t server)
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_facts *f = facts_of(w, server);
     if (s->state != SERVER_MEMBER) return s->state == SERVER_NEW ? NULL : "it is quarantined";
+    if (traits_of(w->cluster)->has_sql_nodes) return ndb_arrival_wait(w, server);
     if (!evidence_reached(w->cluster, w->in->view, server)) return "the leader cannot reach it: start it";
     if (!text_equal(f->identity, s->identity))
         return "it is not the server that was registered: regent server register";

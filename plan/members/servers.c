@@ -12,6 +12,7 @@
 #include "plan/rules/ackers.h"
 #include "plan/rules/ahead.h"
 #include "plan/rules/filter.h"
+#include "plan/rules/ndb.h"
 #include "plan/rules/proof.h"
 
 enum {
@@ -93,6 +94,7 @@ static const char *absence_problem(const struct work *w, uint8_t server, uint32_
 /* An obstacle that no plan will clear. */
 static const char *removal_problem(const struct work *w, uint8_t server, uint32_t leaving)
 {
+    if (traits_of(w->cluster)->has_sql_nodes) return ndb_removal_problem(w, server, leaving);
     const char *problem = fsm_removal_problem(w->cluster, server, leaving);
     if (problem == NULL) problem = absence_problem(w, server, leaving);
     if (problem != NULL) return problem;
@@ -129,6 +131,7 @@ static const char *find_wait(const struct work *w, uint8_t server)
     }
     const char *problem = removal_problem(w, server, s->leaving);
     if (problem != NULL) return problem;
+    if (traits_of(w->cluster)->has_sql_nodes) return ndb_departure_wait(w, server);
     if (is_needed(w, server)) return "commits still wait for its acknowledgement";
     if (is_acker(w, server) && (s->leaving & FSM_LEAVE_GONE) == 0) return "it is made unable to acknowledge first";
     if (has_followers(w, server)) return "another server still replicates from it, and must follow the master first";
@@ -150,7 +153,8 @@ static void propose(struct work *w, uint8_t server, enum fsm_server_act act)
 bool servers_drop(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (w->cluster->servers[i].leaving == 0 || !follow_has_master(w) || find_wait(w, i) != NULL) continue;
+        if (w->cluster->servers[i].leaving == 0) continue;
+        if ((!traits_of(w->cluster)->has_sql_nodes && !follow_has_master(w)) || find_wait(w, i) != NULL) continue;
         propose(w, i, SERVER_ACT_DROP);
         WORK_WHY(w, "%s is removed", work_name(w, i));
         return true;
@@ -164,6 +168,7 @@ void servers_report_leaving(const struct fsm_state *state, uint8_t cluster, cons
     const struct plan_input in = {.state = state, .cluster = cluster, .view = view};
     const struct work w = work_of(&in);
     const char *wait = view != NULL ? find_wait(&w, server) : NULL;
+    if (wait == NULL && traits_of(w.cluster)->has_sql_nodes) wait = "that ends when no plan runs";
     text_addf(t, "is being removed (regent server register cancels that); %s",
               wait != NULL ? wait : "that ends when the master is writable and no plan runs");
 }
@@ -189,6 +194,7 @@ static const char *enrolment_problem(const struct work *w, uint8_t server, uint3
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_facts *f = facts_of(w, server);
+    if (traits_of(w->cluster)->has_sql_nodes) return NULL;
     if (s->leaving != 0 || s->identity[0] == '\0' || server == w->cluster->master) return NULL;
     if (!evidence_reached(w->cluster, w->in->view, server)) return "the leader cannot reach it: bring it back first";
     if (text_equal(f->identity, s->identity)) return NULL;

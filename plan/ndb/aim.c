@@ -41,13 +41,24 @@ static uint8_t find_donor(const struct aiming *a, uint8_t lost, ring_set among)
     return best;
 }
 
+const struct fsm_plan *ndb_refused_catch_up(const struct work *w, uint8_t lost)
+{
+    const struct fsm_ring *ring = &w->in->state->clusters[lost].ring;
+    if (ring->may_mix || ring->absence == fsm_absence_none) return NULL;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_ROUTE || p->token < ring->since || !ring_has(p->link.route.fetches, lost)) continue;
+        if (phrase_has(p->reason, PHRASE_would_repeat)) return p;
+    }
+    return NULL;
+}
+
 /* True when this channel is the one that fetches from 'lost' now; then '*aim' has its source and what is due. */
 static bool fetches(const struct aiming *a, uint8_t lost, bool is_its_channel, struct ndb_aim *aim)
 {
     uint8_t sink = a->w->in->cluster, feeder = a->routes.feeders[sink][a->at];
     uint8_t near = find_donor(a, lost, a->routes.reads[sink]);
     uint8_t best = find_donor(a, lost, ring_readers(a->state, lost));
-    if (best == RING_NONE) return false;
+    if (best == RING_NONE || ndb_refused_catch_up(a->w, lost) != NULL) return false;
     aim->due = remains(a, near != RING_NONE ? near : best, lost);
     if (near != RING_NONE) return near == feeder;
     if (!is_its_channel || ring_has(ring_reaching(&a->routes, sink), best)) return false;

@@ -94,8 +94,29 @@ static void check_receiving(struct checking *c)
         refuse(c, "replica_skip_errors", "ddl_exist_errors", false, "it skips all errors, so rows get lost unnoticed");
     } else if (!ndb->skips_ddl) {
         (void)TEXT_COPY(c->finding.option, "replica_skip_errors = ddl_exist_errors");
-        REPORT(c, RING_ADVICE, "replica_skip_errors", "a channel that moves executes the statements since its last "
-               "epoch again, and a repeated CREATE TABLE would stop it");
+        REPORT(c, RING_ADVICE, "replica_skip_errors", "a channel that moves may repeat a CREATE, which would stop it");
+    }
+}
+
+static void check_settings(struct checking *c)
+{
+    enum { SOURCE = 1, SINK = 2, RELAY = 4 };
+    static const struct {
+        unsigned ends;
+        const char *name, *value;
+        bool is_dynamic;
+        const char *why;
+    } rows[] = {
+#define SETTING(end, name, condition, ...) {end, name, __VA_ARGS__},
+#include "model/ndb_settings.h"
+#undef SETTING
+    };
+    unsigned ends = c->w->cluster->channels_n > 0 ? SINK : 0;
+    if (!ring_is_empty(ring_downstream(c->w->in->state, c->w->in->cluster))) ends |= SOURCE;
+    if (ends == (SOURCE | SINK) && c->facts->log_replica_updates) ends |= RELAY;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        if ((c->facts->ndb.unfit >> i & 1) == 0 || (rows[i].ends & ends) == 0) continue;
+        refuse(c, rows[i].name, rows[i].value, rows[i].is_dynamic, rows[i].why);
     }
 }
 
@@ -116,6 +137,7 @@ static void check_server(struct checking *c)
     }
     check_logging(c);
     check_receiving(c);
+    check_settings(c);
 }
 
 /* --- the channels into the cluster --- */
@@ -189,6 +211,7 @@ void ndb_check(const struct work *w, void (*each)(void *arg, const struct ring_f
     for (; c.server < w->cluster->servers_n; c.server++) {
         c.facts = ndb_facts(w, w->in->cluster, c.server);
         if (c.facts != NULL) check_server(&c);
+        else if (w->cluster->servers[c.server].maintenance) REPORT(&c, RING_DOUBT, "unread", "it is in maintenance");
         else REPORT(&c, RING_REFUSAL, "unread", "it is not in service yet, or cannot be read: see regent status");
     }
     check_sinks(&c);

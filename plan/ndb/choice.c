@@ -1,7 +1,7 @@
 /* The next plan ROUTE of a channel: whether it needs one, and which SQL nodes become its ends. ndb.h. PURE. N1, N3.
  *
  * A channel that works stays where it is. After a failure the pairs of source and sink take turns, the one that was
- * tried longest ago first. A gap or an echo is a failure of one log, so each source is tried once at that epoch. */
+ * tried longest ago first. A gap is a failure of one log, so each source is tried once at that epoch. */
 #include "fsm/kind.h"
 #include "plan/evidence.h"
 #include "plan/ndb/ndb.h"
@@ -35,8 +35,8 @@ const struct fsm_plan *ndb_plan_before(const struct work *w, const char *channel
 
 bool ndb_is_retry(const char *verdict)
 {
-    static const char *const verdicts[] = {"retry",       "link-changed", "gap",          "echo",
-                                           "source-down", "link-failed",  NDB_PASSES_GAP, NDB_LEFTOVER};
+    static const char *const verdicts[] = {"retry",       "link-changed", "gap",       "source-down",
+                                           "link-failed", NDB_PASSES_GAP, NDB_LEFTOVER};
     for (size_t i = 0; i < ARRAY_LEN(verdicts); i++) {
         if (text_equal(verdicts[i], verdict)) return true;
     }
@@ -45,11 +45,16 @@ bool ndb_is_retry(const char *verdict)
 
 /* --- the ends --- */
 
+static bool is_spared(const struct choosing *c, uint8_t cluster, uint8_t server)
+{
+    return ndb_departs(&cluster_at(c, cluster)->servers[server]) && ndb_can_spare_log(c->w, cluster, server);
+}
+
 static bool can_send(const struct choosing *c, uint8_t server)
 {
     const struct view_facts *f = ndb_facts(c->w, c->aim.cluster, server);
     bool forwards = !ring_equal(c->aim.carries, ring_one(c->aim.cluster));
-    if (f == NULL || f->ndb.has_gtid) return false;
+    if (f == NULL || f->ndb.has_gtid || is_spared(c, c->aim.cluster, server)) return false;
     if (!f->ndb.logs || f->ndb.logged == 0) return false; /* Its binary log has no epoch to begin at. */
     if (!f->log_replica_updates) return !forwards && !f->ndb.logs_status; /* Else it sends epochs without their rows. */
     if (!forwards) return true;
@@ -62,7 +67,7 @@ static bool can_receive(const struct choosing *c, uint8_t server)
     const struct fsm_cluster *to = c->w->cluster;
     const struct view_facts *f = ndb_facts(c->w, c->w->in->cluster, server);
     const struct view_channel *link = view_find_default(f);
-    if (f == NULL || f->ndb.has_gtid || f->ndb.skips_all) return false;
+    if (f == NULL || f->ndb.has_gtid || f->ndb.skips_all || ndb_departs(&to->servers[server])) return false;
     for (const struct fsm_channel *other = to->channels; other < to->channels + to->channels_n; other++) {
         if (ndb_sink(to, other) == server) return other == c->channel;
     }
@@ -186,12 +191,14 @@ static const char *find_verdict(struct choosing *c)
 {
     if (c->sink == FSM_SERVER_NONE) return !ring_is_empty(c->aim.fetches) ? "catch-up" : "no-link";
     if (c->facts == NULL) return "sink-gone";
-    if (!has_route(c)) return !ring_is_empty(c->aim.fetches) ? "catch-up" : "route-changed";
+    if (!has_route(c)) return !ring_is_empty(c->aim.fetches) ? "catch-up" : NDB_ROUTE_CHANGED;
     if (c->channel->linked_s != 0 && c->channel->linked_s != c->facts->ndb.incarnation) return "sink-restarted";
     if (c->channel->linked_s == 0) return "retry";
     if (!reads_its_source(c)) return "link-changed";
     if (c->link->sql_errno == VIEW_LOST_EVENTS) return "gap";
-    if (c->link->sql_errno != 0) return ndb_is_echo(c->link) ? "echo" : NULL;
+    if (c->link->sql_errno != 0) return ndb_is_echo(c->link) && is_source_down(c) ? "source-down" : NULL;
+    if (ndb_withholds(c->w, c->channel, c->facts) && !c->facts->ndb.is_before_until) return "overlap-passed";
+    if (ndb_departs(&c->w->cluster->servers[c->sink]) || is_spared(c, c->cluster, c->source)) return "node-leaves";
     if (is_source_down(c)) return "source-down";
     return c->link->io != VIEW_IO_YES && c->link->io_errno != 0 ? "link-failed" : NULL;
 }
@@ -216,13 +223,6 @@ static bool takes_shortest_gap(struct choosing *c)
 static void stop_at_gap(struct choosing *c)
 {
     const struct fsm_cluster *from = cluster_at(c, c->cluster);
-    if (ndb_is_echo(c->link)) {
-        text_addf(&c->problem, "another cluster has read %s of %s, whose log therefore has its own epochs twice, and "
-                               "no other SQL node can send: start one that was not read. Only if there is none, "
-                               "replace %s (docs/operate/ndb.md)",
-                  from->servers[c->source].name, from->name, c->w->cluster->name);
-        return;
-    }
     if (takes_shortest_gap(c)) return;
     if (from->ring.absence == ABSENCE_OPENING && ndb_newest(c->w, c->cluster, 0) != NULL) { /* An operator knows. */
         c->choice->verdict = NDB_PASSES_GAP;
@@ -233,10 +233,11 @@ static void stop_at_gap(struct choosing *c)
     text_addf(&c->problem, "no SQL node of %s that answers has logged what came after epoch ", from->name);
     ndb_add_epoch(&c->problem, c->choice->link.route.has);
     text_addf(&c->problem, ": each was down for a time, %s the shortest. Start one that ran then. Only if there is "
-                           "none, replace %s (docs/operate/ndb.md). If nothing was written there or passed on in that "
-                           "time, or that may be lost, run on %s: "
+                           "none, ", from->servers[c->source].name);
+    ndb_add_replacement(c->w, &c->problem);
+    text_addf(&c->problem, ". If nothing was written in %s or passed on in that time, or that may be lost, run on %s: "
                            "SET GLOBAL sql_replica_skip_counter = 1; START REPLICA",
-              from->servers[c->source].name, c->w->cluster->name, work_name(c->w, c->sink));
+              from->name, work_name(c->w, c->sink));
 }
 
 /* With it a source logs the epochs of other clusters, also where this channel ignores their rows. */
@@ -269,6 +270,26 @@ static bool yields(struct choosing *c)
     return true;
 }
 
+/* N6. True when the link stays as it is, since its position is not exact until it has passed them. */
+static bool passes_echoes(struct choosing *c)
+{
+    if (c->link == NULL || c->channel->linked_s != c->facts->ndb.incarnation) return false;
+    if (!reads_its_source(c) || ndb_facts(c->w, c->cluster, c->source) == NULL) return false;
+    if (!c->facts->ndb.skips_status) {
+        if (!ndb_is_echo(c->link) || !has_route(c)) return false;
+        c->choice->verdict = NDB_ECHO;
+    } else if (c->facts->ndb.is_before_until && c->link->io_errno == 0) {
+        return true;
+    } else {
+        c->choice->verdict = NDB_ECHOES_PASSED;
+    }
+    c->choice->from = FSM_SERVER_NONE;
+    c->choice->to = c->sink;
+    c->choice->link.source = c->channel->source;
+    c->choice->link.route = c->channel->route;
+    return true;
+}
+
 static void choose_route(struct choosing *c)
 {
     struct fsm_route *route = &c->choice->link.route;
@@ -277,9 +298,10 @@ static void choose_route(struct choosing *c)
     *route = (struct fsm_route){.ids_mark = ndb_ids_mark(c->w->in->state, c->w->in->cluster), .carries = c->aim.carries,
                                 .fetches = c->aim.fetches, .due = c->aim.due,
                                 .has = ndb_has(c->w, ndb_newest(c->w, c->w->in->cluster, 0), c->aim.cluster)};
+    if (passes_echoes(c)) return;
     const char *verdict = find_verdict(c);
     if (verdict == NULL || is_misled(c)) return;
-    bool at_gap = text_equal(verdict, "gap") || text_equal(verdict, "echo");
+    bool at_gap = text_equal(verdict, "gap");
     if (at_gap) route->has = ndb_has(c->w, c->facts, c->cluster);
     if (choose_ends(c, verdict, at_gap)) c->choice->verdict = verdict;
     else if (at_gap) stop_at_gap(c);
@@ -294,7 +316,12 @@ static bool settles(struct choosing *c)
     if (lost != NULL && fsm_cluster_feeds(lost)) lost = NULL;
     if (lost == NULL && (fsm_cluster_feeds(from) || c->channel->route.has_at != 0)) return false;
     bool is_stuck = c->link != NULL && c->link->sql_errno != 0 && c->link->sql_errno != VIEW_LOST_EVENTS;
-    if (lost != NULL && is_stuck && !lost->ring.may_drop) {
+    bool is_in_echoes = c->link != NULL && (ndb_is_echo(c->link) || c->facts->ndb.skips_status);
+    if (lost != NULL && is_in_echoes && !lost->ring.may_drop) {
+        text_addf(&c->problem, "its relay log may have the last copy of updates of %s, and cannot be executed without "
+                               "that cluster: save it on %s, then regent channel heal %s --accept-loss",
+                  lost->name, work_name(c->w, c->sink), lost->name);
+    } else if (lost != NULL && is_stuck && !lost->ring.may_drop) {
         text_addf(&c->problem, "its SQL thread has stopped with error %u (%s), and its relay log may have the last "
                                "copy of updates of %s: remove the cause and START REPLICA SQL_THREAD on %s. Only if "
                                "they may be lost: regent channel heal %s --accept-loss",

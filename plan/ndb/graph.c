@@ -55,7 +55,7 @@ struct ndb_shape ndb_shape(const struct fsm_state *state, uint8_t cluster)
     RING_EACH(c, ring) {
         ring_set carries[FSM_CHANNELS_MAX];
         shape.clusters_n++;
-        shape.servers_n += state->clusters[c].servers_n;
+        shape.servers_n += state->clusters[c].servers_n + fsm_removed_ids_count(&state->clusters[c]);
         if (!ring_is_empty(routes.reads[c]) && ring_has(read_by(&routes, ring), c)) ring_add(&shape.relays, c);
         ndb_carries(&routes, c, carries);
         for (uint8_t i = 0; i < FSM_CHANNELS_MAX; i++) {

@@ -15,7 +15,7 @@ const char *enlist_obstacle(const struct fsm_cluster *cluster, uint8_t server, c
 {
     uint32_t id = cluster->servers[server].server_id;
     uint8_t twin = fsm_server_with_id(cluster, facts->server_id);
-    if (facts->server_id == 0 || facts->server_id == VIEW_NDB_SEED_ID) return "its server_id is reserved: set another";
+    if (facts->server_id == 0 || facts->server_id >= VIEW_NDB_PINNED) return "its server_id is reserved: set another";
     if (twin != FSM_SERVER_NONE && twin != server) return "another SQL node has its server_id: give it one of its own";
     if (id == 0 || id == facts->server_id) return NULL;
     return "its server_id has changed, and other clusters keep their positions under the old one: set that again";
@@ -35,6 +35,7 @@ bool enlist_begin(struct work *w)
         uint8_t i = (uint8_t)(((last != NULL ? last->from : w->cluster->servers_n - 1) + n) % w->cluster->servers_n);
         const struct view_observation *o = ndb_observed(w, w->in->cluster, i);
         if (!evidence_ok(w->cluster, o) || ndb_facts(w, w->in->cluster, i) != NULL) continue;
+        if (w->cluster->servers[i].maintenance) continue;
         if (enlist_obstacle(w->cluster, i, &o->facts) != NULL || !work_is_read_since(w, i)) continue;
         if (work_backs_off(w, PLAN_ENLIST)) return false;
         propose(w, i, "new-sql-node");
@@ -83,6 +84,7 @@ bool enlist_begin_pulse(struct work *w)
     for (uint8_t i = 0; fsm_cluster_feeds(w->cluster) && i < w->cluster->servers_n; i++) {
         const struct view_facts *facts = ndb_facts(w, w->in->cluster, i);
         const char *need = facts != NULL && facts->ndb.logs && !facts->read_only ? find_need(w, facts) : NULL;
+        if (w->cluster->servers[i].maintenance) continue;
         if (need == NULL || pauses(w) || work_backs_off(w, PLAN_ENLIST)) continue;
         int64_t ended_ms = work_ended_ms(w);
         if (ended_ms >= 0 && !evidence_is_after(ndb_observed(w, w->in->cluster, i), ended_ms - AGAIN_MS)) continue;

@@ -31,8 +31,9 @@ static bool is_retry(const struct fsm_plan *p)
 /* An operator's decision counts at once. */
 static bool is_allowed_now(const struct work *w, const struct fsm_plan *failed)
 {
+    bool is_refused = phrase_has(failed->reason, PHRASE_would_mix) || phrase_has(failed->reason, PHRASE_would_repeat);
     RING_EACH(c, failed->link.route.fetches) {
-        if (phrase_has(failed->reason, PHRASE_would_mix) && w->in->state->clusters[c].ring.may_mix) return true;
+        if (is_refused && w->in->state->clusters[c].ring.may_mix) return true;
     }
     return false;
 }
@@ -51,9 +52,17 @@ static bool pauses(struct work *w, const struct ndb_choice *choice)
     return n >= FREE_TRIES && work_since_ms(w, newest) < (int64_t)AGAIN_MS << (n - FREE_TRIES);
 }
 
+static enum verb_route_act act_of(const char *verdict)
+{
+    if (text_equal(verdict, NDB_PASSES_GAP)) return ROUTE_PASS_GAP;
+    if (text_equal(verdict, NDB_ECHO)) return ROUTE_PASS_ECHOES;
+    return text_equal(verdict, NDB_ECHOES_PASSED) ? ROUTE_END_ECHOES : ROUTE_SET_UP;
+}
+
 static bool propose(struct work *w, const struct ndb_choice *choice)
 {
-    bool is_read = choice->from == FSM_SERVER_NONE || work_is_read_since(w, choice->from);
+    uint8_t judged = act_of(choice->verdict) == ROUTE_SET_UP ? choice->from : choice->to;
+    bool is_read = judged == FSM_SERVER_NONE || work_is_read_since(w, judged);
     if (!is_read) w->update->wake_ms = WORK_WAKE_MS;
     if (!is_read) w->update->diagnosis.suspicious = true;
     if (!is_read || pauses(w, choice)) return false;
@@ -132,15 +141,41 @@ static void fill_origin(const struct work *w, const struct fsm_channel *channel,
     const struct fsm_channel *own = ndb_channel_from(w->in->state, w->in->cluster, place);
     bool is_same_source = ring_has(channel->route.carried_from, ring_place(w->in->state, link->source.cluster));
     (void)TEXT_COPY(o->name, cluster->name);
-    for (uint8_t i = 0; i < cluster->servers_n; i++) {
-        if (cluster->servers[i].server_id != 0) o->ids[o->ids_n++] = cluster->servers[i].server_id;
-    }
+    o->ids_n = fsm_sql_node_ids(cluster, o->ids);
     o->is_carried = ring_has(link->route.carries, place);
     o->is_fetched = ring_has(link->route.fetches, place);
-    o->has = own != NULL ? own->route.has : 0;
+    o->has = ndb_remains(w, own);
     /* Of a lost cluster that is not fetched the link takes what still comes, and no more. */
     bool is_known = is_same_source && ring_has(channel->route.carried, place) && o->has == 0;
     o->is_new = o->is_fetched || (o->is_carried && !is_known && fsm_cluster_feeds(cluster));
+}
+
+/* The origins are the clusters of the ring, in their order. */
+static uint8_t origin_at(ring_set ring, uint8_t place)
+{
+    uint8_t k = 0;
+    RING_EACH(c, ring) {
+        if (c < place) k++;
+    }
+    return k;
+}
+
+static void fill_vias(const struct work *w, const struct fsm_channel *channel, uint8_t from, struct verb_route *route)
+{
+    ring_set ring = ring_around(w->in->state, from), brought[FSM_CHANNELS_MAX];
+    struct ring_routes routes;
+    ring_route(w->in->state, from, &routes);
+    ndb_carries(&routes, from, brought);
+    for (uint8_t k = 0; k < route->origins_n; k++) route->origins[k].via = k;
+    for (uint8_t i = 0; i < FSM_CHANNELS_MAX; i++) {
+        RING_EACH(c, brought[i]) {
+            uint8_t feeder = routes.feeders[from][i], k = origin_at(ring, c), via = origin_at(ring, feeder);
+            if (k >= route->origins_n || via >= route->origins_n || !route->origins[k].is_carried) continue;
+            route->origins[k].via = via;
+            route->origins[k].was_detoured =
+                ring_has(channel->route.carried_from, feeder) && ring_has(channel->route.carried, c);
+        }
+    }
 }
 
 void ndb_fill_route(const struct work *w, const struct fsm_channel *channel, const struct fsm_link *link,
@@ -164,10 +199,40 @@ void ndb_fill_route(const struct work *w, const struct fsm_channel *channel, con
         if (donor != NULL) route->logged_by = donor->route.has_at;
         route->may_mix = state->clusters[c].ring.may_mix;
     }
+    fill_vias(w, channel, from, route);
     route->due = link->route.due;
     route->only_fetches = !ring_is_empty(link->route.fetches) && !ring_has(ring_upstream(state, w->in->cluster), from);
     route->may_be_fresh = ring_is_empty(channel->route.carried) && text_equal(channel->spec.from, link->source.cluster);
     route->seeded_at = source != NULL ? view_ndb_applied(&source->ndb, &seed_id, 1) : 0;
+}
+
+/* False when the last link was on the same SQL node, or the whole cluster was down since. */
+static bool is_new_sink(const struct work *w)
+{
+    if (w->cluster->servers_n == 1 || w->cluster->ring.absence != fsm_absence_none) return false;
+    const struct fsm_plan *oldest = w->plan;
+    for (const struct fsm_plan *p = w->plan; p != NULL; p = ndb_plan_before(w, p->link.channel, p->token)) {
+        if (p->state == PLAN_STATE_FINISHED && p->to != FSM_SERVER_NONE) return p->to != w->plan->to;
+        oldest = p;
+    }
+    return oldest->from != w->plan->to;
+}
+
+/* A reader that returns from its detour looks for its position in this cluster's log, which has only those at which
+ * the passing of echoes has ended. */
+static uint64_t find_echoes_until(const struct work *w, uint8_t from)
+{
+    RING_EACH(c, ring_readers(w->in->state, w->in->cluster)) {
+        if (c != from && w->cluster->ring.absence == ABSENCE_OPENING) return ndb_has(w, ndb_newest(w, c, 0), from);
+    }
+    return 0;
+}
+
+static void fill_act(const struct work *w, uint8_t from, struct verb_route *route)
+{
+    route->act = act_of(w->plan->verdict);
+    route->echoes_until = find_echoes_until(w, from);
+    route->is_new_sink = is_new_sink(w);
 }
 
 /* --- its steps --- */
@@ -189,9 +254,16 @@ static void give_up(struct work *w, uint8_t server, const char *why)
 static bool drains(const struct work *w, const struct fsm_channel *channel)
 {
     const struct fsm_cluster *from = channel != NULL ? fsm_cluster_find(w->in->state, channel->source.cluster) : NULL;
-    const struct view_channel *link = view_find_default(ndb_facts(w, w->in->cluster, w->plan->from));
+    const struct view_facts *sink = ndb_facts(w, w->in->cluster, w->plan->from);
+    const struct view_channel *link = view_find_default(sink);
     if (from == NULL || !text_equal(w->plan->verdict, NDB_SOURCE_LOST) || fsm_cluster_feeds(from)) return false;
-    return !from->ring.may_drop || (link != NULL && link->sql_errno == 0);
+    return !from->ring.may_drop || (link != NULL && link->sql_errno == 0 && !sink->ndb.skips_status);
+}
+
+static bool leaves_detour(const struct work *w, const struct fsm_channel *channel)
+{
+    if (channel == NULL || channel->linked_s == 0 || !text_equal(w->plan->verdict, NDB_ROUTE_CHANGED)) return false;
+    return ring_is_empty(channel->route.fetches) && !text_equal(channel->source.cluster, w->plan->link.source.cluster);
 }
 
 /* Returns how long ago the old link was gone; -1: it is not yet. */
@@ -210,7 +282,18 @@ static int64_t drop(struct work *w, const struct fsm_channel *channel)
     }
     struct verb *v = work_ask(w, server, VERB_UNROUTE);
     if (v != NULL) v->route.drains = drains(w, channel);
+    if (v != NULL && leaves_detour(w, channel)) {
+        ndb_fill_route(w, channel, &(struct fsm_link){.source = channel->source, .route = channel->route}, v);
+        v->route.ends_behind_epoch = true;
+    }
     return -1;
+}
+
+/* Its source's cluster does not wait for this plan: the SQL node may have been handed over or removed since (N7). */
+static bool has_source(const struct work *w, const struct fsm_cluster *from)
+{
+    uint8_t source = from != NULL ? fsm_server_with_id(from, w->plan->link.source.server_id) : FSM_SERVER_NONE;
+    return source != FSM_SERVER_NONE && !from->servers[source].maintenance && fsm_cluster_feeds(from);
 }
 
 static void revoke(struct work *w, const struct fsm_channel *channel)
@@ -225,7 +308,7 @@ static void revoke(struct work *w, const struct fsm_channel *channel)
         if (dropped_ms >= GIVE_UP_MS) give_up(w, w->plan->from, "no SQL node says what was applied");
         return;
     }
-    bool is_due = channel != NULL && !channel->is_leaving && from != NULL && fsm_cluster_feeds(from);
+    bool is_due = channel != NULL && !channel->is_leaving && has_source(w, from);
     struct fsm_cmd_plan_step *step = work_advance(w, is_due ? STEP_REPOINT : STEP_DONE);
     if (!counts || channel == NULL) return;
     struct text evidence = TEXT_ON(step->evidence);
@@ -245,7 +328,7 @@ static void point(struct work *w, const struct fsm_channel *channel)
     if (work_is_done(w, server, VERB_ROUTE)) {
         struct fsm_cmd_plan_step *step = work_advance(w, STEP_DONE);
         step->started_s[server] = o->incarnation;
-        step->route.until = o->until;
+        step->route.until = o->until != 0 ? o->until : link->route.until;
         return;
     }
     WORK_WHY(w, "pointing the link of %s (%s)", work_name(w, server), repair_error(w, server, VERB_ROUTE));
@@ -255,10 +338,10 @@ static void point(struct work *w, const struct fsm_channel *channel)
         give_up(w, server, "one of them is down");
     } else if (is_late || (o != NULL && o->state == VERB_STATE_FAILED)) {
         give_up(w, server, repair_error(w, server, VERB_ROUTE));
-    } else if (ndb_newest(w, cluster, 0) != NULL) { /* A new leader has to read the source first. */
+    } else if (ndb_newest(w, cluster, 0) != NULL && ndb_newest(w, w->in->cluster, 0) != NULL) { /* For the verb. */
         struct verb *v = work_ask(w, server, VERB_ROUTE);
         if (v != NULL) ndb_fill_route(w, channel, link, v);
-        if (v != NULL) v->route.passes_gap = text_equal(w->plan->verdict, NDB_PASSES_GAP);
+        if (v != NULL) fill_act(w, cluster, &v->route);
     }
 }
 

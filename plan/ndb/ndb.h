@@ -1,4 +1,4 @@
-/* NDB clusters and the channels between them: what the files of plan/ share. PURE. Private to plan/. N1 to N4.
+/* NDB clusters and the channels between them: what the files of plan/ share. PURE. Private to plan/. N1 to N7.
  *
  * No plan moves a master here: every SQL node takes writes, and the data nodes look after themselves. The leader only
  * decides which SQL node reads which, and whose updates it lets through. Clusters are named by their places. */
@@ -6,32 +6,7 @@
 #define REGENT_PLAN_NDB_NDB_H
 
 #include "plan/channels.h"
-#include "plan/rules/ring.h"
-
-/* --- facts.c --- */
-
-/* The leader's own observation of an SQL node; NULL: its cluster is not observed. */
-const struct view_observation *ndb_observed(const struct work *w, uint8_t cluster, uint8_t server);
-/* Its fresh facts, if it is the member that was enlisted; else NULL. */
-const struct view_facts *ndb_facts(const struct work *w, uint8_t cluster, uint8_t server);
-/* Those of the SQL node that was asked last. With 'within_ms' above 0: only if that was more recently. */
-const struct view_facts *ndb_newest(const struct work *w, uint8_t cluster, int64_t within_ms);
-/* The last epoch of 'origin' by these facts of another cluster (may be NULL); 0: none. */
-uint64_t ndb_has(const struct work *w, const struct view_facts *facts, uint8_t origin);
-/* The newest epoch that any SQL node of a cluster has reached, and that any has logged. */
-uint64_t ndb_epoch(const struct work *w, uint8_t cluster);
-uint64_t ndb_logged(const struct work *w, uint8_t cluster);
-/* N1: true when an SQL node of w's cluster that cannot be read certainly applies nothing. */
-bool ndb_is_gone(const struct work *w, uint8_t server);
-/* The SQL node that a channel of 'to' is committed to, or FSM_SERVER_NONE. */
-uint8_t ndb_sink(const struct fsm_cluster *to, const struct fsm_channel *channel);
-/* The cluster of 'among' from one of whose SQL nodes 'link' (may be NULL) reads, or RING_NONE. */
-uint8_t ndb_link_source(const struct fsm_state *state, const struct view_channel *link, ring_set among);
-/* With ndb_log_apply_status each reader logs the epochs of its source, and in a ring they return there. True when
- * 'link' has stopped at such a row of another reader: its applier takes that for an epoch out of order. */
-bool ndb_is_echo(const struct view_channel *link);
-/* Appends "12/7". */
-void ndb_add_epoch(struct text *t, uint64_t epoch);
+#include "plan/rules/ndb.h"
 
 /* --- graph.c --- */
 
@@ -64,12 +39,17 @@ struct ndb_aim {
 
 /* For a channel of w's cluster. */
 struct ndb_aim ndb_aim(const struct work *w, const struct fsm_channel *channel);
+/* The plan that has refused w's cluster the catch-up with 'lost', since a statement would be repeated; or NULL. */
+const struct fsm_plan *ndb_refused_catch_up(const struct work *w, uint8_t lost);
 /* The channel of 'to' that is declared to come from 'from', or NULL. */
 const struct fsm_channel *ndb_channel_from(const struct fsm_state *state, uint8_t to, uint8_t from);
 
 /* --- choice.c, kind_route.c --- */
 
 #define NDB_PASSES_GAP "pass-gap"
+#define NDB_ECHO "echo"
+#define NDB_ECHOES_PASSED "echoes-passed"
+#define NDB_ROUTE_CHANGED "route-changed"
 #define NDB_LEFTOVER "leftover-link"
 #define NDB_SOURCE_LOST "source-lost"
 
@@ -102,6 +82,8 @@ const char *enlist_obstacle(const struct fsm_cluster *cluster, uint8_t server, c
 
 /* --- return.c --- */
 
+/* Appends the advice to replace w's cluster, with what only that has. */
+void ndb_add_replacement(const struct work *w, struct text *t);
 /* Moves a cluster that returns to its next stage. True when it proposed. */
 bool ndb_return(struct work *w);
 /* The epoch of a cluster at stage OPENING that its readers have to pass. */

@@ -35,11 +35,18 @@ static const char *judge_change(const struct work *w, const struct fsm_channel *
                   w->cluster->paused ? " once its cluster is resumed" : "");
         return "waiting";
     }
+    if (phrase_has(last->reason, PHRASE_would_repeat)) {
+        text_addf(t, "%s. Count the statements there that %s has executed (docs/operate/ndb.md#schema-changes), and "
+                     "with that as N run on %s: SET sql_log_bin = 0; REPLACE INTO mysql.ndb_apply_status VALUES (%u, "
+                     "%llu, '', %u, N)", PHRASE_SHOWN(last->reason), w->cluster->name, work_name(w, last->to),
+                  VIEW_NDB_DECISION_ID, (unsigned long long)choice->link.route.has, last->link.source.server_id);
+        return "blocked";
+    }
     if (!phrase_has(last->reason, PHRASE_would_mix)) {
         text_addf(t, "%s; Regent retries with each pair of SQL nodes", PHRASE_SHOWN(last->reason));
         if (phrase_has(last->reason, PHRASE_log_too_short)) {
-            text_addf(t, ". If none has that epoch, %s cannot get what it lacks: replace it (docs/operate/ndb.md)",
-                      w->cluster->name);
+            text_addf(t, ". If none has that epoch, %s cannot get what it lacks: ", w->cluster->name);
+            ndb_add_replacement(w, t);
         }
         return "broken";
     }
@@ -52,6 +59,14 @@ static const char *judge_change(const struct work *w, const struct fsm_channel *
 /* A channel without a route is cut; one that has a route waits for another channel. */
 static const char *judge_cut(const struct work *w, const struct fsm_channel *channel, struct text *t)
 {
+    const struct fsm_plan *refused = ndb_refused_catch_up(w, ring_place(w->in->state, channel->spec.from));
+    if (refused != NULL) {
+        text_addf(t, "%s has updates of %s that %s lacks, but %s. They also come when %s returns. To fetch them now, "
+                     "save the tables of such statements in %s, then: regent channel heal %s --anyway",
+                  refused->link.source.cluster, channel->spec.from, w->cluster->name,
+                  phrase_detail(OF_PLAN, refused->reason), channel->spec.from, w->cluster->name, channel->spec.from);
+        return "blocked";
+    }
     bool has_route = ndb_aim(w, channel).cluster != RING_NONE;
     if (has_route) text_add(t, "another channel still carries its updates");
     else text_addf(t, "%s is out of the ring, and this channel has no other cluster to read", channel->spec.from);
@@ -94,6 +109,10 @@ static const char *judge(const struct work *w, const struct fsm_channel *channel
     if (!ring_is_empty(channel->route.fetches)) {
         text_addf(t, "it fetches the last updates of %s from %s", lost_name(w, channel->route.fetches),
                   channel->source.cluster);
+        return "catching-up";
+    }
+    if (sink->ndb.skips_status || ndb_withholds(w, channel, sink)) {
+        text_addf(t, "it passes what %s has logged during a detour", channel->source.cluster);
         return "catching-up";
     }
     if (text_equal(channel->source.cluster, channel->spec.from)) return judge_positions(w, channel, sink, t);

@@ -19,14 +19,34 @@ static uint64_t find_sent(const struct work *w)
     uint64_t sent = 0;
     RING_EACH(c, ring_readers(w->in->state, w->in->cluster)) {
         const struct fsm_channel *channel = ndb_channel_from(w->in->state, c, w->in->cluster);
-        uint64_t has = channel == NULL ? 0 : channel->route.has != 0 ? channel->route.has
-                                           : ndb_has(w, ndb_newest(w, c, 0), w->in->cluster);
+        uint64_t has = ndb_remains(w, channel);
+        if (has == 0 && channel != NULL) has = ndb_has(w, ndb_newest(w, c, 0), w->in->cluster);
         if (has > sent) sent = has;
     }
     return sent;
 }
 
-/* The first channel into it that is more than a global checkpoint behind; NULL: none. */
+void ndb_add_replacement(const struct work *w, struct text *t)
+{
+    const char *name = w->cluster->name;
+    text_addf(t, "replace %s. Only it has the rows that were written there", name);
+    if (find_sent(w) != 0) {
+        text_add(t, " after its epoch ");
+        ndb_add_epoch(t, find_sent(w));
+    }
+    text_addf(t, ": regent channel replace %s counts them, and saves them in a backup first", name);
+}
+
+/* In global checkpoints. Echoes are passed in rounds, and end only when the readers leave their detours. */
+static unsigned lag_allowed(const struct work *w, const struct fsm_channel *channel)
+{
+    enum { IN_ECHOES = 20 };
+    const struct fsm_plan *last = ndb_plan_before(w, channel->spec.name, UINT64_MAX);
+    if (last == NULL || !text_equal(last->verdict, NDB_ECHO)) return 1;
+    return IN_ECHOES;
+}
+
+/* The first channel into it that lags; NULL: none. */
 static const struct fsm_channel *find_behind(const struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->channels_n; i++) {
@@ -34,7 +54,7 @@ static const struct fsm_channel *find_behind(const struct work *w)
         uint8_t from = ndb_aim(w, ch).cluster;
         if (from == RING_NONE) continue;
         uint64_t has = ndb_has(w, ndb_newest(w, w->in->cluster, 0), from), logged = ndb_logged(w, from);
-        if (ch->linked_s == 0 || logged == 0 || (has >> 32) + 1 < logged >> 32) return ch;
+        if (ch->linked_s == 0 || logged == 0 || (has >> 32) + lag_allowed(w, ch) < logged >> 32) return ch;
     }
     return NULL;
 }
@@ -51,6 +71,7 @@ static const struct fsm_channel *find_away(const struct work *w)
         if (facts == NULL && first != NULL && first->failing_ms >= FSM_LOST_MIN_MS) continue;
         bool is_linked = ch->linked_s != 0 && text_equal(ch->source.cluster, w->cluster->name);
         if (!is_linked || ndb_has(w, facts, w->in->cluster) <= ndb_return_due(w->cluster)) return ch;
+        if (ndb_withholds(w, ch, facts)) return ch;
     }
     return NULL;
 }
@@ -105,11 +126,10 @@ static enum fsm_code check_servers(const struct work *w, struct text *t)
         return REFUSE(t, FSM_UNSAFE, "%s does not answer, and may still apply: bring it back. If you cannot, stop its "
                                      "mysqld", work_name(w, i));
     }
-    enum { CHECKPOINTS_MAX = 16 }; /* That a crash can take back. */
-    uint64_t now = ndb_epoch(w, w->in->cluster);
-    if (now == 0 || (now >> 32) + CHECKPOINTS_MAX >= find_sent(w) >> 32) return FSM_OK;
+    if (!ndb_is_ahead(w, w->in->cluster, find_sent(w))) return FSM_OK;
     return REFUSE(t, FSM_UNSAFE, "%s counts its epochs from the beginning, so its data nodes have lost their data: "
-                                 "seed it as a new cluster (docs/operate/ndb.md)", name);
+                                 "keep the binary logs of its SQL nodes, which alone have what it had not sent, and "
+                                 "run regent channel replace %s", name, name);
 }
 
 enum fsm_code ndb_operator_return(const struct work *w, enum fsm_policy policy, struct fsm_command *command,
@@ -130,8 +150,11 @@ enum fsm_code ndb_operator_return(const struct work *w, enum fsm_policy policy, 
                      "nodes have, its last rows were never logged. These rows stay different\n", name);
     }
     if (policy == POLICY_HOLD && (has_unsent || has_gap)) {
-        return REFUSE(t, FSM_UNSAFE, "First decide whether rows may differ. If so: regent channel return %s --policy "
-                                     "merge. If not: docs/operate/ndb.md#replace-a-cluster\n", name);
+        text_addf(t, "First decide whether rows may differ. If so: regent channel return %s --policy merge. If not, ",
+                  name);
+        ndb_add_replacement(w, t);
+        text_add(t, "\n");
+        return FSM_UNSAFE;
     }
     text_addf(t, "%s fetches what it has missed\nits readers return to it\n", name);
     (void)TEXT_COPY(ring_move(w, ABSENCE_CATCHING_UP, command)->evidence, t->base);

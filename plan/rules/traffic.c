@@ -185,10 +185,19 @@ static struct traffic_verdict judge_replica(const struct traffic_question *q)
     return f->read_only ? judge_replication(q, f) : verdict(TRAFFIC_NO, "it accepts writes");
 }
 
+/* Each SQL node takes reads and writes. */
+static struct traffic_verdict judge_sql_node(const struct traffic_question *q)
+{
+    const struct fsm_server *s = &q->cluster->servers[q->server];
+    if (q->kind != TRAFFIC_HEALTH && s->leaving != 0) return verdict(TRAFFIC_NO, "it is being removed");
+    if (q->kind != TRAFFIC_HEALTH && fsm_window_runs(&s->window)) return verdict(TRAFFIC_NO, "in maintenance");
+    return judge_health(q);
+}
+
 struct traffic_verdict traffic_judge(const struct traffic_question *q)
 {
     MUST(q->server < q->cluster->servers_n);
-    if (traits_of(q->cluster)->has_sql_nodes) return judge_health(q); /* Each SQL node takes reads and writes. */
+    if (traits_of(q->cluster)->has_sql_nodes) return judge_sql_node(q);
     if (q->cluster->epoch == 0 && q->kind != TRAFFIC_HEALTH) {
         return verdict(TRAFFIC_UNSURE, "its cluster is not registered yet");
     }

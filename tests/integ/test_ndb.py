@@ -3,11 +3,14 @@
 `make test` runs the tests that are marked ndb; `make test-ndb` runs all.
 """
 import json
+import pathlib
 import re
+import shutil
 import subprocess
 
 import pytest
 
+from jepsen.stage.ndb import NdbCluster
 from jepsen.stage.ndb_ring import TRIANGLE, NdbRing
 from jepsen.stage.outside import Api
 from jepsen.stage.ring import MESH, RING, TABLE
@@ -28,6 +31,12 @@ def no_manager_crashes(scene):
     yield
     assert [child.name for child in scene.children if re.fullmatch(r"m\d", child.name)
             and child.poll() not in (None, -9)] == []
+
+
+@pytest.fixture(autouse=True)
+def slow_nodes_are_not_down(monkeypatch):
+    """Fifteen servers and managers share the processors."""
+    monkeypatch.setattr(NdbCluster, "more_keys", "detect: {timeout: 4s}\n")
 
 
 def running(scene, arrows=RING, options="", **keys):
@@ -277,7 +286,195 @@ def test_a_stopped_applier_keeps_the_last_copy(scene):
     assert sink.value("COUNT(*) FROM shop.more") == 1
 
 
+def idle(scene, arrows=RING, options="", sql_nodes_n=2, **keys):
+    """Without writers."""
+    ring = NdbRing(scene, list(dict.fromkeys(name for arrow in arrows for name in arrow)), options, epoch_ms=100)
+    for cluster in ring.clusters.values():
+        del cluster.servers[sql_nodes_n:]
+    ring.start()
+    ring.link(arrows, **{"cluster_timeout": "4s", **keys})
+    return ring
+
+
+def spread(ring, writers, readers):
+    rows = set().union(*(ring.epochs(name, 2) for name in writers))
+    wait_for(f"{readers} have the rows of {writers}", 120, lambda: all(ring.has(name, rows) for name in readers), 0.2)
+    return rows
+
+
+def logged_n(server, word):
+    """So often its cluster has executed such a statement."""
+    return sum(word in event["Info"] for log in server.sql("SHOW BINARY LOGS")
+               for event in server.sql(f"SHOW BINLOG EVENTS IN '{log['Log_name']}'"))
+
+
+def lose_east(ring):
+    """It keeps all its rows."""
+    passed = ring.master("east").binlog_epochs()["latest_epoch"] >> 32
+    wait_for("east has written a checkpoint", 60,
+             lambda: ring.master("east").binlog_epochs()["latest_epoch"] >> 32 > passed + 2, 0.2)
+    ring.kill("east")
+    ring.wait_states({"east": "lost"})
+
+
+@pytest.mark.parametrize("sql_nodes_n", [1, 2])
+def test_a_return_passes_echoes_and_repeats_no_statement(scene, sql_nodes_n):
+    """West has read each SQL node of north, so that each log has echoes. The survivors write all the time."""
+    ring = idle(scene, sql_nodes_n=sql_nodes_n)
+    lose_east(ring)
+    ring.wait_states({"east-west": "detour"})
+    spread(ring, SURVIVORS, SURVIVORS)
+    ring.master("north").sql(f"TRUNCATE TABLE {TABLE}")
+    rows = spread(ring, ["north"], SURVIVORS) | spread(ring, ["west"], SURVIVORS)
+    if sql_nodes_n == 2:
+        ring.ends("east-west")[0].stop()
+        rows |= spread(ring, SURVIVORS, SURVIVORS) | spread(ring, SURVIVORS, SURVIVORS)
+        ring.restart("north")
+    ring.restart("east")
+    ring.start_writers(SURVIVORS)
+    ring.take_back("east")
+    ring.wait_whole()
+    assert rows | spread(ring, ["east"], SURVIVORS) <= ring.check()
+    assert [logged_n(ring.master(name), "TRUNCATE") for name in ring.clusters] == [1, 1, 1]
+    assert any("logged twice" in event["text"] for event in ring.group.events())
+    wait_quiet(ring, None)
+
+
+def test_a_catch_up_that_would_repeat_a_statement_waits_for_an_operator(scene):
+    ring = idle(scene, TRIANGLE, DIRECT)
+    ring.master("west").sql("CREATE TABLE shop.more (id INT PRIMARY KEY) ENGINE=NDB")
+    spread(ring, ["east"], SURVIVORS)
+    hold_back(ring, "east-north")
+    rows = spread(ring, ["east"], ["west"])
+    ring.master("west").sql("TRUNCATE TABLE shop.more")
+    spread(ring, ["west"], SURVIVORS)
+    ring.master("north").sql("INSERT INTO shop.more VALUES (1)")
+    ring.kill("east")
+    wait_problem(ring, "east-north", "blocked", r"TRUNCATE TABLE shop.more.*regent channel heal east --anyway")
+    spread(ring, ["west"], SURVIVORS)
+    assert ring.master("north").value("COUNT(*) FROM shop.more") == 1 and not ring.has("north", rows)
+    ring.begin("channel", "heal", "east", "--anyway")
+    wait_for("north has the rows", 60, lambda: ring.has("north", rows), 0.2)
+
+
+def test_a_seeded_ring_closes_and_a_cluster_is_replaced(scene):
+    ring = NdbRing(scene, epoch_ms=100)
+    for cluster in ring.clusters.values():
+        del cluster.servers[1:]
+    ring.start()
+    ring.create_table("east")
+    rows = ring.epochs("east", 2)
+    for source, sink in RING:
+        if sink != "east":
+            ring.seed(sink, source)
+        ring.begin("channel", "add", ring.file([(source, sink)], cluster_timeout="4s"))
+        rows |= spread(ring, ["east"], [sink])
+    ring.wait_whole()
+    rows |= spread(ring, ring.clusters, ring.clusters)
+    assert not any("epochs twice" in event["text"] for event in ring.group.events())
+
+    def replace(*options, source="north"):
+        return ring.regent("channel", "replace", "east", "--from", source, "--dir", ring[source].directory,
+                           "--credentials", ring[source].admin_file, *options, check=False)
+
+    assert "is not lost to its ring" in replace()[2] and "a cluster that it reads" in replace(source="west")[2]
+    hold_back(ring, "east-west")
+    unsent = ring.epochs("east", 7)
+    lose_east(ring)
+    ring.restart("east")
+    wait_for("its link is dropped", 60, lambda: not ring.master("east").slave(), 0.2)
+    code, out, err = replace()
+    assert code == 5 and f"east1 has logged {len(unsent)} row changes that north lacks" in out, err
+    assert replace("--accept-loss", "--dry-run")[0] == 0 and ring.has("east", unsent)
+    ring.start_writers(SURVIVORS)
+    code, out, err = replace("--accept-loss")
+    assert code in (0, 4), err
+    saved = re.search(r"saved as (BACKUP-\d+)", out)[1]
+    assert any(min(unsent)[0].encode() in part.read_bytes()
+               for part in pathlib.Path(ring["east"].directory).rglob(f"{saved}-*.Data"))
+    ring.wait_whole()
+    rows |= spread(ring, ["east"], SURVIVORS)
+    assert rows == ring.check() & (rows | unsent)
+
+    # Its data nodes lose all, and count their epochs from the beginning.
+    lose_east(ring)
+    shutil.rmtree(pathlib.Path(ring["east"].directory, "ndb_2_fs"))
+    ring.restart("east")
+    ring.master("east").sql(f"CREATE USER admin IDENTIFIED BY '{ring['east'].secrets['writer_password']}'",
+                            "GRANT ALL ON *.* TO admin", logged=False)  # With NDB_STORED_USER it was lost too.
+    wait_for("its link is dropped", 60, lambda: not ring.master("east").slave(), 0.2)
+    assert "regent channel replace east" in ring.regent("channel", "return", "east", check=False)[2]
+    code, _, err = replace("--accept-loss")
+    assert code in (0, 4), err
+    ring.wait_whole()
+    assert rows | spread(ring, ["east"], SURVIVORS) <= ring.check()
+
+
 # --- an SQL node or a link is lost ---
+
+def test_a_channel_that_moves_right_behind_a_statement_does_not_repeat_it(scene):
+    ring = idle(scene, PAIR[:1], cluster_timeout="5m")
+    ring.regent("cluster", "pause", "east")  # So no pulse follows a statement.
+
+    def truncate():
+        spread(ring, ["east"], ["west"])
+        ring.master("east").sql("CREATE TABLE shop.more (id INT PRIMARY KEY) ENGINE=NDB", "DROP TABLE shop.more",
+                                f"TRUNCATE TABLE {TABLE}")
+        wait_for("west has emptied the table", 60, lambda: not ring.rows(ring.master("west")), 0.2)
+        return ring.epochs("west", 2)
+
+    for end, key in ((0, "source_server"), (1, "sink_server")):
+        own, lost = truncate(), ring.ends("east-west")[end]
+        lost.kill()
+        wait_moved(ring, "east-west", key, lost)
+        assert own | spread(ring, ["east"], ["west"]) == ring.rows(ring.master("west"))
+
+    # The next sink was down when the statements ran, so its log cannot tell.
+    own, lost = truncate(), ring.ends("east-west")[1]
+    ring.restart("west")
+    lost.kill()
+    advice = wait_problem(ring, "east-west", "blocked", r"may repeat a statement.* run on (\w+): (.*)N\)")
+    ring["west"].server(advice[1]).type(advice[2] + "3)")
+    assert own | spread(ring, ["east"], ["west"]) == ring.rows(ring.master("west"))
+
+
+def test_an_sql_node_goes_into_maintenance_and_another_one_is_removed(scene):
+    ring = idle(scene, PAIR, cluster_timeout="5m")
+    ring.start_writers(["west"])
+    first = ring.ends("east-west")[0]
+    second = next(server for server in ring["east"].servers if server is not first)
+    for name, step in ((first.name, "move to other SQL nodes"), ("east", "no channel into it is moved")):
+        assert step in ring.regent("maintenance", "on", name, "--reason", "kernel", "--dry-run")[1]
+    ring.regent("maintenance", "on", first.name, "--reason", "kernel")
+    assert first.name not in {ring.status()[name][end] for name in ("east-west", "west-east")
+                              for end in ("source_server", "sink_server")}
+    ring.wait_states({"east-west": "ok", "west-east": "ok"})
+    assert ring.ends("east-west")[0] is second and ring.ends("west-east")[1] is second and not first.slave()
+    for words in (f"maintenance on {second.name} --reason kernel", f"server remove east {second.name} --yes"):
+        code, _, err = ring.regent(*words.split(), check=False)
+        assert code == 5 and "no other SQL node is in service" in err
+    first.stop()
+    rows = spread(ring, ["east"], ["west"])
+    assert re.search(rf"{first.name} .* maintenance", ring.regent("status", "east", check=False)[1])
+    ring.restart("east")
+    ring.regent("maintenance", "off", first.name)
+
+    ring.regent("server", "remove", "east", second.name, "--yes")
+    assert not second.slave() and second.name not in ring.regent("cluster", "show", "east")[1]
+    second.stop()
+    ring["east"].servers.remove(second)
+    ring.regent("maintenance", "on", "east", "--reason", "all")
+    ring.regent("maintenance", "off", "east")
+    ring.wait_whole()
+    assert first.slave()["Replicate_Ignore_Server_Ids"] == "11, 12"
+    assert rows | spread(ring, ["east"], ["west"]) <= ring.check()
+
+    first.sql("SET GLOBAL binlog_format = STATEMENT, GLOBAL ndb_log_transaction_compression = ON, "
+              "GLOBAL ndb_allow_copying_alter_table = OFF")
+    wait_for("the check knows the settings", 30, lambda: {
+        point for level, point, _ in findings(ring, ring.file(PAIR))[1] if level == "refusal"} == {
+        "binlog_format", "ndb_log_transaction_compression", "ndb_allow_copying_alter_table"}, 0.5)
+
 
 def test_two_clusters_without_log_replica_updates_lose_sources_and_sinks(scene):
     ring = running(scene, PAIR, "log_replica_updates=OFF\nndb_log_orig=OFF\n" + DIRECT, cluster_timeout="1m")
@@ -296,7 +493,7 @@ def test_two_clusters_without_log_replica_updates_lose_sources_and_sinks(scene):
     east = ring.group.wait_cluster(lambda c: c["state"] == "degraded", "east is degraded", 60, "east")
     assert {node["name"]: node["health"] for node in east["nodes"]} == {"east-mgm": "down", "east-data": "ok"}
     assert re.search(r"east-mgm +127.0.0.1:\d+ +management +down", ring.regent("status", "east")[1])
-    for words in ("failover east --yes", "switchover east --yes", "server remove east east1"):
+    for words in ("failover east --yes", "switchover east --yes", "server rename east east1 other"):
         code, _, err = ring.regent(*words.split(), check=False)
         assert code == 1 and "is an NDB cluster" in err
     kinds = {plan["kind"] for plan in json.loads(ring.regent("--json", "plan", "list")[1])["plans"]}

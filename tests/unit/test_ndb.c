@@ -331,6 +331,75 @@ static void the_check_refuses_forwarded_epochs_in_a_mesh(void **state)
     assert_int_equal(refusals_n, 1);
 }
 
+static void echoes_are_passed_in_place(void **state)
+{
+    (void)state;
+    set_up_ring("ab", false);
+    route("ab", "no-link", 0);
+    struct view_facts *sink = &seen(1, 0)->facts;
+    sink->channels[0].sql_errno = 1296;
+    (void)TEXT_COPY(sink->channels[0].error, "on table mysql.ndb_apply_status; Got error 173");
+    assert_int_equal(route("ab", NDB_ECHO, 0).from, FSM_SERVER_NONE);
+    sink->ndb.skips_status = sink->ndb.is_before_until = true;
+    x->state->clusters[1].servers[0].leaving = FSM_LEAVE_ASKED;
+    assert_null(choose("ab").verdict);
+    sink->ndb.is_before_until = false;
+    assert_int_equal(route("ab", NDB_ECHOES_PASSED, 0).to, 0);
+    lose("a");
+    assert_non_null(strstr(choose("ab").problem, "cannot be executed without"));
+}
+
+static enum fsm_code change_server(const char *name, enum fsm_server_act act)
+{
+    x->command.kind = CMD_SERVER_CHANGE;
+    x->command.u.server_change.act = act;
+    x->command.u.server_change.leaving = FSM_LEAVE_ASKED;
+    (void)TEXT_COPY(x->command.u.server_change.cluster, "a");
+    (void)TEXT_COPY(x->command.u.server_change.server, name);
+    return apply();
+}
+
+static void a_removed_sql_node_is_read_while_needed_and_leaves_its_id(void **state)
+{
+    (void)state;
+    set_up_ring("ab", false);
+    route("ab", "no-link", 0);
+    assert_int_equal(change_server("s1", SERVER_ACT_LEAVE), FSM_INVALID);
+    x->state->version = FSM_VERSION_SQL_NODES;
+    assert_non_null(strstr(ndb_removal_problem(at(0), 0, FSM_LEAVE_GONE), "it is not gone"));
+    seen(0, 1)->facts.ndb.logs = false;
+    assert_non_null(strstr(ndb_removal_problem(at(0), 0, 0), "ndb_log_bin"));
+    seen(0, 1)->facts.ndb.logs = true;
+    assert_int_equal(change_server("s1", SERVER_ACT_LEAVE), FSM_OK);
+    assert_int_equal(change_server("s1", SERVER_ACT_DROP), FSM_UNSAFE);
+    seen(0, 1)->facts.ndb.whole_since = 50;
+    applied(1, 11, 49);
+    assert_null(choose("ab").verdict);
+    assert_non_null(strstr(ndb_arrival_wait(at(0), 1), "not past the gap"));
+    applied(1, 11, 50);
+    assert_int_equal(route("ab", "node-leaves", 0).link.source.server_id, 12);
+    assert_int_equal(change_server("s1", SERVER_ACT_DROP), FSM_OK);
+    assert_int_equal(ndb_has(at(1), &seen(1, 0)->facts, 0), 50);
+    assert_int_equal(change_server("s2", SERVER_ACT_LEAVE), FSM_UNSAFE);
+}
+
+static void a_source_that_was_handed_over_during_the_plan_is_not_taken(void **state)
+{
+    static struct plan_update update;
+    static struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    (void)state;
+    set_up_ring("ab", false);
+    struct ndb_choice choice = choose("ab");
+    begin(&choice);
+    x->state->clusters[0].servers[0].maintenance = true;
+    assert_int_equal(step(STEP_REVOKE, STEP_REPOINT, 0), FSM_STALE);
+    w.plan = fsm_plan_find(x->state, w.cluster->plan);
+    w.update = &update;
+    in.outcomes = outcomes;
+    plan_kind_route.step(&w);
+    assert_int_equal(update.command.u.plan_step.next, STEP_DONE);
+}
+
 /* --- the position --- */
 
 /* Gives the source's answer to the first question, for a sink that has epoch 500 of the source and 60 of a new origin.
@@ -346,7 +415,8 @@ static enum verb_next answer(struct verb_run *run, bool is_fetched, const char *
     memset(run, 0, sizeof(*run));
     run->verb.route = (struct verb_route){
         .origins_n = 2, .source_id = 21, .due = 100, .logged_by = 600,
-        .origins = {{"b", 2, {21, 22}, true, false, false, 0}, {"a", 2, {11, 12}, true, true, is_fetched, 0}}};
+        .origins = {{"b", 2, {21, 22}, .is_carried = true},
+                    {"a", 2, {11, 12}, .is_carried = true, .is_new = true, .is_fetched = is_fetched, .via = 1}}};
     struct script s = {.run = run, .facts = &facts, .result = &result, .sql = TEXT_ON(run->sql),
                        .error = TEXT_ON(run->outcome.error)};
     assert_int_equal(ndb_find_position(&s), VERB_SEND_TO_SOURCE);
@@ -384,6 +454,85 @@ static void the_link_begins_behind_an_epoch_that_the_sink_has(void **state)
     assert_string_equal(run.outcome.error, "its binary log does not reach back to epoch 0/500 of b");
 }
 
+/* --- statements --- */
+
+/* Lets a link begin at offset 100, with servers whose logs have these events from there on, one byte each. "gap" is an
+ * incident. A log that is NULL may not be read. Returns the offset at which the link begins; 0: it is refused. */
+static uint64_t begin_between(struct verb_run *run, const char *const *source, const char *const *sink)
+{
+    static const char *const event[] = {"Event_type", "Server_id", "End_log_pos", "Info"};
+    static const char *const names[] = {"File", "Binlog_Do_DB", "top_0", "begin_file", "begin_offset"};
+    static const char *const place[] = {"b.000001", "", "5", "b.000001", "100"}, *const ends[] = {"101", "102", "103"};
+    struct script s = {.run = run, .sql = TEXT_ON(run->sql), .error = TEXT_ON(run->outcome.error)};
+    run->left_ms = 20000;
+    run->verb.route.origins[run->verb.route.origins_n++] = (struct verb_origin){"a", 1, {11}, .is_carried = true};
+    run->ndb.has[0] = run->ndb.start = 5;
+    run->ndb.begin = (struct ndb_place){"b.000001", 100};
+    run->ndb.overlap_end = (struct ndb_place){"b.000001", 103};
+    for (enum verb_next next = ndb_take_step(&s, ndb_check_statements); next != VERB_END && next != VERB_WAIT;) {
+        const char *const *log = next == VERB_SEND_TO_SOURCE ? source : sink, *cells[4 * ARRAY_LEN(ends)];
+        struct db_result result = {.sets_n = 2, .sets = {{1, 5, names, place, 0}, {0, 4, event, cells, 0}}};
+        for (size_t i = 0; log != NULL && i < ARRAY_LEN(ends) && log[i] != NULL; i++, result.sets[1].rows_n++) {
+            const char *row[] = {text_equal(log[i], "gap") ? "Incident" : "Query", "11", ends[i], log[i]};
+            memcpy(&cells[4 * i], row, sizeof(row));
+        }
+        if (log == NULL) result = (struct db_result){.status = DB_ERROR, .code = 1227};
+        s.result = &result;
+        s.sql = TEXT_ON(run->sql);
+        assert_true(ndb_takes_answer(&s, &next));
+    }
+    return run->ndb.is_found ? run->ndb.begin.offset : 0;
+}
+
+static void a_link_begins_behind_the_statements_that_have_run(void **state)
+{
+    static const struct { const char *source[3], *sink[3]; uint64_t offset, going_back; } rows[] = {
+        {{"BEGIN", "COMMIT"}, {"TRUNCATE t"}, 100, 100},
+        {{"TRUNCATE t"}, {"BEGIN", "COMMIT"}, 100, 100},
+        {{"use `d`; TRUNCATE t /* xid=4 */", "TRUNCATE t"}, {"TRUNCATE t"}, 101, 0},
+        {{"drop table `d`.`t`", "CREATE t"}, {"DROP TABLE `t` /* generated by server */", "CREATE t"}, 102, 0},
+        {{"TRUNCATE t"}, {"TRUNCATE u"}, 0, 0},
+        {{"CREATE t"}, {"TRUNCATE u"}, 100, 100},
+        {{"gap", "TRUNCATE t"}, {"TRUNCATE t"}, 100, 0}, /* No gap is skipped. */
+        {{"ALTER USER u IDENTIFIED BY 'secret'"}, {"gap"}, 0, 0},
+    };
+    static struct verb_run run;
+    (void)state;
+    for (size_t i = 0; i < 2 * ARRAY_LEN(rows); i++) {
+        run = (struct verb_run){.verb.route.is_new_sink = true, .ndb.rewinds = i % 2 != 0};
+        uint64_t offset = begin_between(&run, rows[i / 2].source, rows[i / 2].sink);
+        assert_int_equal(offset, run.ndb.rewinds ? rows[i / 2].going_back : rows[i / 2].offset);
+        assert_true(phrase_has(run.outcome.error, PHRASE_would_repeat) == (offset == 0));
+        assert_null(strstr(run.outcome.error, "secret"));
+    }
+    for (uint64_t n = 0; n <= 3; n++) {
+        run = (struct verb_run){.ndb = {.is_decided = true, .decided_n = n}};
+        assert_int_equal(begin_between(&run, rows[2].source, NULL), n <= 2 ? 100 + n : 0);
+    }
+    run = (struct verb_run){.ndb = {.detoured = 1, .merged = 1}};
+    assert_int_equal(begin_between(&run, rows[2].source, NULL), 102);
+    run = (struct verb_run){0};
+    assert_int_equal(begin_between(&run, NULL, NULL), 0);
+    assert_string_equal(run.outcome.error, NDB_NEEDS_GRANT);
+}
+
+/* The question about the epochs is the longest. */
+static void the_largest_ring_fits_into_a_request(void **state)
+{
+    static struct verb_run run = {.verb.route.origins_n = VERB_ORIGINS_MAX};
+    static const struct view_facts facts;
+    static const struct db_result result;
+    struct script s = {.run = &run, .facts = &facts, .result = &result, .sql = TEXT_ON(run.sql)};
+    (void)state;
+    for (unsigned i = 0; i < VIEW_NDB_IDS_MAX; i++) {
+        struct verb_origin *o = &run.verb.route.origins[1 + i % (VERB_ORIGINS_MAX - 1)];
+        o->ids[o->ids_n++] = INT32_MAX;
+        o->is_new = o->is_fetched = true;
+        o->has = INT64_MAX;
+    }
+    assert_int_equal(ndb_find_position(&s), VERB_SEND_TO_SOURCE);
+}
+
 static void bad_files_get_one_clear_error(void **state)
 {
     static const char *const rows[][2] = {
@@ -418,6 +567,11 @@ int main(void)
         TEST(a_mesh_with_forwarded_epochs_is_not_moved),
         TEST(the_check_refuses_forwarded_epochs_in_a_mesh),
         TEST(the_link_begins_behind_an_epoch_that_the_sink_has),
+        TEST(a_source_that_was_handed_over_during_the_plan_is_not_taken),
+        TEST(echoes_are_passed_in_place),
+        TEST(a_removed_sql_node_is_read_while_needed_and_leaves_its_id),
+        TEST(a_link_begins_behind_the_statements_that_have_run),
+        TEST(the_largest_ring_fits_into_a_request),
         TEST(bad_files_get_one_clear_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

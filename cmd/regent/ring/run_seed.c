@@ -10,25 +10,11 @@
 #include <unistd.h>
 
 #include "cmd/regent/ring/ndb_tools.h"
-#include "cmd/regent/ring/sql_nodes.h"
+#include "cmd/regent/ring/seeding.h"
 #include "cmd/regent/run.h"
 #include "lib/clock.h"
-#include "mysql/seed.h"
 
 enum { PATIENCE_MS = 600000, POLL_US = 100000 };
-
-struct seeding {
-    const struct cli *cli;
-    struct sql_nodes source, target;
-    uint8_t donor;              /* The SQL node of the source that is asked. */
-    struct seed_survey offered; /* By that one. */
-    struct seed_survey found;   /* By an SQL node of the target. */
-    fsm_set checking;           /* Those that had ndb_metadata_check on. */
-    uint64_t backup, epoch;
-    struct err e;
-};
-
-#define SAY(s, ...) (fprintf((s)->cli->json ? stderr : stdout, __VA_ARGS__), (void)fflush(stdout))
 
 static int survey(struct seeding *s, struct sql_nodes *nodes, uint8_t server, struct seed_survey *to)
 {
@@ -43,7 +29,7 @@ static int send_sql(struct seeding *s, struct sql_nodes *nodes, uint8_t server, 
 
 /* --- before anything changes --- */
 
-static int check_source(struct seeding *s)
+static int find_donor(struct seeding *s)
 {
     int rv = survey(s, &s->source, 0, &s->offered);
     while (rv != 0 && s->donor + 1 < s->source.spec.servers_n) rv = survey(s, &s->source, ++s->donor, &s->offered);
@@ -52,13 +38,13 @@ static int check_source(struct seeding *s)
                    s->offered.data_nodes_n, s->source.spec.name);
 }
 
-static int check_target(struct seeding *s)
+int seeding_check_target(struct seeding *s)
 {
     for (uint8_t i = 0; i < s->target.spec.servers_n; i++) {
         int rv = survey(s, &s->target, i, &s->found);
         if (rv != 0) return rv;
         if (s->found.checks_metadata) s->checking |= FSM_BIT(i);
-        if (s->found.tables_n > 0) {
+        if (s->found.tables_n > 0 && !s->replaces) {
             return err_set(&s->e, -EBUSY, "%s has %u NDB tables, and only an empty cluster is seeded: if they are not "
                            "needed, drop them, with sql_log_bin = 0", s->target.spec.name, s->found.tables_n);
         }
@@ -70,17 +56,16 @@ static int check_target(struct seeding *s)
         return err_set(&s->e, -EBUSY, "%s has a link, which would apply rows during the restore: regent channel remove "
                        "it, or RESET REPLICA ALL there", s->target.spec.servers[i].name);
     }
-    return send_sql(s, &s->target, 0, "SELECT 1 FROM regent.pulse"); /* It is a member. */
+    return s->replaces ? 0 : send_sql(s, &s->target, 0, "SELECT 1 FROM regent.pulse"); /* It is a member. */
 }
 
-static int check(struct seeding *s)
+int seeding_check_source(struct seeding *s)
 {
     int rv = sql_nodes_find(&s->target, s->cli, s->cli->args[0], &s->e);
     if (rv == 0) rv = sql_nodes_find(&s->source, s->cli, s->cli->from, &s->e);
     if (rv == 0 && access(s->cli->dir, R_OK | X_OK) != 0) rv = err_errno(&s->e, -errno, "--dir %s", s->cli->dir);
     if (rv == 0) rv = ndb_tools_check(&s->source.spec, &s->target.spec, &s->e);
-    if (rv == 0) rv = check_source(s);
-    return rv == 0 ? check_target(s) : rv;
+    return rv == 0 ? find_donor(s) : rv;
 }
 
 /* --- the backup --- */
@@ -96,7 +81,7 @@ static int find_part(struct seeding *s, unsigned at, struct ndb_part *part)
 }
 
 /* The pulse puts an epoch right before the backup, so that the channel repeats no statement that came earlier. */
-static int back_up(struct seeding *s)
+int seeding_back_up(struct seeding *s)
 {
     struct ndb_part part;
     int rv = 0;
@@ -179,7 +164,7 @@ static int record_positions(struct seeding *s)
     return rv == 0 ? send_sql(s, &s->target, 0, sql) : rv;
 }
 
-static int fill(struct seeding *s)
+int seeding_fill(struct seeding *s)
 {
     s->target.patience_ms = PATIENCE_MS;
     int rv = set_checking(s, "SET GLOBAL ndb_metadata_check = OFF");
@@ -191,6 +176,7 @@ static int fill(struct seeding *s)
         fprintf(stderr, "regent: ndb_metadata_check may still be off: %s\n", s->e.text);
     }
     if (rv == 0) return 0;
+    if (s->replaces) return err_set(&s->e, -EIO, "%s. Its data is incomplete: run this command again", first.text);
     return err_set(&s->e, -EIO, "%s. Drop the tables of %s, with sql_log_bin = 0, before you try again with --backup "
                    "%llu", first.text, s->target.spec.name, (unsigned long long)s->backup);
 }
@@ -207,18 +193,25 @@ static void print_result(const struct seeding *s)
     json_decref(json);
 }
 
-enum client_code run_channel_seed(const struct cli *cli)
+enum client_code seeding_check_options(const struct cli *cli)
 {
     if (cli->from == NULL || cli->dir == NULL || cli->credentials == NULL || text_equal(cli->from, cli->args[0])) {
-        return refuse(CLIENT_USAGE, "`channel seed` wants --from with another cluster, --dir with the backups of "
-                      "that cluster, and --credentials with an administrator of both in [client]");
+        return refuse(CLIENT_USAGE, "`%s` wants --from with another cluster, --dir with the backups of "
+                      "that cluster, and --credentials with an administrator of both in [client]", cli->command->words);
     }
+    return CLIENT_OK;
+}
+
+enum client_code run_channel_seed(const struct cli *cli)
+{
+    if (seeding_check_options(cli) != CLIENT_OK) return CLIENT_USAGE;
     struct seeding *s = calloc(1, sizeof *s);
     MUST(s != NULL);
     s->cli = cli;
-    int rv = check(s);
-    if (rv == 0) rv = back_up(s);
-    if (rv == 0) rv = fill(s);
+    int rv = seeding_check_source(s);
+    if (rv == 0) rv = seeding_check_target(s);
+    if (rv == 0) rv = seeding_back_up(s);
+    if (rv == 0) rv = seeding_fill(s);
     if (rv == 0) print_result(s);
     else complain("%s is not seeded: %s", cli->args[0], s->e.text);
     explicit_bzero(s, sizeof *s);

@@ -261,6 +261,10 @@ static enum client_code judge_removal(struct look *l)
                   text_at(l->subject, "reason"));
         return CLIENT_MORE;
     }
+    if (json_object_get(l->cluster, "nodes") != NULL) {
+        text_addf(&l->text, "%s is removed. It may be stopped now.", order->server);
+        return CLIENT_OK;
+    }
     text_addf(&l->text, "%s is removed. %s", order->server,
               (order->leaving & FSM_LEAVE_GONE) != 0
                   ? "It must never run again as it is: it could acknowledge or accept writes unnoticed."

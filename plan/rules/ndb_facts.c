@@ -1,6 +1,6 @@
 /* What the leader knows of NDB clusters: ndb.h. PURE. */
 #include "plan/evidence.h"
-#include "plan/ndb/ndb.h"
+#include "plan/rules/ndb.h"
 
 const struct view_observation *ndb_observed(const struct work *w, uint8_t cluster, uint8_t server)
 {
@@ -33,13 +33,40 @@ const struct view_facts *ndb_newest(const struct work *w, uint8_t cluster, int64
 
 uint64_t ndb_has(const struct work *w, const struct view_facts *facts, uint8_t origin)
 {
-    const struct fsm_cluster *cluster = &w->in->state->clusters[origin];
-    uint32_t ids[FSM_SERVERS_MAX];
-    unsigned n = 0;
-    for (uint8_t i = 0; i < cluster->servers_n; i++) {
-        if (cluster->servers[i].server_id != 0) ids[n++] = cluster->servers[i].server_id;
-    }
+    uint32_t ids[FSM_SQL_NODE_IDS_MAX];
+    unsigned n = fsm_sql_node_ids(&w->in->state->clusters[origin], ids);
     return facts != NULL ? view_ndb_applied(&facts->ndb, ids, n) : 0;
+}
+
+bool ndb_is_ahead(const struct work *w, uint8_t cluster, uint64_t epoch)
+{
+    enum { CHECKPOINTS_MAX = 16 }; /* That a crash can take back. */
+    uint64_t now = ndb_epoch(w, cluster);
+    return now != 0 && (now >> 32) + CHECKPOINTS_MAX < epoch >> 32;
+}
+
+uint64_t ndb_remains(const struct work *w, const struct fsm_channel *channel)
+{
+    const uint32_t seed_id = VIEW_NDB_SEED_ID;
+    if (channel == NULL) return 0;
+    uint8_t from = ring_place(w->in->state, channel->spec.from), to = ring_place(w->in->state, channel->spec.to);
+    const struct view_facts *source = ndb_newest(w, from, 0);
+    uint64_t seeded_at = source != NULL ? view_ndb_applied(&source->ndb, &seed_id, 1) : 0;
+    uint64_t applied = ndb_has(w, ndb_newest(w, to, 0), from);
+    if (applied > channel->route.has) return 0; /* A link has run since, although its plan has failed. */
+    if (seeded_at == 0) return channel->route.has;
+    if (applied == seeded_at) return 0; /* As regent channel replace sets it. */
+    return ndb_is_ahead(w, from, channel->route.has) ? 0 : channel->route.has;
+}
+
+bool ndb_withholds(const struct work *w, const struct fsm_channel *channel, const struct view_facts *sink)
+{
+    RING_EACH(c, channel->route.carries) {
+        uint32_t ids[FSM_SQL_NODE_IDS_MAX];
+        unsigned n = fsm_sql_node_ids(&w->in->state->clusters[c], ids);
+        if (sink != NULL && view_ndb_pinned(&sink->ndb, ids, n) != 0) return true;
+    }
+    return false;
 }
 
 uint64_t ndb_epoch(const struct work *w, uint8_t cluster)
