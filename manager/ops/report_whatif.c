@@ -125,13 +125,15 @@ static struct whatif_loss put_loss(json_t *out, const struct layout *l, struct d
     return loss;
 }
 
-static void add_sites(const struct layout *l, struct domain d, const struct whatif *result, bool keeps_majority,
+static void add_sites(const struct layout *l, struct domain d, bool keeps_majority, struct whatif *result,
                       struct text *t)
 {
     if (fsm_site_is_standby(l->cluster)) {
         const struct fsm_cluster *primary = fsm_site_primary(l->input->state, l->cluster);
         if (!has_master(d, primary)) return;
-        text_addf(t, "%sthe master of the primary site %s is lost too", t->len > 0 ? "; " : "", primary->name);
+        if (result->writes != WRITES_STOP) result->writes = keeps_majority ? WRITES_UNKNOWN : WRITES_STOP;
+        text_addf(t, "%sthe primary site loses its master: see regent whatif %s", t->len > 0 ? "; " : "",
+                  primary->name);
     } else if (result->writes == WRITES_STOP) {
         FOR_EACH_STANDBY(l->input->state, l->cluster, standby) {
             if (has_master(d, standby)) continue;
@@ -162,7 +164,7 @@ static json_t *report_case(const struct layout *l, struct domain d)
         if (fsm_set_has(result.ackers, i)) push_string(ackers, l->cluster->servers[i].name);
     }
     text_add(&text, result.text);
-    add_sites(l, d, &result, loss.keeps_majority, &text);
+    add_sites(l, d, loss.keeps_majority, &result, &text);
     set_at(out, "master", server_name(l->cluster, result.master));
     set_at(out, "ackers", ackers);
     set_at(out, "writes", json_string(whatif_writes_name(result.writes)));

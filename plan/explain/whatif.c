@@ -103,7 +103,8 @@ static void add_ackers(struct scene *s, fsm_set ackers)
 {
     s->out->ackers = ackers;
     if (ackers == 0) {
-        text_add(&s->text, "no replica is left to acknowledge, so writes are unprotected");
+        text_add(&s->text, "no replica is left to acknowledge");
+        if (!fsm_site_is_standby(s->w.cluster)) text_add(&s->text, ", so writes are unprotected");
         return;
     }
     text_add(&s->text, "commits are acknowledged by ");
