@@ -49,9 +49,10 @@ def lose(stage: Stage, case: dict[str, Any]) -> None:
     for server in lost:
         server.freeze()
     resumes = case["writes"] in ("continue", "pause")
-    if resumes:
+    if resumes and case["majority"]:
         stage.group.wait_cluster(lambda c: c["master"] == case["master"] and not c["plan"]
                                  and set(c["ackers"]) - set(case["servers"]) == set(case["ackers"]), str(case), 90)
+    if resumes:
         stage.write(20)
     else:
         assert stage.writer is not None
@@ -137,6 +138,10 @@ def test_rules_in_commands(scene: Scene) -> None:
     wait_for("the alarm", 60, lambda: "No server may replace the master" in regent("alarm", "list")[1])
     code, _, error = regent("maintenance", "on", "db3", "--reason", "test", check=False)
     assert code == 5 and "promote: never" in error
+    db3.kill()
+    wait_for("the rule stops the failover", 60, lambda: "must be replaced, but" in regent("explain", "shop")[1])
+    regent("cluster", "apply", write_file(stage, "aba", OTHER_ZONE + SAME_ZONE))
+    stage.group.wait_cluster(lambda c: c["master"] == "db1" and not c["plan"], "db1 takes over", 90)
 
     register = ("server", "register", "shop", "db9", f"127.0.0.1:{scene.ports.take()}")
     assert "expected prefer" in regent(*register, "--promote", "soon", check=False)[2]
