@@ -208,6 +208,8 @@ components:
         delay_s: {type: integer}
         job: {$ref: "#/components/schemas/job"}
         agent: {$ref: "#/components/schemas/agent"}
+        zone: {type: string}
+        promote: {type: string}
         codes: {type: array, items: {type: string}}
         fields: {type: object}
     server_facts:
@@ -236,6 +238,7 @@ components:
         role: {type: string}
         id: {type: integer}
         address: {type: string}
+        zone: {type: string}
         health: {type: string}
         reason: {type: string}
     other_channel:
@@ -358,6 +361,37 @@ components:
         role: {type: string}
         health: {type: string}
         reason: {type: string}
+    whatif:
+      type: object
+      required: [clusters, next]
+      properties:
+        clusters: {type: array, items: {$ref: "#/components/schemas/whatif_cluster"}}
+        next: {type: integer, nullable: true}
+    whatif_cluster:
+      type: object
+      required: [cluster, master, standby, voters, notes, cases]
+      properties:
+        cluster: {type: string}
+        master: {type: string, nullable: true}
+        standby: {type: boolean}
+        voters: {type: integer}
+        notes: {type: array, items: {type: string}}
+        cases: {type: array, items: {$ref: "#/components/schemas/whatif_case"}}
+    whatif_case:
+      type: object
+      required: [kind, name, servers, managers, voters_left, majority, master, ackers, writes, may_lose, text]
+      properties:
+        kind: {type: string}
+        name: {type: string}
+        servers: {type: array, items: {type: string}}
+        managers: {type: array, items: {type: string}}
+        voters_left: {type: integer}
+        majority: {type: boolean}
+        master: {type: string, nullable: true}
+        ackers: {type: array, items: {type: string}}
+        writes: {type: string}
+        may_lose: {type: boolean}
+        text: {type: string}
     actions:
       type: object
       required: [cluster, epoch, actions]
@@ -695,6 +729,7 @@ components:
         version: {type: string, nullable: true}
         certificate_expires: {type: string, nullable: true}
         answers: {type: boolean}
+        zone: {type: string}
     token:
       type: object
       required: [id, name, address, expires]
@@ -823,6 +858,48 @@ paths:
           description: Done.
           content:
             application/json: {schema: {$ref: "#/components/schemas/explanation"}}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/whatif:
+    get:
+      operationId: whatif
+      x-role: viewer
+      summary: "show what the loss of each host and each zone would do"
+      parameters:
+        - name: cluster
+          in: query
+          required: false
+          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+        - name: page
+          in: query
+          required: false
+          schema: {type: integer, format: int64, minimum: 0, description: "continue an answer: the value of its `next`"}
+      responses:
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/whatif"}}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/whatif/file:
+    post:
+      operationId: whatif_file
+      x-role: operator
+      summary: "as whatif, for a changed or a new cluster file"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [file]
+              properties:
+                file: {type: string, minLength: 1, description: "the content of the file"}
+      responses:
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/whatif"}}
         default: {$ref: "#/components/responses/failure"}
   /v1/actions:
     get:
@@ -1556,6 +1633,8 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 address: {type: string, minLength: 1, description: "HOST:PORT"}
+                zone: {type: string, minLength: 1, maxLength: 63, description: "the zone of the new server"}
+                promote: {type: string, minLength: 1, maxLength: 63, description: "its rank as a candidate: prefer, neutral, last or never"}
       responses:
         "200":
           description: Done.
@@ -1580,6 +1659,8 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
                 address: {type: string, minLength: 1, description: "HOST:PORT"}
+                zone: {type: string, minLength: 1, maxLength: 63, description: "the zone of the new server"}
+                promote: {type: string, minLength: 1, maxLength: 63, description: "its rank as a candidate: prefer, neutral, last or never"}
       responses:
         "200":
           description: Done.
@@ -1759,6 +1840,8 @@ paths:
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 anyway: {type: boolean, description: "continue although a new host has databases: they are moved aside, and kept"}
                 from: {type: string, minLength: 1, maxLength: 63, description: "the server to copy from, instead of Regent's choice"}
+                zone: {type: string, minLength: 1, maxLength: 63, description: "the zone of the new server"}
+                promote: {type: string, minLength: 1, maxLength: 63, description: "its rank as a candidate: prefer, neutral, last or never"}
                 dump: {type: boolean, description: "copy by a dump, although the files would fit"}
                 discard: {type: boolean, description: "delete the old data first, where both do not fit"}
       responses:
