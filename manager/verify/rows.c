@@ -239,7 +239,6 @@ static bool look_across(struct search *x, struct batch *b, bool is_dirty)
 {
     enum query_kind kind = is_dirty ? QUERY_DIRTY_LISTING : QUERY_LISTING;
     const struct scope scope = scope_of(b);
-    if (!point_exchange(x->run, x->replica)) return false;
     if (!list(x, x->master, kind, &scope, SESSION_DEADLINE_MS)) return false;
     if (!list(x, x->replica, kind, &scope, SESSION_DEADLINE_MS)) return false;
     b->n = sift(x, b->keys, b->n);
@@ -249,12 +248,12 @@ static bool look_across(struct search *x, struct batch *b, bool is_dirty)
 /* Drops the rows that are seen equal, and moves those that change on the source to 'busy'. */
 static bool keep_steady(struct search *x, struct batch *b, struct batch *busy)
 {
-    bool is_read = look_across(x, b, false);
+    bool is_read = point_exchange(x->run, x->replica) && look_across(x, b, false);
     json_t *first = json_incref(x->ours);
     for (unsigned i = 1; i <= EXCHANGES_N && is_read && b->n > 0; i++) {
         struct batch steady = {0};
         run_pause_ms(EXCHANGE_PAUSE_MS + (unsigned)(clock_random() % EXCHANGE_PAUSE_MS));
-        is_read = look_across(x, b, i % 2 == 1);
+        is_read = point_exchange(x->run, x->replica) && look_across(x, b, i % 2 == 1);
         for (unsigned k = 0; is_read && k < b->n; k++) {
             struct batch *to = is_alike(first, x->ours, b->keys[k]) ? &steady : busy;
             to->keys[to->n++] = b->keys[k];
@@ -283,6 +282,8 @@ static bool settle_across(struct search *x, const char **keys, unsigned keys_n)
 {
     struct batch open = {0};
     for (; open.n < keys_n; open.n++) open.keys[open.n] = keys[open.n];
+    /* Most rows were only on their way, and have arrived while an earlier batch waited for the channels. */
+    if (!look_across(x, &open, false)) return false;
     for (unsigned tries_n = 0; tries_n < TRIES_MAX && open.n > 0; tries_n++) {
         struct batch busy = {0};
         if (!keep_steady(x, &open, &busy)) return false;

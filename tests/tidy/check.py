@@ -49,7 +49,7 @@ MAY_INCLUDE = {
     "manager/ops": [*GROUP, "mysql/outline.h"],
     "manager/alarms": [*DECISIONS, "config/", "manager/group/", "manager/ops/"],
     "manager/hooks": [*DECISIONS, "config/", "manager/group/", "manager/alarms/"],
-    "manager/verify": ["lib/", "fsm/", "mysql/"],
+    "manager/verify": ["lib/", "fsm/", "model/gtid/gtid.h", "mysql/"],
     "manager/http": ["lib/", "fsm/", "plan/traffic.h", "model/view.h", "proto/", "config/", "deploy/configure/",
                      "manager/ops/"],
     "manager": [*GROUP, "mysql/", "manager/ops/", "manager/alarms/", "manager/hooks/", "manager/http/",
