@@ -125,6 +125,9 @@ def test_export_and_import(stage):
     group.scene.write("state.json", "{}")
     code, _, err = group.regent("state", "import", path, check=False)
     assert code == 1 and "no `regent state export`" in err
+    group.scene.write("state.json", json.dumps({**exported, "channels": [{"name": "endless"}]}))
+    code, _, err = group.regent("state", "import", path, check=False)
+    assert code == 1 and "channel 1 is no declaration" in err
     exported["clusters"][0]["cluster"] = "shop2"
     for i, server in enumerate(exported["clusters"][0]["servers"]):
         server["address"] = f"127.0.0.1:{1 + i}"

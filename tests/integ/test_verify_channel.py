@@ -4,12 +4,14 @@ import json
 import shutil
 import threading
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from jepsen.stage.ring import TABLE, Ring
 from jepsen.stage.scene import Scene, wait_for
+from jepsen.stage.sites import Sites
 
 PAIR = ("east", "west")
 BOTH_WAYS = (("east", "west"), ("west", "east"))
@@ -19,10 +21,14 @@ def linked(scene: Scene, arrows: tuple[tuple[str, str], ...] = BOTH_WAYS, **keys
     ring = Ring(scene, tuple(dict.fromkeys(name for arrow in arrows for name in arrow)))
     ring.start()
     ring.link(arrows, cluster_timeout="10m", **keys)
+    prepare(ring)
+    return ring
+
+
+def prepare(ring: Ring) -> None:
     ring.master("east").sql(f"GRANT SELECT ON *.* TO '{ring['east'].secrets['probe']}'@'%'",
                             f"INSERT INTO {TABLE} VALUES " + ", ".join(f"('both', {i}, 0)" for i in range(1, 9)))
     wait_carried(ring, "east", "west")
-    return ring
 
 
 def wait_carried(ring: Ring, source: str, sink: str) -> None:
@@ -40,7 +46,7 @@ def verify(ring: Ring, channel: str = "east-west") -> tuple[int, dict[str, Any]]
     return code, json.loads(out)["verification"]
 
 
-def found(result: dict[str, Any]) -> list[tuple[str, str]]:
+def found(result: dict[str, Any]) -> list[tuple[str, str | None]]:
     return [(one["kind"], one["from"]) for one in result["differences"]]
 
 
@@ -71,16 +77,20 @@ def at_once(ring: Ring, in_east: str, in_west: str) -> None:
 
 
 @contextlib.contextmanager
-def counters(ring: Ring) -> Iterator[None]:
-    """Each cluster updates a row of its own without a pause."""
+def counters(ring: Ring, names: tuple[str, ...] = PAIR, lead: int = 1) -> Iterator[None]:
+    """Each cluster updates a row of its own whenever the other lacks at most 'lead' of these updates."""
     ends = threading.Event()
 
     def count(name: str, key: int) -> None:
-        with ring.master(name).connect() as session:
-            while not ends.wait(0.005):
-                session.query(change(key, "changes + 1"))
+        with ring.master(name).connect() as own, ring.master("west" if name == "east" else "east").connect() as other:
+            written, reader = 0, other.cursor()
+            while not ends.wait(0.01):
+                if reader.execute(f"SELECT 1 FROM {TABLE} WHERE (owner, id) = ('both', {key}) "
+                                  f"AND changes >= {written - lead}"):
+                    written += 1
+                    own.query(change(key, written))
 
-    threads = [threading.Thread(target=count, args=pair) for pair in zip(PAIR, (7, 8))]
+    threads = [threading.Thread(target=count, args=pair) for pair in zip(names, (7, 8))]
     for thread in threads:
         thread.start()
     try:
@@ -154,12 +164,12 @@ def test_busy_rows_and_lag_make_no_difference_and_hide_none(scene: Scene) -> Non
             assert code == 0, result
     at_once(ring, change(1, 11), change(1, 22))
     for channel in ("east-west", "west-east"):
-        delay(ring, channel, 2)
+        delay(ring, channel, 1)
     code, result = verify(ring)
     assert (code, found(result), result["left_out"]) == (1, [("changed", "'both', 1")], [])
     wait_for("the alarm", 60, lambda: "channel_data" in ring.regent("--json", "alarm", "list", check=False)[1])
     ring.master("east").sql(change(1, 33))
-    with counters(ring):
+    with counters(ring, lead=50):
         code, result = verify(ring)
     assert (code, found(result)) == (4, []) and "'both', 7 is written faster" in str(result["left_out"])
 
@@ -237,3 +247,47 @@ def test_a_new_group_takes_a_ring_over_from_its_export(scene: Scene) -> None:
     ring.group.wait_cluster(lambda c: c["master"] == "west2", "west fails over", 60, "west")
     ring.write(9)
     ring.check()
+
+
+def started_sites(scene: Scene) -> Sites:
+    sites = Sites(scene)
+    sites.start()
+    prepare(sites)
+    return sites
+
+
+@pytest.mark.only_in_full
+def test_a_standby_is_compared_on_its_schedule_and_logs_nothing(scene: Scene) -> None:
+    sites = started_sites(scene)
+    with counters(sites, ("east",)):
+        assert verify(sites, "site-west")[0] == 0
+    sites.wait_flowing()
+    for server in sites["west"].servers:
+        server.force("SET sql_log_bin = 0", insert(20, 0), "CREATE TABLE shop.own (id INT PRIMARY KEY)")
+    logged = "@@GLOBAL.gtid_binlog_pos" if scene.flavour == "mariadb" else "@@GLOBAL.gtid_executed"
+    before = [server.value(logged) for server in sites.servers()]
+    code, result = verify(sites, "site-west")
+    assert (code, found(result)) == (1, [("extra", "'both', 20"), ("extra_table", None)])
+    path = Path(sites.cluster_file("west"))
+    path.write_text(path.read_text() + "verify: {every: 2s, policy: repair}\n")
+    sites.regent("cluster", "apply", str(path))
+    ended = {"scheduled": True, "state": "differs"}
+    wait_for("a scheduled run", 60, lambda: ended.items() <= sites.status()["site-west"]["verification"].items())
+    assert values(sites, 20) == [None, 0] and [server.value(logged) for server in sites.servers()] == before
+
+    sites.regent("site", "switchover", "--to", "west", "--yes")
+    assert "west differs from east" in sites.wait_states({"site-east": "ok"})["site-east"]["difference"]
+    assert sorted(kind for kind, _ in found(verify(sites, "site-east")[1])) == ["missing", "missing_table"]
+
+
+@pytest.mark.only_in_full
+def test_a_new_group_keeps_the_primary_site_that_a_switchover_has_made(scene: Scene) -> None:
+    sites = started_sites(scene)
+    sites.start_writers()
+    sites.regent("site", "switchover", "--to", "west", "--yes")
+    sites.wait_whole()
+    export = replace_group(sites)
+    assert [cluster.get("standby_of") for cluster in export["clusters"]] == ["west", None] and export["channels"] == []
+    assert sites.primary() == "west"
+    sites.wait_flowing()
+    sites.check()

@@ -126,6 +126,8 @@ static void ring_spans_all_blocks(void **arg)
     assert_true(ring_equal(ring_around(x->state, 254), ring));
     assert_true(ring_is_empty(ring_others(x->state, 0)));
     x->state->clusters[63].channels[0].route.carried = ring;
+    x->state->clusters[63].channels[0].verify.id = x->state->former_generations_n = 1;
+    x->state->clusters[63].channels[0].difference = (struct fsm_difference){true, false, "table", "row"};
     assert_snapshot_is_whole(x);
 
     x->state->clusters[254].ring.absence = ABSENCE_LOST;

@@ -211,6 +211,23 @@ static void a_ring_passes_on_what_a_lost_cluster_has_sent_and_lets_nothing_circu
     assert_null(choose("bc").verdict);
 }
 
+static void a_verification_is_refused(void **state)
+{
+    (void)state;
+    set_up_ring("ab", false);
+    x->state->version = 3;
+    x->command.kind = CMD_VERIFY;
+    x->command.u.verify = (struct fsm_cmd_verify){.cluster = "b", .channel = "ab", .act = VERIFY_ACT_BEGIN};
+    fixture_refused(x, FSM_INVALID, "cannot verify NDB");
+    x->command.kind = CMD_VERIFY;
+    x->command.u.verify = (struct fsm_cmd_verify){.cluster = "a", .channel = "ab", .act = VERIFY_ACT_BEGIN};
+    fixture_refused(x, FSM_NOT_FOUND, "no channel");
+    x->command.kind = CMD_CHANNELS;
+    x->command.u.channels = (struct fsm_cmd_channels){.specs_n = 1, .specs = {x->state->clusters[1].channels[0].spec}};
+    x->command.u.channels.specs[0].verify_every_ms = 1000;
+    fixture_refused(x, FSM_INVALID, "cannot verify NDB");
+}
+
 static void the_reader_that_is_behind_fetches_once(void **state)
 {
     (void)state;
@@ -560,6 +577,7 @@ int main(void)
         TEST(shapes_are_recognised),
         TEST(a_ring_passes_on_what_a_lost_cluster_has_sent_and_lets_nothing_circulate),
         TEST(the_reader_that_is_behind_fetches_once),
+        TEST(a_verification_is_refused),
         TEST(the_state_refuses_a_second_route_and_other_plans),
         TEST(a_sink_is_replaced_only_when_the_data_nodes_have_dropped_it),
         TEST(the_error_of_a_route_makes_no_code),
