@@ -6,6 +6,7 @@
 
 #include "fsm/apply.h"
 #include "proto/convert.h"
+#include "tests/sim/topology.h"
 
 enum { LEADERLESS_US = 10 * SIM_S, LOOK_US = 3 * SIM_S };
 
@@ -224,6 +225,10 @@ void check_after_event(struct check *check)
 void check_calm(struct check *check)
 {
     for (unsigned i = 0; i < check->world->sites_n; i++) check_site_calm(&check->sites[i]);
+    char buffer[FSM_TEXT_SIZE];
+    struct text why = TEXT_ON(buffer);
+    if (topology_is_linked(check->world) && !check_linked_works(check, &why))
+        world_break(check->world, WORLD_LIVENESS, "L4: %s, and nothing has failed", buffer);
 }
 
 void check_live(struct check *check)

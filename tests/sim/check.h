@@ -49,6 +49,11 @@ void check_calm(struct check *check);
 void check_writes_flow(struct check *check, const struct site *site);
 /* Each second of the liveness phase: L1, L2, L3. */
 void check_live(struct check *check);
+/* L4, of clusters with channels. False, with the reason, unless writes and channels flow; unless rows are equal. */
+bool check_linked_works(const struct check *check, struct text *why);
+bool check_linked_is_equal(const struct check *check, struct text *why);
+/* True when neither can come without a person. */
+bool check_linked_is_excused(const struct check *check);
 /* At the end of the liveness phase. */
 void check_end(struct check *check);
 

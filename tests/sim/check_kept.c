@@ -5,23 +5,34 @@
  * that an operator is informed. */
 #include "fsm/salvage.h"
 #include "tests/sim/check_private.h"
+#include "tests/sim/site.h"
+#include "tests/sim/topology.h"
 
 static const char *name_of(const struct check_site *cs, unsigned server)
 {
     return sim_node_name(cs->site->world->sim, mysqld_node(cs->site->servers[server]));
 }
 
+/* A whole salvage of the server that wrote it has it. */
+static bool is_saved_at_origin(const struct check *check, const struct mysqld_trx *trx)
+{
+    for (const struct check_site *cs = check->sites; cs < check->sites + check->world->sites_n; cs++) {
+        unsigned origin = trx->server - site_id(cs->site, 0);
+        if (site_has_id(cs->site, trx->server)) return mysqld_is_within(cs->site->servers[0], cs->saved[origin], trx);
+    }
+    return false;
+}
+
 static void on_drop(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
 {
     struct check_site *cs = arg;
-    unsigned server = 0;
-    for (unsigned i = 0; i < cs->site->servers_n; i++) {
-        const struct mysqld *other = cs->site->servers[i];
-        if (other == m) server = i;
-        else if (mysqld_holds(other, trx)) return;
-    }
-    world_break(cs->site->world, WORLD_SAFETY, "S5: %s discarded the only copy of %u-%u-%llu with its relay log",
-                name_of(cs, server), trx->domain, trx->server, (unsigned long long)trx->seq);
+    struct world *w = cs->site->world;
+    for (const struct site *site = w->sites; site < w->sites + w->sites_n; site++)
+        for (unsigned i = 0; i < site->servers_n; i++)
+            if (site->servers[i] != m && mysqld_holds(site->servers[i], trx)) return;
+    if (topology_is_linked(w) && is_saved_at_origin(cs->check, trx)) return;
+    world_break(w, WORLD_SAFETY, "S5: %s discarded the only copy of %u-%u-%llu with its relay log",
+                sim_node_name(w->sim, mysqld_node(m)), trx->domain, trx->server, (unsigned long long)trx->seq);
 }
 
 static bool is_rewound(const struct gtid_pos *before, const struct gtid_pos *now)
@@ -46,8 +57,10 @@ void check_kept(struct check_site *cs, unsigned server)
         world_break(w, WORLD_SAFETY, "S2: %s is open with semi-sync, and does not sync commits", name_of(cs, server));
     if (mysqld_acknowledges_behind_tear(m))
         world_break(w, WORLD_SAFETY, "S2: %s acknowledges behind a tear in its relay log", name_of(cs, server));
+    if (mysqld_link_acknowledges(m))
+        world_break(w, WORLD_SAFETY, "S2: %s acknowledges for another cluster", name_of(cs, server));
     mysqld_applied_pos(m, &applied);
-    bool is_same = cs->lives[server] == life;
+    bool is_same = cs->lives[server] == life && !mysqld_has_undone_tail(m);
     if (is_same && (logged_n < cs->logged_n[server] || is_rewound(&cs->applied[server], &applied)))
         world_break(w, WORLD_SAFETY, "S5: %s lost transactions while it ran", name_of(cs, server));
     cs->lives[server] = life;

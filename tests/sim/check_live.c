@@ -15,6 +15,7 @@
 #include "tests/sim/check_private.h"
 #include "tests/sim/client.h"
 #include "tests/sim/next_step.h"
+#include "tests/sim/topology.h"
 
 enum {
     MASTER_US = 45 * SIM_S, /* L1: one plan that gives up (30 s at OPEN), the back-off (5 s), one that succeeds. */
@@ -639,6 +640,13 @@ static void check_cluster_told(struct check_site *cs, const struct word *word)
 
 /* --- the whole ---------------------------------------------------------------------------------------------------- */
 
+/* A failover in a ring waits for the readers (R2), and a cluster that is out of it for the operator (R4). */
+static bool depends_on_others(const struct check_site *cs)
+{
+    const struct world *w = cs->site->world;
+    return topology_is_linked(w) && (!w->is_all_healed || w->has_had_mistake || cs->is_out_of_ring);
+}
+
 void check_live_look(struct check_site *cs)
 {
     const struct fsm_state *state = manager_state(world_leader(cs->site->world));
@@ -647,7 +655,7 @@ void check_live_look(struct check_site *cs)
     if (c->epoch != cs->live_epoch) memset(cs->astray_since_us, 0, sizeof cs->astray_since_us);
     cs->live_epoch = c->epoch;
     check_kept_demoted(cs, c);
-    if (!cs->site->world->options.checks_live) return;
+    if (!cs->site->world->options.checks_live || depends_on_others(cs)) return;
     check_plan(cs, state, c);
     check_master_opens(cs, state, c);
     check_flow(cs, state, c);

@@ -51,6 +51,7 @@ struct check_site {
     /* As committed: of the newest index that any manager has applied. */
     uint8_t cluster; /* FSM_CLUSTERS_MAX: not declared yet. */
     uint8_t master;
+    bool is_out_of_ring;
     uint8_t written; /* Master of the newest reign whose OPEN was committed, also when that plan has failed since. */
     uint64_t epoch, plan;
     uint64_t epoch_given; /* S1: the greatest that a plan was given. */
@@ -123,6 +124,9 @@ bool check_is_meddled(struct check_site *cs, unsigned server);
 void check_meddle_reported(struct check_site *cs, unsigned server);
 /* At the end: changes of long ago must have been reported. */
 void check_meddle_end(struct check_site *cs);
+
+/* check_linked.c: R2. The server has just become writable. */
+void check_ring_opening(const struct check_site *cs, unsigned server);
 
 /* check_brakes.c: S7. After each command, before check_site_follow() takes note of it; after a change of a server. */
 void check_brakes_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c);

@@ -137,6 +137,7 @@ static void check_open(struct check_site *cs)
             SIM_TRACE(sim_of(cs), mysqld_node(m), "is open");
             check_opening(cs, i);
             check_rows(cs, i, "as it opens");
+            check_ring_opening(cs, i);
         }
         cs->was_open[i] = is_open;
         if (!is_open && fsm_set_has(cs->promoted_by_hand, (uint8_t)i))
@@ -250,7 +251,7 @@ static void follow_begin(struct check_site *cs, const struct fsm_plan *plan)
     if (plan->kind != PLAN_FAILOVER) return;
     SIM_TRACE(sim_of(cs), SIM_WORLD, "plan %llu begins: %s replaces %s, verdict %s", (unsigned long long)plan->token,
               name_of(cs, plan->to), name_of(cs, plan->from), plan->verdict);
-    if (plan->accept_loss) cs->loss_accepted = true;
+    if (plan->accept_loss) cs->loss_accepted = cs->site->world->has_had_mistake = true;
     check_candidate(cs, plan);
     (void)TEXT_COPY(cs->verdict, plan->verdict);
     world_note_plan(cs->site->world, cs->site);
@@ -340,6 +341,7 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
     }
     cs->epoch = c->epoch;
     cs->master = c->master;
+    cs->is_out_of_ring = c->ring.absence != fsm_absence_none;
     follow_reigns(cs, state, c);
     if (c->master < CLUSTER_SERVERS_MAX) cs->was_master[c->master] = true;
     check_kept_follow(cs, state, c);

@@ -149,6 +149,11 @@ void client_start(struct client *client)
     later(client, rng_between(&client->rng, 0, 200 * SIM_MS));
 }
 
+void client_stop(struct client *client)
+{
+    sim_kill(client->sim, client->node);
+}
+
 bool client_waits_elsewhere(const struct client *client, unsigned server)
 {
     return client->stage == CLIENT_WRITING && client->server != server;

@@ -11,6 +11,7 @@ struct client;
 struct client *client_new(struct site *site, unsigned index);
 void client_free(struct client *client);
 void client_start(struct client *client);
+void client_stop(struct client *client); /* For good. */
 /* True while it waits for the answer to a write that it has sent to a server other than 'server'. */
 bool client_waits_elsewhere(const struct client *client, unsigned server);
 

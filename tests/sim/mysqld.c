@@ -94,7 +94,7 @@ static void killed(void *arg, bool power_lost)
     sessions_free(m);
     commit_free(m);
     if (power_lost) lose_power(m);
-    replica_free(m, power_lost);
+    for (unsigned i = 0; i < CHANNELS_MAX; i++) replica_free(&m->channels[i], power_lost);
     m->died_us = sim_now_us(m->sim);
     m->is_ready = m->is_ending = false;
 }
@@ -227,7 +227,7 @@ struct mysqld_options mysqld_options(uint32_t server_id)
         .read_only = true, .skip_slave_start = true, .binlog = true, .log_replica_updates = true, .gtid_strict = true,
         .wait_no_slave = true, .after_sync = true, .source_timeout_ms = 4294967295u, .kill_conn_timeout_s = 1,
         .slave_net_timeout_s = 4, .sync_binlog = 1, .flush_log = 1, .sync_relay_log = 1, .max_connections = 100,
-        .fsync_us = 300, .fsync_jitter_us = 400, .statement_us = 60, .boot_ms = 150};
+        .fsync_us = 300, .fsync_jitter_us = 400, .statement_us = 60, .boot_ms = 150, .delays_read_only = true};
 }
 
 struct mysqld_options mysqld_options_of(enum fsm_flavour flavour, uint32_t server_id)
@@ -247,6 +247,7 @@ struct mysqld *mysqld_new(struct sim *sim, const char *name, const struct mysqld
     m->sim = sim;
     (void)TEXT_COPY(m->name, name);
     m->file = m->now = *options;
+    for (unsigned i = 0; i < CHANNELS_MAX; i++) m->channels[i].m = m;
     m->node = sim_node_add(sim, name, &(struct sim_node_hooks){m, killed, glyph});
     sim_node_rng(sim, m->node, "work", &m->work_rng);
     sim_node_rng(sim, m->node, "disk", &m->disk_rng);
@@ -265,7 +266,7 @@ void mysqld_free(struct mysqld *m)
     *at = m->next;
     mysqld_drop_procedures(m, UINT32_MAX);
     log_free(&m->log);
-    free(m->channel.relay.e);
+    for (unsigned i = 0; i < CHANNELS_MAX; i++) replica_forget(&m->channels[i]);
     free(m);
 }
 
@@ -281,9 +282,9 @@ struct mysqld_options *mysqld_file(struct mysqld *m)
 
 void mysqld_declare_channel(struct mysqld *m, const struct mysqld *source)
 {
-    struct channel *c = &m->channel;
+    struct channel *c = &m->channels[DEFAULT];
     *c = (struct channel){.exists = true, .gtid = true, .port = source->file.port, .heartbeat_us = 250 * SIM_MS,
-                          .retry_s = 1, .source = source->node, .relay = {.space = 256}};
+                          .retry_s = 1, .source = source->node, .relay = {.space = 256}, .m = m};
     (void)TEXT_COPY(c->host, source->name);
     (void)TEXT_COPY(c->user, WIRE_USER_REPLICATION);
     (void)TEXT_COPY(c->password, WIRE_PASSWORD);
@@ -291,7 +292,7 @@ void mysqld_declare_channel(struct mysqld *m, const struct mysqld *source)
 
 void mysqld_set_up_replica(struct mysqld *m, const struct mysqld *source, bool is_acker)
 {
-    MUST(!m->channel.exists && m->log.n == 0);
+    MUST(!m->channels[DEFAULT].exists && m->log.n == 0);
     mysqld_declare_channel(m, source);
     for (size_t i = 0; i < source->log.n; i++) {
         struct mysqld_trx t = source->log.e[i].t;
@@ -324,7 +325,8 @@ void mysqld_break_applier(struct mysqld *m, unsigned code)
 void mysqld_hold_applier(struct mysqld *m, bool is_held)
 {
     m->is_held = is_held;
-    if (sim_process(m->sim, m->node) != SIM_DEAD) applier_look(m);
+    if (sim_process(m->sim, m->node) == SIM_DEAD) return;
+    for (unsigned i = 0; i < CHANNELS_MAX; i++) applier_look(&m->channels[i]);
 }
 
 void mysqld_slow_disk(struct mysqld *m, uint32_t extra_us)
@@ -441,21 +443,35 @@ void mysqld_applied_pos(const struct mysqld *m, struct gtid_pos *pos)
 void mysqld_received_pos(const struct mysqld *m, struct gtid_pos *pos)
 {
     struct pos all = m->log.applied;
-    const struct relay *r = &m->channel.relay;
+    const struct relay *r = &m->channels[DEFAULT].relay;
     for (size_t i = r->head; i < r->n; i++) pos_set(&all, r->e[i].t.domain, r->e[i].t.server, r->e[i].t.seq);
     export(&all, pos);
 }
 
 sim_node mysqld_source(const struct mysqld *m, bool *is_receiving)
 {
-    *is_receiving = sim_process(m->sim, m->node) != SIM_DEAD && m->channel.io != IO_NO;
-    return m->channel.exists ? m->channel.source : SIM_WORLD;
+    *is_receiving = sim_process(m->sim, m->node) != SIM_DEAD && m->channels[DEFAULT].io != IO_NO;
+    return m->channels[DEFAULT].exists ? m->channels[DEFAULT].source : SIM_WORLD;
 }
 
 bool mysqld_follows(const struct mysqld *m, sim_node source)
 {
-    const struct channel *c = &m->channel;
+    const struct channel *c = &m->channels[DEFAULT];
     return mysqld_is_up(m) && c->exists && c->source == source && c->io == IO_YES && !c->is_stopping && c->sql;
+}
+
+sim_node mysqld_link_source(const struct mysqld *m)
+{
+    for (const struct channel *c = &m->channels[DEFAULT + 1]; c < m->channels + CHANNELS_MAX; c++)
+        if (c->io == IO_YES && c->sql) return c->source;
+    return SIM_WORLD;
+}
+
+bool mysqld_link_acknowledges(const struct mysqld *m)
+{
+    for (const struct channel *c = &m->channels[DEFAULT + 1]; c < m->channels + CHANNELS_MAX; c++)
+        if (c->is_semi) return true;
+    return false;
 }
 
 bool mysqld_changes_no_row(const struct mysqld *m, const struct gtid_domain *gtid)
@@ -467,18 +483,20 @@ bool mysqld_changes_no_row(const struct mysqld *m, const struct gtid_domain *gti
 /* That is no excuse for a cluster without a master: Regent has to cure it. */
 static bool is_stopped_by_flush(const struct mysqld *m)
 {
-    return m->channel.sql_errno == 1950 && m->log.n > 0 && m->log.e[m->log.n - 1].t.kind == MYSQLD_TRX_NO_ROWS;
+    const struct channel *c = &m->channels[DEFAULT];
+    return c->sql_errno == 1950 && m->log.n > 0 && m->log.e[m->log.n - 1].t.kind == MYSQLD_TRX_NO_ROWS;
 }
 
 unsigned mysqld_applier_error(const struct mysqld *m)
 {
-    return m->channel.exists && !is_stopped_by_tear(&m->channel) && !is_stopped_by_flush(m) ? m->channel.sql_errno : 0;
+    const struct channel *c = &m->channels[DEFAULT];
+    return c->exists && !is_stopped_by_tear(c) && !is_stopped_by_flush(m) ? c->sql_errno : 0;
 }
 
 bool mysqld_knows_received(const struct mysqld *m)
 {
     enum { EMPTY_MAX = 512 }; /* As mysql/mariadb/verb_salvage.c judges it. */
-    const struct channel *c = &m->channel;
+    const struct channel *c = &m->channels[DEFAULT];
     return is_mysql(m) || !c->exists || c->io != IO_NO || c->received.n > 0 || c->relay.space <= EMPTY_MAX;
 }
 
@@ -490,7 +508,7 @@ static bool has(const struct mysqld *m, const struct mysqld_trx *t)
 
 bool mysqld_holds(const struct mysqld *m, const struct mysqld_trx *trx)
 {
-    const struct relay *r = &m->channel.relay;
+    const struct relay *r = &m->channels[DEFAULT].relay;
     if (has(m, trx)) return true;
     for (size_t i = r->head; i < r->n; i++) {
         const struct mysqld_trx *t = &r->e[i].t;
@@ -517,14 +535,14 @@ unsigned mysqld_waiting_n(const struct mysqld *m)
 /* Nothing waits in its relay log, or it will be executed. */
 static bool executes(const struct mysqld *m)
 {
-    const struct channel *c = &m->channel;
+    const struct channel *c = &m->channels[DEFAULT];
     return c->relay.head == c->relay.n || (c->sql && c->sql_errno == 0) || is_stopped_by_flush(m);
 }
 
 /* The last one tells of all before it: who has it has come the same way. */
 static bool holds_all(const struct mysqld *m, const struct mysqld *other)
 {
-    const struct relay *r = &other->channel.relay;
+    const struct relay *r = &other->channels[DEFAULT].relay;
     for (size_t i = r->head; i < r->n; i++)
         if (!mysqld_holds(m, &r->e[i].t)) return false;
     for (unsigned i = 0; is_mysql(m) && i < other->log.last.n; i++) { /* There, the last one of each UUID. */
@@ -558,7 +576,7 @@ bool mysqld_can_follow(const struct mysqld *m, const struct mysqld *source)
 
 int64_t mysqld_heard_us(const struct mysqld *m)
 {
-    return m->channel.arrived_us;
+    return m->channels[DEFAULT].arrived_us;
 }
 
 uint64_t mysqld_started_s(const struct mysqld *m)

@@ -26,7 +26,7 @@
 struct mysqld;
 
 /* On MySQL each server writes in a domain of its own, whose number is the end of its UUID. */
-enum { MYSQLD_DOMAINS_MAX = 6, MYSQLD_WRITE_IDS_MIN = 1 };
+enum { MYSQLD_DOMAINS_MAX = 12, MYSQLD_WRITE_IDS_MIN = 1 };
 
 /* The settings of its option file, and the behaviour of its host. mysqld_options() returns those that
  * docs/reference/servers.md recommends. */
@@ -41,6 +41,8 @@ struct mysqld_options {
     bool init_role_slave;  /* --init-rpl-role=SLAVE: recovery cuts off what was not committed in the engine. */
     bool relay_log_recovery; /* MySQL: a boot discards the relay log. */
     bool binlog, log_replica_updates, gtid_strict, wait_no_slave, after_sync;
+    bool ignores_duplicates; /* MariaDB: gtid_ignore_duplicates. */
+    bool delays_read_only;   /* MariaDB: FACTS.md, "Known errors of the model". */
     uint64_t source_timeout_ms;
     uint32_t kill_conn_timeout_s, slave_net_timeout_s;
     uint32_t sync_binlog, flush_log, sync_relay_log; /* 1: durable. */
@@ -179,6 +181,10 @@ void mysqld_applied_pos(const struct mysqld *m, struct gtid_pos *pos);
 void mysqld_received_pos(const struct mysqld *m, struct gtid_pos *pos);
 /* Node of the server that its receiver is set to; SIM_WORLD: none. '*is_receiving': the receiver is not stopped. */
 sim_node mysqld_source(const struct mysqld *m, bool *is_receiving);
+/* The source of a named channel whose threads both work; SIM_WORLD: it has no such channel. */
+sim_node mysqld_link_source(const struct mysqld *m);
+/* True when one of its named channels acknowledges what it receives. */
+bool mysqld_link_acknowledges(const struct mysqld *m);
 /* When its receiver last heard anything of its source; 0: never. */
 int64_t mysqld_heard_us(const struct mysqld *m);
 /* It lives, its receiver is connected to 'source', and its applier runs. */
@@ -193,6 +199,8 @@ bool mysqld_knows_received(const struct mysqld *m);
 bool mysqld_can_follow(const struct mysqld *m, const struct mysqld *source);
 /* It has executed all that 'other' holds, or will: its applier continues. */
 bool mysqld_has_all(const struct mysqld *m, const struct mysqld *other);
+/* The rows of its last transaction are undone, and its binlog and positions are still to be reset. */
+bool mysqld_has_undone_tail(const struct mysqld *m);
 /* When it was started, seconds since 1970 by its own clock: its incarnation, as it reports it. */
 uint64_t mysqld_started_s(const struct mysqld *m);
 /* Its binlog or its relay log has the transaction, visible or not. */

@@ -121,7 +121,7 @@ static void answer(struct mysqld *m, struct committer *c)
     struct session *s = c->session;
     const struct mysqld_trx *t = &m->log.e[c->index].t;
     m->commits.active_n--;
-    if (c->is_applier) applier_committed(m);
+    if (c->channel) applier_committed(c->channel);
     if (!s) return;
     s->commit = NULL;
     bool is_ok = s->kill != KILL_SESSION && s->stream;
@@ -156,7 +156,9 @@ static bool is_released(struct mysqld *m, struct committer *c)
 {
     struct commits *cs = &m->commits;
     const struct session *leader = cs->waiting.first->session;
-    bool is_killed = leader && leader->kill != KILL_NONE;
+    const struct channel *applier = cs->waiting.first->channel;
+    enum kill kill = leader ? leader->kill : applier && applier->is_killed ? KILL_SESSION : KILL_NONE;
+    bool is_killed = kill != KILL_NONE;
     bool is_alone = source_clients(m) == 0 && !m->wait_no_slave;
     if (c->is_settled) return true;
     if (m->source_flag && cs->is_on && cs->acked_n > c->index) {
@@ -165,7 +167,7 @@ static bool is_released(struct mysqld *m, struct committer *c)
         c->ok = cs->is_waiting ? MYSQLD_OK_FALSE : MYSQLD_OK; /* Semi-sync is off: nothing is counted. */
     } else if (!m->source_flag || !cs->is_on || is_killed || is_alone) {
         cs->no_tx++;
-        if (is_killed && leader->kill == KILL_SESSION) c->ok = MYSQLD_OK_OF_KILLED;
+        if (kill == KILL_SESSION) c->ok = MYSQLD_OK_OF_KILLED;
         else if (is_killed || cs->is_waiting) c->ok = MYSQLD_OK_FALSE;
     } else {
         c->has_waited = true;
@@ -263,13 +265,13 @@ void commit_begin(struct mysqld *m, struct session *s, const struct mysqld_trx *
     begin(m, c);
 }
 
-void commit_begin_applied(struct mysqld *m, const struct mysqld_trx *t)
+void commit_begin_applied(struct channel *channel, const struct mysqld_trx *t)
 {
     struct committer *c = malloc(sizeof(*c));
     MUST(c);
-    *c = (struct committer){.is_applier = true, .t = *t};
+    *c = (struct committer){.channel = channel, .t = *t};
     c->t.flags = F_APPLIED;
-    begin(m, c);
+    begin(channel->m, c);
 }
 
 /* --- read_only -------------------------------------------------------------------------------------------------- */
@@ -292,7 +294,7 @@ bool read_only_begin(struct session *s, bool on)
     if (m->read_only_waiter) return false;
     m->read_only_waiter = s;
     read_only_look(m);
-    return is_mysql(m) && !m->read_only_waiter; /* MariaDB: FACTS.md, "Known errors of the model". */
+    return (is_mysql(m) || !m->now.delays_read_only) && !m->read_only_waiter;
 }
 
 bool read_only_shows_super(const struct mysqld *m)

@@ -30,8 +30,7 @@ void mysqld_take_copy(struct mysqld *m, const struct mysqld_copy *copy)
     uint32_t file_n = m->log.file_n;
     sim_kill(m->sim, m->node);
     log_free(&m->log);
-    free(m->channel.relay.e);
-    m->channel = (struct channel){0};
+    for (unsigned i = 0; i < CHANNELS_MAX; i++) replica_forget(&m->channels[i]);
     m->log.file_n = file_n;
     for (size_t i = 0; i < copy->n; i++) {
         struct mysqld_trx t = copy->all[i];
@@ -53,7 +52,7 @@ static void start_threads(void *arg)
 
 void mysqld_follow_copy(struct mysqld *m, const struct mysqld *source)
 {
-    struct channel *c = &m->channel;
+    struct channel *c = &m->channels[DEFAULT];
     if (c->exists && c->io != IO_NO) { /* Another source: a restart stops the threads, and the leader asks again. */
         if (c->source != source->node) sim_kill(m->sim, m->node);
         return;
@@ -64,7 +63,7 @@ void mysqld_follow_copy(struct mysqld *m, const struct mysqld *source)
     }
     free(c->relay.e);
     mysqld_declare_channel(m, source);
-    sim_run_as(m->sim, m->node, start_threads, m);
+    sim_run_as(m->sim, m->node, start_threads, c);
 }
 
 void mysqld_drop_tail(struct mysqld *m, const char *target)

@@ -1,7 +1,7 @@
 /* The parser: statements about the channel and the binlog, in the words of both flavours. See mysqld_parse.h. */
 #include "tests/sim/mysqld_parse.h"
 
-/* MariaDB's name of the channel: '' only, or none. */
+/* MariaDB's name of the channel, or none. */
 static uint32_t parse_channel(struct parser *x)
 {
     if (x->t->kind != TOKEN_TEXT) return emit(x, OP_NULL, 0, 0, 0);
@@ -59,6 +59,7 @@ static void parse_change(struct parser *x)
         parse_expect(x, "=");
         if (change != CHANGE_GTID) literal = parse_literal(x, x->t->kind == TOKEN_TEXT ? TOKEN_TEXT : TOKEN_NUMBER);
         else if (parse_accept(x, "no")) change = CHANGE_NO_GTID;
+        else if (parse_accept(x, "current_pos")) change = CHANGE_CURRENT_POS;
         else parse_expect(x, "slave_pos");
         emit(x, OP_END, change, 0, literal);
         x->p->code[at].b++;

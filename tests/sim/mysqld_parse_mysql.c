@@ -50,15 +50,14 @@ static bool mentions(const struct parser *x, const char *words)
     return false;
 }
 
-/* No rule of the model depends on scheduled events, foreign keys, old reigns, former settings, or those of a ring.
+/* No rule of the model depends on scheduled events, foreign keys, old reigns or former settings.
  * Transactions arrive whole, so no applier waits within one. */
 static bool skip_unread(struct parser *x)
 {
     bool is_write = mentions(x, "regent . former");
     bool is_read = mentions(x, "AS events_known") || mentions(x, "INTO epochs FROM regent . reign") ||
                    mentions(x, "INTO has_half FROM") || mentions(x, "INTO threads_n") || mentions(x, "DO SLEEP") ||
-                   mentions(x, "AS worker_channel") || mentions(x, "AS ring_increment") ||
-                   mentions(x, "INNODB_TABLESTATS");
+                   mentions(x, "AS worker_channel") || mentions(x, "INNODB_TABLESTATS");
     if (!is_write && !is_read) return false;
     if (is_write) emit(x, OP_DDL, DDL_UNREAD, 0, 0);
     parse_skip(x);

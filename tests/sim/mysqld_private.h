@@ -208,6 +208,7 @@ struct frame {
 bool procedure_leave(struct frame *f);
 
 struct committer;
+struct channel;
 
 struct session {
     struct mysqld *m;
@@ -234,6 +235,7 @@ struct session {
     uint32_t wait_timeout_s;
     /* Session variables. */
     bool log_bin;
+    struct channel *started; /* By its last START SLAVE, for the UNTIL of that. */
     uint32_t lock_wait_s;
     struct user_variable { char name[16]; struct value value; char *text; } vars[USER_VARS_MAX];
     uint64_t guard_token, guard_term; /* Of the guard that was evaluated last. */
@@ -278,7 +280,7 @@ struct committer {
     int64_t began_us;
     struct committer *next;
     struct session *session; /* NULL: the applier, or a client whose session has ended. */
-    bool is_applier;
+    struct channel *channel; /* Of the applier; else NULL. */
     bool has_waited, is_settled;
     bool asks_for_ack;       /* Semi-sync was on when it was written. */
     struct mysqld_trx t;
@@ -314,7 +316,7 @@ bool acks_release_group(struct mysqld *m);
 /* The session's write goes to the commit; WAIT_COMMIT until it is done. */
 void commit_begin(struct mysqld *m, struct session *s, const struct mysqld_trx *t);
 /* The applier's. Calls applier_committed(). */
-void commit_begin_applied(struct mysqld *m, const struct mysqld_trx *t);
+void commit_begin_applied(struct channel *channel, const struct mysqld_trx *t);
 /* An ack came, a waiter was killed, semi-sync was switched, the number of clients changed. */
 void commit_look(struct mysqld *m);
 /* The same when the threads that were woken get to it: another waiter may be killed before. */
@@ -359,7 +361,7 @@ struct peer_message {
     /* REQUEST */
     uint32_t server_id, heartbeat_us;
     struct pos start;
-    bool is_semi;
+    bool is_semi, ignores_duplicates;
     uint64_t serial;       /* Of the receiver's connection. */
     /* EVENTS, ACK: up to this number of the source's binlog. */
     size_t index;
@@ -391,11 +393,16 @@ struct relay {
     size_t whole_n;
 };
 
+/* The channel without a name replicates within the cluster. Those between clusters have names. */
+enum { DEFAULT = 0, CHANNELS_MAX = 4 };
+
 struct channel {
+    struct mysqld *m;
     bool exists;
+    char name[HOST_SIZE];
     char host[HOST_SIZE], user[64], password[64];
     uint16_t port;
-    bool gtid;
+    bool gtid, uses_current_pos;
     struct pos until; /* START SLAVE UNTIL; empty: no end. */
     uint32_t heartbeat_us, retry_s;
     uint64_t tries_max;    /* SOURCE_RETRY_COUNT; 0: for ever. */
@@ -405,6 +412,7 @@ struct channel {
     bool is_stopping;      /* STOP was asked; io is still shown as it was. */
     bool sql;              /* The applier runs. */
     bool sql_is_stopping;
+    bool is_killed;        /* The applier, within its commit. */
     bool is_applying;      /* One transaction is in the commit. */
     struct pos received;   /* Gtid_IO_Pos */
     struct pos before;     /* Retrieved_Gtid_Set is what 'received' has after this. */
@@ -431,16 +439,24 @@ struct channel {
 /* mysqld.c. In place of its channel, which has no relay log. */
 void mysqld_declare_channel(struct mysqld *m, const struct mysqld *source);
 
+/* The channel of that name, or the place where it would be made. */
+struct channel *replica_find(struct mysqld *m, const char *name);
+/* Its declaration and its relay log are gone. No thread may run. */
+void replica_forget(struct channel *c);
+/* Below those of all sessions. */
+unsigned replica_thread_id(const struct channel *c, bool is_io);
+/* KILL of a thread of replication. False: none has that id. */
+bool replica_kill(struct mysqld *m, uint64_t id);
 /* Statements; 0 or the error number. Those that take time end with session_wake(). */
-unsigned replica_change(struct session *s, const struct program *p, uint32_t first, uint32_t n);
-unsigned replica_start_threads(struct mysqld *m, bool io, bool sql);
+unsigned replica_change(struct session *s, const char *name, uint32_t first, uint32_t n);
+unsigned replica_start_threads(struct channel *c, bool io, bool sql);
 /* True: stopped. False: WAIT_REPLICA. */
-bool replica_stop(struct session *s, bool io, bool sql);
-unsigned replica_reset_all(struct session *s);
+bool replica_stop(struct channel *c, bool io, bool sql);
+unsigned replica_reset_all(struct channel *c);
 void replica_boot(struct mysqld *m, bool autostart);
-void replica_free(struct mysqld *m, bool power_lost);
-void applier_committed(struct mysqld *m);
-void applier_look(struct mysqld *m);
+void replica_free(struct channel *c, bool power_lost);
+void applier_committed(struct channel *c);
+void applier_look(struct channel *c);
 bool replica_is_acking(const struct mysqld *m, sim_node source, uint64_t serial);
 
 /* --- the server ------------------------------------------------------------------------------------------------- */
@@ -460,7 +476,7 @@ struct mysqld {
     int64_t died_us;
     struct mysqld_fence fence;
     bool has_schema, has_fence, has_term, has_fence_row, has_reign;
-    struct channel channel; /* Its declaration and its relay log. */
+    struct channel channels[CHANNELS_MAX]; /* Their declarations and relay logs. */
     struct procedure procedures[PROCEDURES_MAX];
     struct pos undone_after, undone_until; /* The last row of regent.undone. */
     bool set_up_replica, set_up_acker, set_up_master, set_up_lossless;

@@ -28,7 +28,7 @@ static const char *print(struct session *s, const char *before, const struct mys
 
 static void add_event(struct session *s, const char **cells, size_t event)
 {
-    const struct relay *r = &s->m->channel.relay;
+    const struct relay *r = &s->m->channels[DEFAULT].relay;
     struct value pos = number((int64_t)pos_of(r, event));
     cells[0] = file_name;
     cells[1] = text_of_number(s, &pos);
@@ -41,9 +41,9 @@ unsigned show_relay_log(struct session *s, const struct relay_page *page)
 {
     static const char *const names[COLUMNS_N] = {"Log_name", "Pos", "Event_type", "Server_id", "End_log_pos", "Info"};
     struct db_result *result = &s->reply->result;
-    const struct relay *r = &s->m->channel.relay;
+    const struct relay *r = &s->m->channels[DEFAULT].relay;
     size_t events_n = 1 + 2 * r->n, first = 0;
-    if (!s->m->channel.exists) return 1617;
+    if (!s->m->channels[DEFAULT].exists) return 1617;
     if (page->file != NULL && !text_equal(page->file, file_name)) return 1220;
     while (first < events_n && pos_of(r, first) < page->pos) first++;
     first = page->skip < events_n - first ? first + page->skip : events_n;

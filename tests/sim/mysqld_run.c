@@ -184,7 +184,7 @@ static enum outcome perform(struct session *s)
         return next(s);
     case OP_STOP: case OP_START: return perform_threads(s, (enum op)c->op, c->a);
     case OP_UNTIL:
-        MUST(pos_parse(&s->m->channel.until, f->literals->v[c->c].text));
+        MUST(pos_parse(&s->started->until, f->literals->v[c->c].text));
         return next(s);
     case OP_EMPTY: return perform_empty(s, c->a ? f->literals->v[c->c].text : NULL);
     case OP_RESET_ALL: return perform_reset(s);

@@ -14,8 +14,8 @@ enum outcome perform_kill(struct session *s, enum kill kill)
     if (!run_is_due(s, work_us(s->m, 5, 60))) return WAITS;
     uint64_t id = pop_number(&s->frame);
     struct session *other = session_find(s->m, id);
-    if (!other) return run_fail(s, 1094, "Unknown thread id");
-    session_kill(other, kill);
+    if (other) session_kill(other, kill);
+    else if (!replica_kill(s->m, id)) return run_fail(s, 1094, "Unknown thread id");
     return next(s);
 }
 
@@ -30,12 +30,15 @@ void set_session(struct session *s, enum system name)
 static unsigned set_slave_pos(struct mysqld *m, const struct value *v)
 {
     struct pos pos;
-    if (m->channel.io != IO_NO || m->channel.sql) return 1198;
+    for (unsigned i = 0; i < CHANNELS_MAX; i++)
+        if (m->channels[i].io != IO_NO || m->channels[i].sql) return 1198;
     if (v->kind != VALUE_TEXT || !pos_parse(&pos, v->text)) return 1941;
     for (unsigned i = 0; i < pos.n; i++) {
         const struct gtid_domain *last = pos_find(&m->log.last, pos.d[i].domain);
         if (last && m->gtid_strict && last->seq > pos.d[i].seq) return 1947;
     }
+    const struct gtid_domain *own = pos_find(&m->log.last, m->now.domain_id);
+    if (m->gtid_strict && own && own->server == m->now.server_id && !pos_find(&pos, own->domain)) return 1948;
     m->log.base = m->log.applied = pos;
     for (size_t i = 0; i < m->log.n; i++) m->log.e[i].t.flags &= (uint8_t)~F_APPLIED; /* So it outlasts a boot. */
     return 0;
@@ -91,6 +94,7 @@ enum outcome set_global(struct session *s, enum system name)
         break;
     case SYSTEM_WORKERS: break; /* The model has one applier. */
     case SYSTEM_STRICT: m->gtid_strict = value_is_true(&v); break;
+    case SYSTEM_IGNORE_DUPLICATES: m->now.ignores_duplicates = value_is_true(&v); break;
     case SYSTEM_MAX_CONNECTIONS: m->now.max_connections = (unsigned)v.number; break;
     case SYSTEM_WAIT_COUNT: acks_require(m, (uint32_t)v.number); break;
     case SYSTEM_SLAVE_POS: case SYSTEM_PURGED: {
@@ -103,7 +107,8 @@ enum outcome set_global(struct session *s, enum system name)
     case SYSTEM_SQL_LOG_BIN: case SYSTEM_LOCK_WAIT: case SYSTEM_WAIT_TIMEOUT: case SYSTEM_SKIP_ERRORS:
     case SYSTEM_SKIP_NAMES: case SYSTEM_SKIP_MARKED: case SYSTEM_HAVE_SSL: case SYSTEM_IGNORED:
     case SYSTEM_SUPER_READ_ONLY: case SYSTEM_UUID: case SYSTEM_EXECUTED: case SYSTEM_OWNED: case SYSTEM_GTID_MODE:
-    case SYSTEM_RELAY_RECOVERY: case SYSTEM_SCHEDULER: case SYSTEM_OFFLINE:
+    case SYSTEM_RELAY_RECOVERY: case SYSTEM_SCHEDULER: case SYSTEM_OFFLINE: case SYSTEM_DOMAIN:
+    case SYSTEM_INCREMENT: case SYSTEM_OFFSET:
         not_understood("a global variable that is not set in the model", "", "");
     }
     commit_look(m);
@@ -111,41 +116,55 @@ enum outcome set_global(struct session *s, enum system name)
     return next(s);
 }
 
-static enum outcome check_channel(struct session *s, bool *is_fine)
+/* The name of the channel that the statement is about, from the top of the stack. */
+static const char *channel_name(const struct session *s)
 {
     const struct value *name = &s->frame.stack[s->frame.depth - 1];
-    *is_fine = name->kind == VALUE_NULL || name->text[0] == '\0';
     bool names_all = name->kind == VALUE_NULL && is_mysql(s->m);
-    if (s->m->file.has_foreign && (!*is_fine || names_all)) {
+    bool is_default = name->kind == VALUE_NULL || name->text[0] == '\0';
+    if (s->m->file.has_foreign && (!is_default || names_all)) {
         not_understood("a channel from outside of the cluster is touched", names_all ? "all channels" : name->text, "");
     }
-    if (*is_fine) return GOES_ON;
-    return run_fail(s, 1617, "There is no master connection of that name");
+    for (unsigned i = DEFAULT + 1; names_all && i < CHANNELS_MAX; i++)
+        if (s->m->channels[i].exists) not_understood("a statement about all channels", s->m->channels[i].name, "");
+    return is_default ? "" : name->text;
+}
+
+/* NULL: none has that name. */
+static struct channel *find_channel(struct session *s)
+{
+    struct channel *c = replica_find(s->m, channel_name(s));
+    return c->exists || c == &s->m->channels[DEFAULT] ? c : NULL;
+}
+
+static enum outcome fail_channel(struct session *s)
+{
+    return run_fail(s, is_mysql(s->m) ? 3074 : 1617, "There is no master connection of that name");
 }
 
 enum outcome perform_threads(struct session *s, enum op op, unsigned threads)
 {
     struct frame *f = &s->frame;
     const struct value *name = &f->stack[f->depth - 1];
-    bool is_fine;
     /* The one exception: its receiver is restarted together with the cluster's (mysql/verbs/outside.c). */
     if (s->m->file.has_foreign && threads == THREAD_IO && name->kind != VALUE_NULL && name->text[0] != '\0') {
         f->depth--;
         return next(s);
     }
-    enum outcome outcome = check_channel(s, &is_fine);
-    if (!is_fine) return outcome;
+    struct channel *c = find_channel(s);
+    if (!c) return fail_channel(s);
     int64_t us = op == OP_STOP ? work_us(s->m, 300, 3000) : work_us(s->m, 500, 3000) + 2 * fsync_us(s->m);
     if (!run_is_due(s, us)) return WAITS;
     if (op == OP_START) {
-        unsigned code = replica_start_threads(s->m, threads & THREAD_IO, threads & THREAD_SQL);
+        unsigned code = replica_start_threads(c, threads & THREAD_IO, threads & THREAD_SQL);
+        s->started = c;
         f->depth--;
         if (code != 0) return run_fail(s, code, "START SLAVE is not possible");
         mysqld_changed(s);
         return next(s);
     }
     f->stage++;
-    if (!replica_stop(s, threads & THREAD_IO, threads & THREAD_SQL)) {
+    if (!replica_stop(c, threads & THREAD_IO, threads & THREAD_SQL)) {
         s->wait = WAIT_REPLICA;
         return WAITS;
     }
@@ -156,12 +175,11 @@ enum outcome perform_threads(struct session *s, enum op op, unsigned threads)
 
 enum outcome perform_reset(struct session *s)
 {
-    bool is_fine;
-    enum outcome outcome = check_channel(s, &is_fine);
-    if (!is_fine) return outcome;
+    struct channel *c = find_channel(s);
+    if (!c) return fail_channel(s);
     if (!run_is_due(s, 4 * fsync_us(s->m) + work_us(s->m, 500, 2000))) return WAITS;
     s->frame.depth--;
-    unsigned code = replica_reset_all(s);
+    unsigned code = replica_reset_all(c);
     if (code != 0) return run_fail(s, code, "RESET SLAVE ALL is not possible while a thread runs");
     mysqld_changed(s);
     return next(s);
@@ -178,13 +196,11 @@ enum outcome perform_reset_master(struct session *s)
 enum outcome perform_change(struct session *s, unsigned n)
 {
     struct frame *f = &s->frame;
-    bool is_fine;
-    enum outcome outcome = check_channel(s, &is_fine);
-    if (!is_fine) return outcome;
+    const char *name = channel_name(s);
     if (!run_is_due(s, 6 * fsync_us(s->m) + work_us(s->m, 500, 2000))) return WAITS;
     f->depth--;
-    unsigned code = replica_change(s, f->program, f->pc + 1, n);
-    if (code != 0) return run_fail(s, code, "CHANGE MASTER is not possible while a thread runs");
+    unsigned code = replica_change(s, name, f->pc + 1, n);
+    if (code != 0) return run_fail(s, code, "CHANGE MASTER is not possible");
     mysqld_changed(s);
     f->pc += n;
     return next(s);
@@ -198,9 +214,9 @@ enum outcome perform_show_relay(struct session *s)
     page.pos = pop_number(f);
     struct value file = pop(f);
     if (file.kind == VALUE_TEXT) page.file = file.text;
-    bool is_fine;
-    enum outcome outcome = check_channel(s, &is_fine);
-    if (!is_fine) return outcome;
+    struct channel *c = find_channel(s);
+    if (!c) return fail_channel(s);
+    if (c != &s->m->channels[DEFAULT]) not_understood("the relay log of a named channel", c->name, "");
     f->depth--;
     unsigned code = show_relay_log(s, &page);
     return code == 0 ? next(s) : run_fail(s, code, "Error when executing command SHOW BINLOG EVENTS");

@@ -29,14 +29,14 @@ static unsigned running_n(const struct mysqld *m)
 static struct value status_cell(const struct mysqld *m, uint32_t row, enum column column)
 {
     if (column == COLUMN_VARIABLE_NAME) return text_value(is_mysql(m) ? mysql_status_names[row] : status_names[row]);
-    bool is_semi = is_mysql(m) ? m->channel.was_semi : m->channel.is_semi;
+    bool is_semi = is_mysql(m) ? m->channels[DEFAULT].was_semi : m->channels[DEFAULT].is_semi;
     switch ((enum status)row) {
     case STATUS_CLIENTS: return number(source_clients(m));
     case STATUS_NO_TX: return number((int64_t)m->commits.no_tx);
     case STATUS_SOURCE: return text_value(m->source_flag && m->commits.is_on ? "ON" : "OFF");
     case STATUS_WAITING: return number(m->commits.waiting.first && m->commits.is_waiting);
     case STATUS_YES_TX: return number((int64_t)m->commits.yes_tx);
-    case STATUS_REPLICA: return text_value(m->channel.io != IO_NO && is_semi ? "ON" : "OFF");
+    case STATUS_REPLICA: return text_value(m->channels[DEFAULT].io != IO_NO && is_semi ? "ON" : "OFF");
     case STATUS_UPTIME: /* Of a clock that was set back before the start, too: it wraps. */
         if (sim_wall(m->sim, m->node).us / SIM_S < m->started_wall_s) MARK(sim_uptime_wraps);
         return (struct value){VALUE_UNSIGNED, 0, sim_wall(m->sim, m->node).us / SIM_S - m->started_wall_s, NULL};
@@ -100,14 +100,41 @@ static const char *state_of(const struct session *s)
     return is_leader ? states_of(s->m)->ack : states_of(s->m)->commit;
 }
 
-/* Threads of replication are rows behind the sessions: the receiver, then the applier. */
+/* The channel of that thread; NULL: behind the last. Each has its receiver, then its applier. */
+static const struct channel *nth_thread(const struct mysqld *m, uint32_t n, bool *is_io)
+{
+    for (const struct channel *c = m->channels; c < m->channels + CHANNELS_MAX; c++) {
+        *is_io = c->io != IO_NO && n-- == 0;
+        if (*is_io || (c->sql && n-- == 0)) return c;
+    }
+    return NULL;
+}
+
+/* NULL: behind the last. */
+static const struct channel *nth_channel(const struct mysqld *m, uint32_t row)
+{
+    for (const struct channel *c = m->channels; c < m->channels + CHANNELS_MAX; c++)
+        if (c->exists && row-- == 0) return c;
+    return NULL;
+}
+
+static struct value heartbeat_cell(const struct channel *c, enum column column)
+{
+    if (column == COLUMN_PERIOD) return (struct value){VALUE_NUMBER, 6, c->heartbeat_us, NULL};
+    return column == COLUMN_HEARTBEATS ? number((int64_t)c->heartbeats) : text_value(c->name);
+}
+
+/* Threads of replication are rows behind the sessions. */
 static struct value thread_cell(const struct mysqld *m, uint32_t row, enum column column)
 {
-    bool is_io = m->channel.io != IO_NO && row == m->sessions_n;
-    if (column == COLUMN_ID) return number(is_io ? 5 : 6);
+    bool is_io = false;
+    const struct channel *c = nth_thread(m, row - m->sessions_n, &is_io);
+    const struct committer *leader = m->commits.waiting.first;
+    if (column == COLUMN_ID) return number(replica_thread_id(c, is_io));
     if (column == COLUMN_USER) return text_value("system user");
-    if (column == COLUMN_COMMAND) return text_value(is_io ? "Slave_IO" : "Slave_SQL");
-    return text_value("");
+    if (column == COLUMN_COMMAND) return text_value(is_io ? "Slave_IO" : c->is_killed ? "Killed" : "Slave_SQL");
+    bool waits = column == COLUMN_STATE && !is_io && leader && leader->channel == c;
+    return text_value(waits ? states_of(m)->ack : "");
 }
 
 static struct value session_cell(const struct mysqld *m, uint32_t row, enum column column)
@@ -130,7 +157,7 @@ bool table_has_row(const struct mysqld *m, enum table table, uint32_t row)
 {
     switch (table) {
     case TABLE_FENCE: return row == 0 && m->has_fence_row;
-    case TABLE_SESSIONS: return row < m->sessions_n + (m->channel.io != IO_NO ? 1u : 0u) + (m->channel.sql ? 1u : 0u);
+    case TABLE_SESSIONS: return row < m->sessions_n || nth_thread(m, row - m->sessions_n, &(bool){false});
     case TABLE_STATUS: return row < STATUS_N;
     case TABLE_VARIABLES: return row < 2;
     case TABLE_COLUMNS: return row < (m->has_fence && m->has_term ? 1u : 0u);
@@ -138,7 +165,7 @@ bool table_has_row(const struct mysqld *m, enum table table, uint32_t row)
     case TABLE_SCHEMAS: return row < (m->has_schema ? 2u : 1u);
     case TABLE_SETTINGS: return row < settings_n();
     case TABLE_PERSISTED: return false;
-    case TABLE_HEARTBEATS: return row == 0 && m->channel.exists;
+    case TABLE_HEARTBEATS: return nth_channel(m, row) != NULL;
     case TABLE_ROUTINES: return row < PROCEDURES_MAX && m->procedures[row].name;
     case TABLE_UNDONE: return row == 0 && m->undone_after.n > 0;
     case TABLES_N: break;
@@ -169,9 +196,7 @@ struct value table_cell(struct session *s, enum table table, uint32_t row, enum 
         return text_value(row == 0 && m->has_fence ? "fence" : "reign");
     case TABLE_SCHEMAS: return text_value(row == 0 ? "t" : "regent");
     case TABLE_SETTINGS: return setting_cell(s, row, column);
-    case TABLE_HEARTBEATS:
-        if (column == COLUMN_PERIOD) return (struct value){VALUE_NUMBER, 6, m->channel.heartbeat_us, NULL};
-        return column == COLUMN_HEARTBEATS ? number((int64_t)m->channel.heartbeats) : text_value("");
+    case TABLE_HEARTBEATS: return heartbeat_cell(nth_channel(m, row), column);
     case TABLE_ROUTINES: return text_value(column == COLUMN_ROUTINE_NAME ? m->procedures[row].name : "regent");
     case TABLE_UNDONE:
         return text_value(set_text(s, NULL, column == COLUMN_AFTER ? &m->undone_after : &m->undone_until));
@@ -253,9 +278,9 @@ static const char *lag_text(struct session *s, const struct channel *c)
     return number_text(s, (uint64_t)((sim_now_us(s->m->sim) - r->e[r->head].at_us) / SIM_S));
 }
 
-static const char *doing_text(const struct mysqld *m)
+static const char *doing_text(const struct channel *c)
 {
-    const struct channel *c = &m->channel;
+    const struct mysqld *m = c->m;
     if (!c->sql) return "";
     if (mysqld_hung_us(m) > 0) return hung_state(m);
     return c->relay.head == c->relay.n ? states_of(m)->idle : "Reading event from the relay log";
@@ -294,46 +319,53 @@ void show_sessions(struct session *s)
     set->cells = memcpy(reply_text(s, sizeof(cells)), cells, sizeof(cells));
 }
 
-static void show_own_channel(struct session *s, struct db_set *set)
+static void show_channel(struct session *s, const struct channel *c, const char **row)
 {
     static const char *const io_texts[] = {"No", "Connecting", "Yes"};
     struct mysqld *m = s->m;
-    const struct channel *c = &m->channel;
-    *set = (struct db_set){.rows_n = c->exists, .columns_n = CHANNEL_COLUMNS_N, .names = channel_names};
-    if (is_mysql(m)) set->columns_n = MYSQL_COLUMNS_N, set->names = mysql_channel_names;
-    if (!c->exists) return;
+    const char *mode = !c->gtid ? "No" : c->uses_current_pos ? "Current_Pos" : "Slave_Pos";
     const char *cells[CHANNEL_COLUMNS_N] = {
-        "", copy(s, c->host), copy(s, c->user), number_text(s, c->port), file_text(s, c), number_text(s, c->file_pos),
+        copy(s, c->name), copy(s, c->host), copy(s, c->user), number_text(s, c->port),
+        file_text(s, c), number_text(s, c->file_pos),
         io_texts[c->io], c->sql ? "Yes" : "No", number_text(s, c->relay.space), lag_text(s, c),
         number_text(s, c->io_errno), copy(s, c->io_error), number_text(s, c->sql_errno), copy(s, c->sql_error),
-        number_text(s, c->source_id), c->gtid ? "Slave_Pos" : "No",
+        number_text(s, c->source_id), mode,
         is_mysql(m) ? set_text(s, &c->before, &c->received) : copy(s, pos_text(m, 3, &c->received)),
-        number_text(s, c->heartbeats), period_text(s, c), "0", doing_text(m), "", "", "", "", "", "", "", "", "", "",
+        number_text(s, c->heartbeats), period_text(s, c), "0", doing_text(c), "", "", "", "", "", "", "", "", "", "",
         "0"};
     if (is_mysql(m)) {
         cells[AT_GTID_MODE] = c->gtid ? "1" : "0";
         cells[AT_EXECUTED] = copy(s, pos_text(m, 0, &m->log.executed));
         cells[AT_UUID] = uuid_text(s, c->uuid_id);
     }
-    set->cells = memcpy(reply_text(s, sizeof(cells)), cells, sizeof(cells));
+    memcpy((void *)row, (const void *)cells, sizeof(cells));
 }
 
-void show_channels(struct session *s)
+static void show_foreign(struct session *s, const char **row)
 {
-    const char *foreign[CHANNEL_COLUMNS_N] = {
+    const char *cells[CHANNEL_COLUMNS_N] = {
         "billing", "billing", "repl", "3306", "binlog.000001", "4", "Yes", "Yes", "0", "0", "0", "", "0", "", "9999",
         "Slave_Pos", "", "0", "0.250", "0", "", "", "", "", "", "", "", "", "", "", "", "0"};
-    struct db_set *set = reply_set(s);
-    show_own_channel(s, set);
-    if (!s->m->file.has_foreign) return;
     if (is_mysql(s->m)) {
-        foreign[AT_GTID_MODE] = "1";
-        foreign[AT_EXECUTED] = copy(s, pos_text(s->m, 0, &s->m->log.executed));
-        foreign[AT_UUID] = "99999999-9999-9999-9999-999999999999";
+        cells[AT_GTID_MODE] = "1";
+        cells[AT_EXECUTED] = copy(s, pos_text(s->m, 0, &s->m->log.executed));
+        cells[AT_UUID] = "99999999-9999-9999-9999-999999999999";
     }
-    size_t row_size = set->columns_n * sizeof(*foreign);
-    const char **cells = (const char **)reply_text(s, 2 * row_size);
-    if (set->rows_n > 0) memcpy((void *)cells, (const void *)set->cells, row_size);
-    memcpy((void *)(cells + (size_t)set->rows_n++ * set->columns_n), (const void *)foreign, row_size);
+    memcpy((void *)row, (const void *)cells, sizeof(cells));
+}
+
+/* Each row is written at the width of MariaDB's; on MySQL the next one overwrites the surplus. */
+void show_channels(struct session *s)
+{
+    const struct mysqld *m = s->m;
+    struct db_set *set = reply_set(s);
+    uint32_t n = 0;
+    while (nth_channel(m, n)) n++;
+    *set = (struct db_set){.rows_n = n + m->file.has_foreign, .columns_n = CHANNEL_COLUMNS_N, .names = channel_names};
+    if (is_mysql(m)) set->columns_n = MYSQL_COLUMNS_N, set->names = mysql_channel_names;
+    if (set->rows_n == 0) return;
+    const char **cells = (const char **)reply_text(s, sizeof(*cells) * set->rows_n * CHANNEL_COLUMNS_N);
     set->cells = cells;
+    for (uint32_t i = 0; i < n; i++, cells += set->columns_n) show_channel(s, nth_channel(m, i), cells);
+    if (m->file.has_foreign) show_foreign(s, cells);
 }

@@ -19,13 +19,19 @@ struct dump {
     uint64_t serial;
     sim_node peer;
     struct pos start;
+    struct pos awaited; /* MariaDB: the part of 'start' that is not here yet. Nothing of these domains is sent. */
+    struct pos known;   /* The end of the binlog when it was asked. */
     size_t next_index;
     int64_t sent_us;
     unsigned sends_after_close;
     sim_event timer, again;
 };
 
+static const char not_in_binlog[] =
+    "Error: connecting slave requested to start from a GTID which is not in the master's binlog";
+
 static void pump(struct dump *d);
+static void send_failure(struct session *s, unsigned code, const char *why);
 
 struct peer_message *peer_new(enum peer_kind kind, unsigned n)
 {
@@ -140,7 +146,7 @@ static void on_again(void *arg)
 
 static bool is_wanted(const struct dump *d, const struct mysqld_trx *t)
 {
-    return !pos_has(&d->start, t);
+    return !pos_has(&d->start, t) && !pos_find(&d->awaited, t->domain);
 }
 
 static unsigned count_batch(const struct dump *d, size_t *end)
@@ -168,9 +174,28 @@ static void send_batch(struct dump *d, unsigned n, size_t end)
     send_message(d, message);
 }
 
+/* False when a domain that was empty at the request has begun without the awaited GTID. */
+static bool update_awaited(struct dump *d)
+{
+    const struct log *log = &d->s->m->log;
+    struct pos before = d->awaited;
+    d->awaited.n = 0;
+    for (const struct gtid_domain *g = before.d; g < before.d + before.n; g++) {
+        if (log_find(log, g) != SIZE_MAX) continue;
+        if (!pos_find(&d->known, g->domain) && pos_find(&log->last, g->domain)) return false;
+        pos_set(&d->awaited, g->domain, g->server, g->seq);
+    }
+    return true;
+}
+
 static void pump(struct dump *d)
 {
     struct mysqld *m = d->s->m;
+    if (d->awaited.n > 0 && !update_awaited(d)) {
+        send_failure(d->s, 1236, not_in_binlog);
+        dump_end(d);
+        return;
+    }
     while (d->next_index < m->log.published_n) {
         if (d->s->stream && sim_stream_queued(d->s->stream) >= QUEUED_MESSAGES_MAX) {
             if (d->again == 0) d->again = sim_after(m->sim, m->node, 20 * SIM_MS, on_again, d);
@@ -194,23 +219,22 @@ void source_publish(struct mysqld *m)
 
 /* --- the beginning ---------------------------------------------------------------------------------------------- */
 
-/* 0, or why the position cannot be served; '*from' is the first entry to look at. */
-static unsigned find_start(const struct mysqld *m, const struct pos *start, size_t *from, const char **why)
+/* NULL, or why the position cannot be served. Sets where 'd' begins, and what it awaits. */
+static const char *find_start(const struct mysqld *m, const struct peer_message *request, struct dump *d)
 {
     const struct log *log = &m->log;
+    const struct pos *start = &request->start;
     size_t first = SIZE_MAX;
-    if (is_mysql(m)) {
-        *from = log->purged_n;
-        *why = set_refusal(m, start);
-        return *why ? 1236 : 0;
-    }
-    for (unsigned i = 0; i < start->n; i++) {
-        size_t at = log_find(log, &start->d[i]);
-        const struct gtid_domain *own = pos_find(&log->base, start->d[i].domain);
-        bool is_base = own && own->seq == start->d[i].seq && own->server == start->d[i].server;
+    d->next_index = log->purged_n;
+    if (is_mysql(m)) return set_refusal(m, start);
+    for (const struct gtid_domain *g = start->d; g < start->d + start->n; g++) {
+        size_t at = log_find(log, g);
+        const struct gtid_domain *base = pos_find(&log->base, g->domain), *last = pos_find(&log->last, g->domain);
+        bool is_base = base && base->seq == g->seq && base->server == g->server;
         if (at == SIZE_MAX && !is_base) {
-            *why = "Error: connecting slave requested to start from a GTID which is not in the master's binlog";
-            return 1236;
+            bool may_come = !last || (request->ignores_duplicates && last->seq < g->seq);
+            if (!may_come) return not_in_binlog;
+            pos_set(&d->awaited, g->domain, g->server, g->seq);
         }
         size_t behind = at == SIZE_MAX ? 0 : at + 1;
         if (behind < first) first = behind;
@@ -218,23 +242,20 @@ static unsigned find_start(const struct mysqld *m, const struct pos *start, size
     for (unsigned i = 0; i < log->last.n; i++)
         if (!pos_find(start, log->last.d[i].domain)) first = 0;
     if (first == SIZE_MAX) first = 0;
-    if (first < log->purged_n) {
-        *why = "Could not find GTID state requested by slave in any binlog files. Probably the slave state is too old"
-               " and required binlog files have been purged.";
-        return 1236;
-    }
-    *from = first;
-    return 0;
+    while (first < log->purged_n && pos_has(start, &log->e[first].t)) first++;
+    d->next_index = first;
+    if (first >= log->purged_n) return NULL;
+    return "Could not find GTID state requested by slave in any binlog files. Probably the slave state is too old and"
+           " required binlog files have been purged.";
 }
 
-static void refuse(struct session *s, unsigned code, const char *why)
+static void send_failure(struct session *s, unsigned code, const char *why)
 {
     struct peer_message *message = peer_new(PEER_FAILED, 0);
     message->code = code;
     (void)TEXT_COPY(message->text, why);
     if (s->stream) (void)sim_stream_send(s->stream, &message->head.blob);
     else peer_free(&message->head.blob);
-    session_end(s);
 }
 
 static void end_namesake(struct mysqld *m, uint32_t server_id)
@@ -248,19 +269,20 @@ void source_begin(struct session *s, struct sim_blob *blob)
 {
     const struct peer_message *request = (const struct peer_message *)blob;
     struct mysqld *m = s->m;
-    size_t from = 0;
-    const char *why = NULL;
-    unsigned code = find_start(m, &request->start, &from, &why);
+    struct dump found = {0};
+    const char *why = find_start(m, request, &found);
     end_namesake(m, request->server_id);
-    if (code != 0) {
-        refuse(s, code, why);
+    if (why) {
+        send_failure(s, 1236, why);
+        session_end(s);
         return;
     }
     struct dump *d = calloc(1, sizeof(*d));
     MUST(d);
     *d = (struct dump){.next = m->dumps, .s = s, .server_id = request->server_id, .heartbeat_us = request->heartbeat_us,
                        .is_semi = request->is_semi, .serial = request->serial, .start = request->start,
-                       .next_index = from, .sent_us = sim_now_us(m->sim)};
+                       .next_index = found.next_index, .awaited = found.awaited, .known = m->log.last,
+                       .sent_us = sim_now_us(m->sim)};
     d->peer = s->stream ? sim_stream_peer(s->stream) : SIM_WORLD;
     m->dumps = d;
     s->dump = d;
@@ -307,8 +329,8 @@ void mysqld_acknowledge(struct mysqld *source, const struct mysqld *acker)
 {
     char file[32];
     struct text t = TEXT_ON(file);
-    text_addf(&t, "binlog.%06u", acker->channel.file_n);
-    source_acknowledge(source, 0, file, acker->channel.file_pos);
+    text_addf(&t, "binlog.%06u", acker->channels[DEFAULT].file_n);
+    source_acknowledge(source, 0, file, acker->channels[DEFAULT].file_pos);
 }
 
 unsigned source_ackers_n(const struct mysqld *m)

@@ -5,17 +5,23 @@
 #include "mysql/binlog/undo.h"
 #include "tests/sim/mysqld_program.h"
 
-/* Index of the first entry after the position. */
-static size_t find_tail(const struct log *log, const char *after)
+static const char overtaken[] = "a transaction that stays was written after them";
+
+/* '*first': the first entry after the position. Returns NULL, or why those cannot be undone. */
+static const char *find_tail(const struct log *log, const char *after, size_t *first)
 {
-    struct pos pos;
-    size_t n = log->n;
+    struct pos pos, reached = {0};
+    const char *obstacle = NULL;
     MUST(pos_parse(&pos, after));
-    for (; n > log->purged_n; n--) {
-        const struct gtid_domain *last = pos_find(&pos, log->e[n - 1].t.domain);
-        if (last && log->e[n - 1].t.seq <= last->seq) break;
+    *first = log->n;
+    for (size_t i = log->n; i-- > log->purged_n && reached.n < log->last.n;) {
+        const struct mysqld_trx *t = &log->e[i].t;
+        if (pos_has(&pos, t)) pos_set(&reached, t->domain, t->server, t->seq);
+        if (pos_find(&reached, t->domain)) continue;
+        if (reached.n > 0) obstacle = overtaken;
+        *first = i;
     }
-    return n;
+    return obstacle;
 }
 
 /* MariaDB sends no log from a position whose number it has given to another transaction (GT-4). */
@@ -40,7 +46,7 @@ static const char *find_tail_of_set(const struct log *log, const char *gtids, si
     for (size_t i = 0; i < log->n; i++) {
         bool is_of_tail = pos_has(&until, &log->e[i].t) && !pos_has(&after, &log->e[i].t);
         if (is_of_tail && i < *first) *first = i;
-        if (!is_of_tail && i > *first) return "a transaction that stays was written after them";
+        if (!is_of_tail && i > *first) return overtaken;
     }
     return *first < log->purged_n || *first == log->n ? "its binary log no longer has them" : NULL;
 }
@@ -104,8 +110,9 @@ void undo_perform(struct session *s, const struct undo *u)
         judge_own(s, u);
         return;
     }
-    size_t first = undo_is_mysql(u) ? 0 : find_tail(log, u->after);
-    const char *obstacle = undo_is_mysql(u) ? find_tail_of_set(log, u->gtids, &first) : NULL;
+    size_t first = 0;
+    const char *obstacle = undo_is_mysql(u) ? find_tail_of_set(log, u->gtids, &first)
+                                            : find_tail(log, u->after, &first);
     if (!undo_is_mysql(u) && is_diverged(log, u->after)) {
         s->frame.error = 1236;
         (void)TEXT_COPY(s->frame.error_text, "the GTID to start from is not in the master's binlog");
@@ -129,6 +136,11 @@ void undo_perform(struct session *s, const struct undo *u)
         log->e[i].t.flags |= F_LOST | F_UNDONE;
     }
     log_rebuild(log);
+}
+
+bool mysqld_has_undone_tail(const struct mysqld *m)
+{
+    return m->log.n > 0 && (m->log.e[m->log.n - 1].t.flags & F_UNDONE);
 }
 
 static bool leaves_nothing(const struct mysqld *m, const struct mysqld_trx *t)

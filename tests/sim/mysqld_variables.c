@@ -45,6 +45,10 @@ static const char *const names[SYSTEM_IGNORED][OF_BOTH] = {
     [SYSTEM_OFFLINE] = {"", "offline_mode"},
     [SYSTEM_WAIT_COUNT] = {"", "rpl_semi_sync_source_wait_for_replica_count"},
     [SYSTEM_SCHEDULER] = {"", "event_scheduler"},
+    [SYSTEM_DOMAIN] = {"gtid_domain_id", ""},
+    [SYSTEM_IGNORE_DUPLICATES] = {"gtid_ignore_duplicates", ""},
+    [SYSTEM_INCREMENT] = {"auto_increment_increment", "auto_increment_increment"},
+    [SYSTEM_OFFSET] = {"auto_increment_offset", "auto_increment_offset"},
 };
 
 static const enum system settings[] = {
@@ -57,7 +61,7 @@ bool system_find(const char *name, enum system *system, enum speaker *speaker)
         "sql_mode", "time_zone", "autocommit", "innodb_lock_wait_timeout", "character_set_client",
         "character_set_results", "collation_connection", "sql_select_limit", "sql_big_selects", "sql_safe_updates",
         "group_concat_max_len", "max_error_count", "max_statement_time", "net_read_timeout", "net_write_timeout",
-        "binlog_format", "max_execution_time", "auto_increment_increment", "auto_increment_offset"};
+        "binlog_format", "max_execution_time"};
     for (unsigned i = 0; i < SYSTEM_IGNORED; i++) {
         bool is_mariadbs = strcasecmp(names[i][OF_MARIADB], name) == 0;
         bool is_mysqls = strcasecmp(names[i][OF_MYSQL], name) == 0;
@@ -166,6 +170,9 @@ struct value system_value(struct session *s, enum system name)
     case SYSTEM_GTID_MODE: return text_value("ON");
     case SYSTEM_RELAY_RECOVERY: return boolean(m->now.relay_log_recovery);
     case SYSTEM_WAIT_COUNT: return number(m->acks_n);
+    case SYSTEM_DOMAIN: return number(m->now.domain_id);
+    case SYSTEM_IGNORE_DUPLICATES: return boolean(m->now.ignores_duplicates);
+    case SYSTEM_INCREMENT: case SYSTEM_OFFSET: return number(1); /* Clients choose their keys. */
     case SYSTEM_OFFLINE: return boolean(false);
     case SYSTEM_SCHEDULER: return text_value("OFF");
     case SYSTEM_PURGED: case SYSTEM_IGNORED: break;

@@ -109,6 +109,8 @@ static const struct {
     {"fault plot-hide", nemesis_plot_hide},
     {"fault plot-alone", nemesis_plot_alone},
     {"fault trial", nemesis_trial},
+    {"fault lose-site", nemesis_lose_site},
+    {"fault cut-site", nemesis_cut_site},
     {"fault switchover", nemesis_switchover},
     {"fault maintenance", nemesis_maintenance},
     {"fault kill-masters", nemesis_kill_masters},

@@ -8,6 +8,7 @@
  * end of the world: the repairs that faults had scheduled for themselves come to nothing. Clients reach all servers, so
  * that one outside that is open is open for them. */
 #include "tests/sim/nemesis_private.h"
+#include "tests/sim/topology.h"
 
 enum {
     LOSS_MIN_PPM = 20000,
@@ -64,7 +65,7 @@ static void draw_site(struct nemesis *n, const struct site *site)
     bool is_whole = rng_chance(&rng, 250000) || n->world->options.heals_all;
     for (unsigned i = 0; !is_whole && i < site->servers_n; i++)
         if (rng_chance(&rng, 300000)) add_stays(n, mysqld_node(site->servers[i]));
-    if (!n->world->options.has_plots) return;
+    if (!n->world->options.has_plots || topology_is_linked(n->world)) return;
     rng = nemesis_rng(site, "healed");
     if (rng_chance(&rng, 150000)) add_late(n, site, "meddle-late", rng_between(&rng, 5, 20));
     else if (rng_chance(&rng, 500000)) add_late(n, site, "restart-master", 35);

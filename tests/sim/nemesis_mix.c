@@ -2,6 +2,7 @@
  *
  * Strikes wait for a plan, and are drawn then (nemesis_strike.c); those of the healing in nemesis_core.c. */
 #include "tests/sim/nemesis_private.h"
+#include "tests/sim/topology.h"
 
 enum { FAULTS_MIN = 5, OPERATOR_AFTER_US = 10 * SIM_S /* After the opening plot. */ };
 
@@ -51,6 +52,7 @@ static uint32_t draw_weights(const struct world *w, uint32_t weights[ARRAY_LEN(m
             struct rng rng;
             rng_init(&rng, w->seed, mix[i], round);
             weights[i] = rng_chance(&rng, 500000) ? (uint32_t)rng_log_between(&rng, 1, 64) : 0;
+            if (!w->draws_mistakes && list_has("purge,errant,meddle", mix[i])) weights[i] = 0;
             sum += weights[i];
         }
     }
@@ -107,6 +109,13 @@ static void draw_operator(struct nemesis *n, const struct site *site, int64_t fr
         (void)nemesis_add(n, "maintenance", at_us, site);
 }
 
+static void draw_site_faults(struct nemesis *n, const struct site *site, int64_t from_us, int64_t until_us)
+{
+    struct rng rng = nemesis_rng(site, "whole site");
+    for (int64_t at_us = from_us; (at_us += rng_between(&rng, 1, 150000) * SIM_MS) < until_us;)
+        (void)nemesis_add(n, rng_chance(&rng, 500000) ? "lose-site" : "cut-site", at_us, site);
+}
+
 /* Without leases agents only die, each about once in two minutes. */
 static void draw_agents(struct nemesis *n, const struct site *site, int64_t until_us)
 {
@@ -137,6 +146,7 @@ static int64_t draw_trials(struct nemesis *n, int64_t until_us)
     struct world *w = n->world;
     struct rng rng;
     rng_init(&rng, w->seed, "trial", 0);
+    if (topology_is_linked(w)) return 0; /* One cluster's trial would disturb the other's. */
     if (until_us < NEMESIS_TRIAL_END_US || !rng_chance(&rng, 400000)) return 0;
     for (unsigned i = 0; i < w->sites_n; i++) (void)nemesis_add(n, "trial", 0, &w->sites[i]);
     return NEMESIS_TRIAL_END_US;
@@ -166,6 +176,7 @@ int64_t nemesis_draw(struct nemesis *n)
     line_set_time(world, "heals", until_us);
     for (const struct site *site = w->sites; site < w->sites + w->sites_n; site++) {
         draw_opening(n, site, from_us);
+        if (topology_is_linked(w)) draw_site_faults(n, site, from_us, until_us);
         if (w->options.has_agents && !w->options.has_leases) draw_agents(n, site, until_us);
         if (!has_plots) continue;
         if (w->options.has_leases) draw_leases(n, site, leases_us, until_us);

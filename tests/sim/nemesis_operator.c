@@ -5,6 +5,7 @@
 #include "plan/maintenance.h"
 #include "tests/sim/nemesis_private.h"
 #include "tests/sim/site.h"
+#include "tests/sim/topology.h"
 
 static void ignore_result(void *arg, int status, const struct fsm_result *result)
 {
@@ -16,8 +17,7 @@ static void ignore_result(void *arg, int status, const struct fsm_result *result
 /* As the leader knows it; NULL: none leads, or it is not enrolled. */
 static const struct fsm_cluster *find_cluster(const struct on_call *o)
 {
-    const struct manager *leader = world_leader(o->n->world);
-    const struct fsm_cluster *c = leader ? fsm_cluster_find(manager_state(leader), o->site->name) : NULL;
+    const struct fsm_cluster *c = site_cluster(o->site);
     return c && c->epoch != 0 ? c : NULL;
 }
 
@@ -146,5 +146,6 @@ void nemesis_operators_start(struct nemesis *n)
         o->site = &n->world->sites[i];
         o->rng = nemesis_rng(o->site, "on call");
         sim_after(n->sim, SIM_WORLD, SIM_S, look, o);
+        if (topology_is_linked(n->world)) nemesis_look_after_links(o);
     }
 }

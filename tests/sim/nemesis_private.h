@@ -140,6 +140,11 @@ fault_fn nemesis_hit_leader, nemesis_part_managers, nemesis_isolate_leader, neme
     nemesis_kill_candidate, nemesis_freeze_candidate, nemesis_hide_candidate, nemesis_restart_acker,
     nemesis_return_master;
 
+/* --- nemesis_linked.c --- */
+fault_fn nemesis_lose_site, nemesis_cut_site;
+/* The operator 'arg' (a struct on_call) returns a lost cluster to its ring, and at the end rebuilds servers. */
+sim_fn nemesis_look_after_links;
+
 /* --- nemesis_trial.c --- */
 
 fault_fn nemesis_trial;

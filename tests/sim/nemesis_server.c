@@ -192,7 +192,8 @@ void nemesis_server_disk(struct nemesis *n)
 void nemesis_server_applier(struct nemesis *n)
 {
     struct victim v = some_server(n);
-    bool is_held = nemesis_flag(n, "held", 700000);
+    bool is_held = nemesis_flag(n, "held", n->world->draws_mistakes ? 700000 : 1000000);
+    n->world->has_had_mistake |= !is_held;
     SIM_TRACE(n->sim, v.node, "applier %s", is_held ? "held" : "stops with an error");
     if (is_held) mysqld_hold_applier(v.m, true);
     else mysqld_break_applier(v.m, 1062);
@@ -226,6 +227,7 @@ void nemesis_purge(struct nemesis *n)
     uint64_t keep_n = (uint64_t)draw_log_number(n->fault, "keeps", 1, 1000);
     SIM_TRACE(n->sim, v.node, "purges its binlog but for %llu", (unsigned long long)keep_n);
     mysqld_purge(v.m, keep_n);
+    n->world->has_had_mistake = true;
     if (v.site->flavour != FLAVOUR_MYSQL) return;
     SIM_TRACE(n->sim, v.node, "loses stored procedures");
     mysqld_drop_procedures(v.m, (uint32_t)draw_number(n->fault, "dropped_procedures", 0, UINT32_MAX - 1));
@@ -241,6 +243,7 @@ void nemesis_errant(struct nemesis *n)
     SIM_TRACE(n->sim, v.node, "errant write");
     check_before_errant(n->world->check, v.site, v.m);
     mysqld_write_errant(v.m, id);
+    n->world->has_had_mistake = true;
 }
 
 void nemesis_flush(struct nemesis *n)
@@ -348,7 +351,7 @@ static void ask_failover(void *arg)
     const struct fsm_cluster *c = fsm_cluster_find(manager_state(m), wish->site->name);
     if (!c || !driver_input(m->driver, fsm_cluster_index(manager_state(m), c), &input)) return;
     enum fsm_code code = plan_operator_failover(&input, wish->to, false, &command, &dry);
-    if (code == FSM_UNSAFE && draw_flag(wish->fault, "accepts_loss", 400000)) {
+    if (code == FSM_UNSAFE && draw_flag(wish->fault, "accepts_loss", m->world->draws_mistakes ? 400000 : 0)) {
         SIM_TRACE(m->sim, m->node, "an operator accepts the loss of acknowledged writes of %s", wish->site->name);
         code = plan_operator_failover(&input, wish->to, true, &command, &dry);
     }
@@ -393,6 +396,7 @@ bool nemesis_meddle_with(const struct victim *v)
     if (!is_master && !mysqld_follows(v->m, mysqld_node(v->site->servers[master]))) return false;
     if (!check_meddle(check, v->site, is_master ? NULL : v->m)) return false;
     SIM_TRACE(v->nemesis->sim, v->node, "a person switches semi-sync %s", is_master ? "off" : "on");
+    v->site->world->has_had_mistake = true;
     if (is_master) mysqld_set_source_flag(v->m, false);
     else mysqld_set_replica_flag(v->m, true);
     return true;

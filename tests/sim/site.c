@@ -8,6 +8,7 @@
 #include "lib/base/text.h"
 #include "tests/sim/client.h"
 #include "tests/sim/doubts.h"
+#include "tests/sim/topology.h"
 
 enum { DECLARE_RETRY_US = 100 * SIM_MS };
 
@@ -105,7 +106,13 @@ static void declare(void *arg)
     sim_after(w->sim, SIM_WORLD, DECLARE_RETRY_US, declare, site);
 }
 
-static void send_command(struct site *site, struct fsm_command *command)
+const struct fsm_cluster *site_cluster(const struct site *site)
+{
+    const struct manager *leader = world_leader(site->world);
+    return leader ? fsm_cluster_find(manager_state(leader), site->name) : NULL;
+}
+
+void site_send(struct site *site, struct fsm_command *command)
 {
     struct manager *leader = world_leader(site->world);
     if (!leader) return;
@@ -122,7 +129,7 @@ void site_apply(struct site *site)
     fill_spec(site, &command.u.cluster_set.spec);
     SIM_TRACE(site->world->sim, SIM_WORLD, "an operator gives %s a lease of %u ms%s", site->name, site->fence.lease_ms,
               site->fence.is_strict ? ", strict" : "");
-    send_command(site, &command);
+    site_send(site, &command);
 }
 
 /* A leader that was paused still believes that it leads. */
@@ -145,7 +152,7 @@ bool site_pause(struct site *site, bool is_paused)
     command.kind = CMD_CLUSTER_PAUSE;
     (void)TEXT_COPY(command.u.cluster_pause.cluster, site->name);
     command.u.cluster_pause.paused = is_paused;
-    send_command(site, &command);
+    site_send(site, &command);
     return false;
 }
 
@@ -164,12 +171,22 @@ unsigned site_id(const struct site *site, unsigned i)
     return (unsigned)(site->name[0] - 'a') * 16 + i + 1;
 }
 
+bool site_has_id(const struct site *site, uint32_t server_id)
+{
+    return server_id >= site_id(site, 0) && server_id < site_id(site, site->servers_n);
+}
+
 static void make_server(struct site *site, unsigned i)
 {
     struct mysqld_options options = mysqld_options_of(site->flavour, site_id(site, i));
     char name[SIM_NAME_SIZE];
     (void)snprintf(name, sizeof name, "%c%u", site->name[0], i + 1);
     struct line *line = scenario_line(site->world->scenario, "server", name);
+    if (topology_is_linked(site->world) && site->flavour == FLAVOUR_MARIADB) {
+        options.domain_id = site->index + 1;
+        options.ignores_duplicates = true;
+        options.delays_read_only = false;
+    }
     options.stops_by_kill = site->stops_by_kill;
     options.has_foreign = site->world->options.has_foreign;
     options.fsync_us = (uint32_t)draw_log_number(line, "fsync_us", 100, 3000);
@@ -185,6 +202,7 @@ static void take_flavour(struct site *site, struct line *line)
     const struct world_options *options = &site->world->options;
     struct rng rng = line_rng(line, "flavour");
     bool is_mysql = options->has_flavour ? options->flavour == FLAVOUR_MYSQL : rng_chance(&rng, 333333);
+    if (topology_is_linked(site->world) && site->index > 0) is_mysql = site->world->sites[0].flavour == FLAVOUR_MYSQL;
     site->flavour = line_word(line, "flavour", "mariadb,mysql", is_mysql) == 1 ? FLAVOUR_MYSQL : FLAVOUR_MARIADB;
     site->stops_by_kill = site->flavour == FLAVOUR_MYSQL && draw_flag(line, "stops_by_kill", 800000);
 }
@@ -207,14 +225,16 @@ static void take_sizes(struct site *site, struct line *line)
     struct rng rng = line_rng(line, "ackers");
     unsigned acks_n = !options->has_flavour && rng_chance(&rng, 250000) ? 2 : 1;
     if (options->acks_n != 0) acks_n = options->acks_n;
+    bool is_linked = topology_is_linked(site->world);
+    int64_t most_n = is_linked ? LINKED_SERVERS_MAX : CLUSTER_SERVERS_MAX;
     bool has_choice = site->flavour == FLAVOUR_MYSQL && site->durability != DURABILITY_ASYNC;
-    site->acks_n = has_choice ? (unsigned)line_number(line, "ackers", 1, CLUSTER_SERVERS_MAX - 2, acks_n) : 1;
+    site->acks_n = has_choice ? (unsigned)line_number(line, "ackers", 1, most_n - 2, acks_n) : 1;
     int64_t least_n = site->acks_n == 1 ? 2 : site->acks_n + (site->durability == DURABILITY_LOSSLESS ? 2 : 1);
     rng = line_rng(line, "servers");
-    int64_t drawn_n = rng_log_between(&rng, 2, CLUSTER_SERVERS_MAX);
+    int64_t drawn_n = rng_log_between(&rng, 2, most_n);
     if (drawn_n < least_n) drawn_n = least_n;
-    site->servers_n = (unsigned)line_number(line, "servers", least_n, CLUSTER_SERVERS_MAX, drawn_n);
-    site->clients_n = (unsigned)draw_number(line, "clients", 1, CLUSTER_CLIENTS_MAX);
+    site->servers_n = (unsigned)line_number(line, "servers", least_n, most_n, drawn_n);
+    site->clients_n = (unsigned)draw_number(line, "clients", 1, is_linked ? 2 : CLUSTER_CLIENTS_MAX);
 }
 
 /* A second, the default, with the chance 'usual_ppm'. */
@@ -243,7 +263,7 @@ void site_init(struct site *site, struct world *world, unsigned index, char lett
     take_durability(site, line);
     take_sizes(site, line);
     site->is_chained = draw_flag(line, "chained", 143000);
-    site->probe_ms = take_period_ms(line, "probe_ms", 600000, 100, 1000);
+    site->probe_ms = take_period_ms(line, "probe_ms", topology_is_linked(world) ? 900000 : 600000, 100, 1000);
     site->timeout_ms = take_period_ms(line, "timeout_ms", 700000, 1000, 4000);
     if (world->options.has_leases) {
         site_take_lease(site, line);

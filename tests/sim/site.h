@@ -15,6 +15,12 @@ void site_start(struct site *site);
 void site_take_lease(struct site *site, struct line *line);
 /* For its server or client number 'i': no other cluster has that id. */
 unsigned site_id(const struct site *site, unsigned i);
+/* True when that is the id of one of its servers. */
+bool site_has_id(const struct site *site, uint32_t server_id);
+/* As the leader knows it; NULL: none leads, or it is not declared. */
+const struct fsm_cluster *site_cluster(const struct site *site);
+/* The operator sends the leader a command, once. */
+void site_send(struct site *site, struct fsm_command *command);
 /* The operator applies its declaration again, once. */
 void site_apply(struct site *site);
 /* The operator pauses or resumes it, once. True: it was so already. */

@@ -9,11 +9,13 @@
 #include "lib/base/text.h"
 #include "tests/sim/agent.h"
 #include "tests/sim/check.h"
+#include "tests/sim/client.h"
 #include "tests/sim/marks.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/site.h"
+#include "tests/sim/topology.h"
 
-enum { CALM_US = 15 * SIM_S, HEALED_US = 60 * SIM_S };
+enum { CALM_US = 15 * SIM_S, HEALED_US = 60 * SIM_S, SETTLED_S = 90 };
 
 struct world *the_world;
 
@@ -154,6 +156,7 @@ static void make_sites(struct world *w, struct line *line)
         int64_t n = rng_log_between(&rng, 1, w->options.sites_max);
         if (n < drawn_n) drawn_n = n;
     }
+    if (topology_is_linked(w)) drawn_n = rng_chance(&rng, 350000) ? 3 : 2;
     struct value letters = line_text(line, "clusters", drawn[drawn_n]);
     for (char name[2] = "a"; name[0] < 'a' + CLUSTERS_MAX; name[0]++) {
         if (!list_has(letters.text, name)) continue;
@@ -161,6 +164,8 @@ static void make_sites(struct world *w, struct line *line)
         w->sites_n++;
     }
     if (w->sites_n == 0 && !text_equal(letters.text, "none")) line_refuse(line, "clusters", "some of a,b,c,d, or none");
+    if (topology_is_linked(w) && (w->sites_n < 2 || w->sites_n > LINKED_CLUSTERS_MAX))
+        line_refuse(line, "clusters", "two or three in this topology");
 }
 
 static void take_options(struct world_options *o, struct line *line)
@@ -171,7 +176,9 @@ static void take_options(struct world_options *o, struct line *line)
     if (o->is_mixed) {
         agents = (unsigned)rng_below(&rng, KINDS_N);
         o->heals_all |= rng_chance(&rng, 500000);
+        if (o->topology == TOPOLOGY_SEPARATE && rng_chance(&rng, 150000)) o->topology = TOPOLOGY_RING;
     }
+    o->topology = (enum topology)line_word(line, "topology", "separate,ring", o->topology);
     agents = line_word(line, "agents", "no,yes,with-leases", agents);
     o->has_agents = agents != NO_AGENTS;
     o->has_leases = agents == LEASES;
@@ -195,6 +202,7 @@ struct world *world_new(const struct world_options *options, struct scenario *sc
     take_options(&w->options, line);
     w->raft_datagrams = draw_flag(line, "raft_datagrams", 300000);
     w->shares_account = draw_flag(line, "shared_account", 250000);
+    w->draws_mistakes = !topology_is_linked(w) || draw_flag(line, "mistakes", 200000);
     make_managers(w, line);
     make_sites(w, line);
     w->check = check_new(w);
@@ -254,6 +262,31 @@ static void pretend(struct world *w)
     world_break(w, (enum world_verdict)w->options.pretended, "pretended: as --pretend asked for");
 }
 
+/* False when the run is over, or the condition has not come in time. */
+static bool await(struct world *w, bool (*is_so)(const struct check *, struct text *))
+{
+    char why[sizeof w->broken];
+    for (unsigned s = 0; s < SETTLED_S; s++) {
+        struct text t = TEXT_ON(why);
+        if (is_so(w->check, &t)) return true;
+        if (!run_until(w, sim_now_us(w->sim) + SIM_S)) return false;
+    }
+    check_end(w->check);
+    if (!check_linked_is_excused(w->check)) world_break(w, WORLD_LIVENESS, "L4: %s", why);
+    return false;
+}
+
+/* L4: all channels work, and when the clients have stopped all clusters have the same rows. */
+static bool settle(struct world *w)
+{
+    if (!topology_is_linked(w) || !w->options.checks_live || !w->is_all_healed || w->has_had_mistake) return true;
+    w->is_settling = true;
+    if (!await(w, check_linked_works)) return false;
+    for (const struct site *site = w->sites; site < w->sites + w->sites_n; site++)
+        for (unsigned i = 0; i < site->clients_n; i++) client_stop(site->clients[i]);
+    return await(w, check_linked_is_equal);
+}
+
 static void live(struct world *w)
 {
     for (unsigned i = 0; i < w->managers_n; i++) {
@@ -261,6 +294,7 @@ static void live(struct world *w)
         sim_after(w->sim, SIM_WORLD, draw_time(line, "boots", 0, 300 * SIM_MS), boot_manager, &w->managers[i]);
     }
     for (unsigned i = 0; i < w->sites_n; i++) site_start(&w->sites[i]);
+    topology_start(w);
     if (!run_until(w, w->faults_begin_us)) return;
     check_calm(w->check);
     if (w->options.pretended != 0) pretend(w);
@@ -268,7 +302,7 @@ static void live(struct world *w)
     if (!run_until(w, heals_us)) return;
     w->is_healing = true;
     nemesis_heal(w->nemesis);
-    if (run_until(w, heals_us + HEALED_US)) check_end(w->check);
+    if (run_until(w, heals_us + HEALED_US) && settle(w)) check_end(w->check);
 }
 
 void world_run(struct world *world)

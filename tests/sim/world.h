@@ -16,9 +16,12 @@ enum { CLUSTERS_MAX = 4, CLUSTER_SERVERS_MAX = 6, CLUSTER_CLIENTS_MAX = 4 };
 enum world_verdict { WORLD_OK = 0, WORLD_SAFETY = 1, WORLD_LIVENESS = 3 };
 enum { WORLD_CRASH = 4 }; /* Never a verdict: the process ends. */
 
+enum topology { TOPOLOGY_SEPARATE, TOPOLOGY_RING }; /* tests/sim/topology.h */
+
 /* What they say of the world counts where the scenario says nothing. */
 struct world_options {
     bool is_traced;
+    enum topology topology;
     unsigned acks_n;  /* The k of MySQL clusters; 0: drawn with the flavour, and 1 where that is given. */
     bool has_flavour; /* Else each cluster draws its own. */
     enum fsm_flavour flavour;
@@ -30,7 +33,7 @@ struct world_options {
     bool heals_all;    /* Every manager and server heals, not only a core. */
     bool checks_live;  /* L1 to L3 in the liveness phase, too. */
     int pretended;     /* Each seed ends so, before its first fault: an enum world_verdict, or WORLD_CRASH; 0: not. */
-    bool is_mixed;     /* The seed draws has_agents, has_leases and heals_all. */
+    bool is_mixed;     /* The seed draws the topology, has_agents, has_leases and heals_all. */
     int64_t until_us;  /* The run ends so long after the faults have begun, without the checks of the end; 0: no. */
     const char *until_mark; /* Or when it has reached this mark; NULL: no. */
 };
@@ -76,6 +79,9 @@ struct world {
     bool shares_account; /* All servers replicate with the same one. */
     bool is_all_healed;  /* The core is every manager and server. */
     bool is_healing; /* The liveness phase has begun. */
+    bool is_settling; /* It is over, and clusters with channels get more time. */
+    bool draws_mistakes;  /* Of people: writes on a replica, purged logs, a broken applier, --accept-loss. */
+    bool has_had_mistake; /* A channel may then need a person. */
     uint64_t core;   /* Nodes of the managers and servers that were healed, as bits; 0 before. */
     unsigned managers_n;
     struct manager managers[MANAGERS_MAX];

@@ -1,0 +1,113 @@
+/* Clusters with channels between them: R2, and that all works and has equal data in the end. See check.h. */
+#include "lib/base/mark.h"
+#include "lib/base/text.h"
+#include "tests/sim/check_private.h"
+#include "tests/sim/site.h"
+#include "tests/sim/topology.h"
+
+enum { FLOWS_US = 2 * SIM_S };
+
+static const char *name_of(const struct site *site, unsigned server)
+{
+    return sim_node_name(site->world->sim, mysqld_node(site->servers[server]));
+}
+
+/* --- R2 ----------------------------------------------------------------------------------------------------------- */
+
+/* The newest write in the binary log of 'm' that a server of 'origin' has made; NULL: none. */
+static const struct mysqld_trx *find_last_write(const struct mysqld *m, const struct site *origin)
+{
+    for (uint64_t i = mysqld_trx_n(m); i-- > 0;) {
+        const struct mysqld_trx *trx = mysqld_trx(m, i, NULL);
+        if (trx->kind == MYSQLD_TRX_WRITE && site_has_id(origin, trx->server)) return trx;
+    }
+    return NULL;
+}
+
+void check_ring_opening(const struct check_site *cs, unsigned server)
+{
+    struct world *w = cs->site->world;
+    if (w->options.topology != TOPOLOGY_RING || w->has_had_mistake) return;
+    for (const struct check_site *reader = cs->check->sites; reader < cs->check->sites + w->sites_n; reader++) {
+        if (reader == cs || reader->is_out_of_ring || reader->epoch == 0) continue;
+        const struct mysqld_trx *trx = find_last_write(reader->site->servers[reader->master], cs->site);
+        if (!trx || mysqld_holds(cs->site->servers[server], trx)) continue;
+        world_break(w, WORLD_SAFETY, "R2: %s opens without %u-%u-%llu of its cluster, which %s has",
+                    name_of(cs->site, server), trx->domain, trx->server, (unsigned long long)trx->seq,
+                    name_of(reader->site, reader->master));
+    }
+}
+
+/* --- the end ------------------------------------------------------------------------------------------------------ */
+
+static bool site_works(const struct check_site *cs, struct text *why)
+{
+    const struct site *site = cs->site, *source = topology_source(site);
+    if (cs->epoch == 0 || cs->is_out_of_ring) {
+        text_addf(why, "%s does not take part", site->name);
+    } else if (source && site_server_at(source, mysqld_link_source(site->servers[cs->master])) == FSM_SERVER_NONE) {
+        text_addf(why, "%s does not replicate from %s", name_of(site, cs->master), source->name);
+    } else if (sim_now_us(site->world->sim) - cs->last_ok_us > FLOWS_US) {
+        text_addf(why, "%s takes no writes", site->name);
+    }
+    return why->len == 0;
+}
+
+bool check_linked_works(const struct check *check, struct text *why)
+{
+    for (unsigned i = 0; i < check->world->sites_n; i++)
+        if (!site_works(&check->sites[i], why)) return false;
+    return true;
+}
+
+static bool has_rows_of(const struct site *site, unsigned server, const struct site *other_site, unsigned other,
+                        struct text *why)
+{
+    for (uint64_t i = mysqld_trx_n(other_site->servers[other]); i-- > 0;) {
+        bool is_visible = false;
+        const struct mysqld_trx *trx = mysqld_trx(other_site->servers[other], i, &is_visible);
+        if (!is_visible || trx->kind != MYSQLD_TRX_WRITE || mysqld_has_write(site->servers[server], trx->id)) continue;
+        text_addf(why, "%s lacks %u-%u-%llu, which %s has", name_of(site, server), trx->domain, trx->server,
+                  (unsigned long long)trx->seq, name_of(other_site, other));
+        return false;
+    }
+    return true;
+}
+
+/* A server that is quarantined or does not replicate is the matter of L2. */
+static bool is_in_service(const struct check_site *cs, unsigned server)
+{
+    bool is_receiving = false;
+    const struct mysqld *m = cs->site->servers[server];
+    return server == cs->master || (!cs->is_out[server] && mysqld_follows(m, mysqld_source(m, &is_receiving)));
+}
+
+bool check_linked_is_equal(const struct check *check, struct text *why)
+{
+    const struct check_site *first = check->sites;
+    for (const struct check_site *cs = first; cs < first + check->world->sites_n; cs++) {
+        for (unsigned i = 0; i < cs->site->servers_n; i++) {
+            if (!is_in_service(cs, i)) continue;
+            if (!has_rows_of(cs->site, i, first->site, first->master, why)) return false;
+            if (!has_rows_of(first->site, first->master, cs->site, i, why)) return false;
+        }
+    }
+    MARK(sim_clusters_are_equal);
+    return true;
+}
+
+/* Its commits wait, and those of its channels, until an operator has rebuilt a server by hand. */
+static bool lacks_ackers(const struct check_site *cs)
+{
+    unsigned members_n = 0;
+    for (unsigned i = 0; i < cs->site->servers_n; i++) members_n += !cs->is_out[i];
+    return cs->site->durability == DURABILITY_LOSSLESS && members_n <= cs->site->acks_n;
+}
+
+bool check_linked_is_excused(const struct check *check)
+{
+    const struct world *w = check->world;
+    for (unsigned i = 0; i < w->sites_n; i++)
+        if (!w->options.has_agents && lacks_ackers(&check->sites[i])) return true;
+    return false;
+}

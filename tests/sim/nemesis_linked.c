@@ -1,0 +1,116 @@
+/* Clusters with channels between them: a whole site fails, and an operator deals with that. See nemesis.h. */
+#include <string.h>
+
+#include "lib/base/text.h"
+#include "plan/channels.h"
+#include "plan/plan.h"
+#include "tests/sim/check.h"
+#include "tests/sim/nemesis_private.h"
+#include "tests/sim/site.h"
+
+enum { LOOK_US = 2 * SIM_S, SAID_SIZE = 4096 };
+
+/* --- faults ------------------------------------------------------------------------------------------------------- */
+
+void nemesis_lose_site(struct nemesis *n)
+{
+    struct site *site = nemesis_site(n);
+    bool loses_power = draw_word(n->fault, "loss", "kill,power") == 1;
+    int64_t for_us = nemesis_time(n, "for", 2 * SIM_S, 60 * SIM_S);
+    struct rng rng = line_rng(n->fault, "boots");
+    for (unsigned i = 0; i < site->servers_n; i++) {
+        struct victim v = nemesis_server(n, site, i);
+        if (loses_power) sim_host_off(n->sim, v.node);
+        else sim_kill(n->sim, v.node);
+        nemesis_later(&v, for_us + rng_log_between(&rng, SIM_MS, 5 * SIM_S), nemesis_boot);
+    }
+}
+
+static uint64_t servers_of(const struct site *site)
+{
+    uint64_t nodes = 0;
+    for (unsigned i = 0; i < site->servers_n; i++) nodes |= UINT64_C(1) << mysqld_node(site->servers[i]);
+    return nodes;
+}
+
+/* Its clients stay with it, and so may some managers. Or only the sites lose each other, and all managers see both. */
+void nemesis_cut_site(struct nemesis *n)
+{
+    uint64_t inside = servers_of(nemesis_site(n)), all = 0;
+    for (unsigned i = 0; i < n->world->sites_n; i++) all |= servers_of(&n->world->sites[i]);
+    if (nemesis_flag(n, "from_managers", 700000)) {
+        all |= nemesis_all_managers(n);
+        inside |= nemesis_some(n, n->fault, "with", nemesis_all_managers(n), 250000);
+    }
+    nemesis_cut_both(n, inside, all & ~inside, nemesis_time(n, "for", 2 * SIM_S, 60 * SIM_S));
+}
+
+/* --- the operator's commands -------------------------------------------------------------------------------------- */
+
+struct request;
+/* Judges as the leader does for the command line. True: 'command' is to be proposed. */
+typedef bool judge_fn(const struct request *r, const struct plan_input *in, struct fsm_command *command,
+                      struct text *said);
+
+struct request {
+    const char *name;
+    judge_fn *judge;
+    struct site *site;
+    uint8_t server;
+};
+
+static void ask_as_leader(void *arg)
+{
+    static struct fsm_command command;
+    static struct plan_input input;
+    const struct request *r = arg;
+    struct manager *m = world_leader(r->site->world);
+    char buffer[SAID_SIZE];
+    struct text said = TEXT_ON(buffer);
+    if (!driver_input(m->driver, fsm_cluster_index(manager_state(m), site_cluster(r->site)), &input)) return;
+    memset(&command, 0, sizeof command);
+    bool is_granted = r->judge(r, &input, &command, &said);
+    SIM_TRACE(m->sim, m->node, "an operator asks for %s %s: %s", r->name, r->site->name, is_granted ? "ok" : buffer);
+    if (is_granted) site_send(r->site, &command);
+}
+
+static void ask(struct request r)
+{
+    struct world *w = r.site->world;
+    if (site_cluster(r.site)) sim_run_as(w->sim, world_leader(w)->node, ask_as_leader, &r);
+}
+
+static bool judge_return(const struct request *r, const struct plan_input *in, struct fsm_command *command,
+                         struct text *said)
+{
+    (void)r;
+    return ring_operator_return(in, POLICY_MERGE, command, said) == FSM_OK;
+}
+
+static bool judge_rebuild(const struct request *r, const struct plan_input *in, struct fsm_command *command,
+                          struct text *said)
+{
+    return plan_operator_rebuild(in, r->server, command, said);
+}
+
+/* --- the operator on call ----------------------------------------------------------------------------------------- */
+
+static void rebuild_quarantined(struct site *site, const struct fsm_cluster *c)
+{
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (c->servers[i].state != SERVER_QUARANTINED || fsm_job_runs(&c->servers[i].job)) continue;
+        ask((struct request){.name = "a rebuild in", .judge = judge_rebuild, .site = site, .server = i});
+    }
+}
+
+void nemesis_look_after_links(void *arg)
+{
+    struct on_call *o = arg;
+    const struct world *w = o->n->world;
+    const struct fsm_cluster *c = site_cluster(o->site);
+    sim_after(w->sim, SIM_WORLD, LOOK_US, nemesis_look_after_links, o);
+    if (!c || (!o->n->is_over && rng_chance(&o->rng, 700000))) return;
+    if (c->ring.absence == ABSENCE_LOST)
+        ask((struct request){.name = "the return of", .judge = judge_return, .site = o->site});
+    if (w->is_settling && w->options.has_agents) rebuild_quarantined(o->site, c);
+}
