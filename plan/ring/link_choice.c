@@ -18,6 +18,7 @@ struct choosing {
     const struct view_channel *link; /* NULL: it has none. */
     struct link_choice *choice;
     struct text problem;
+    bool needs_stand_in;
 };
 
 /* --- the cluster --- */
@@ -119,6 +120,17 @@ static uint8_t choose_server(const struct work *f, const char *declared, uint8_t
     return may_read_master && can_send(f, from->master) ? from->master : FSM_SERVER_NONE;
 }
 
+static uint8_t replace_if_purged(struct choosing *c, const struct work *f, uint8_t best)
+{
+    fsm_set senders = 0;
+    for (uint8_t i = 0; i < f->cluster->servers_n; i++) {
+        if (can_send(f, i)) senders |= FSM_BIT(i);
+    }
+    uint8_t server = link_find_stand_in(c->w, c->channel, f, best, senders);
+    c->needs_stand_in = server != best;
+    return server;
+}
+
 /* With gtid_ignore_duplicates a source takes a reader that is ahead of it, and then silently sends nothing of that
  * domain. That is right for another cluster's domain, which it gets later, but not for the tail of a former master. */
 static bool has_lost_tail(struct choosing *c, const struct work *f)
@@ -162,6 +174,7 @@ static void choose_source(struct choosing *c)
     bool is_declared =
         text_equal(c->channel->spec.from, from->name) || text_equal(c->channel->spec.source, FSM_SOURCE_MASTER);
     uint8_t best = is_settled ? choose_server(f, is_declared ? c->channel->spec.source : "", server) : FSM_SERVER_NONE;
+    if (best != FSM_SERVER_NONE && server != FSM_SERVER_NONE) best = replace_if_purged(c, f, best);
     if (best != FSM_SERVER_NONE && (best == server || !has_lost_tail(c, f))) server = best;
     else if (server != FSM_SERVER_NONE && from->servers[server].state != SERVER_MEMBER) server = FSM_SERVER_NONE;
     if (best == FSM_SERVER_NONE && is_settled)
@@ -305,6 +318,7 @@ static const char *judge(struct choosing *c)
     const char *verdict = is_same ? judge_link(c) : "source-changed";
     if (!is_same && !text_equal(c->channel->spec.from, from->name))
         verdict = c->choice->until[0] != '\0' ? "catch-up" : "detour";
+    if (verdict != NULL && c->needs_stand_in && c->choice->until[0] == '\0') verdict = LINK_SOURCE_REFUSES;
     if (verdict == NULL || can_point(c)) return verdict;
     c->choice->cluster = c->choice->server = RING_NONE;
     return !is_same && (now->server_id != 0 || is_receiving) ? "no-source" : NULL;

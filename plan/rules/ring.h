@@ -91,6 +91,11 @@ struct link_choice {
     char problem[FSM_TEXT_SIZE * 3]; /* What keeps it from its route, and what to do; empty: nothing. */
 };
 
+#define LINK_SOURCE_REFUSES "source-refuses" /* The verdict of a plan that points a channel at a stand-in. */
+/* For a channel that reads 'from' now: 'best', or one of 'senders' while that lacks the binary log which it needs. */
+uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *channel, const struct work *from,
+                           uint8_t best, fsm_set senders);
+
 /* For a channel of w's cluster. */
 void link_choose(const struct work *w, const struct fsm_channel *channel, struct link_choice *choice);
 bool link_begin(struct work *w); /* True when it proposed. */
