@@ -37,6 +37,7 @@ static const char usage[] =
     "  --agents       each server has an agent, which restarts and rebuilds it\n"
     "  --leases       the same, and each master has a lease\n"
     "  --ring         two or three clusters replicate in a ring\n"
+    "  --sites        a primary site with one or two standby sites\n"
     "  --mixed        each seed draws its topology, whether it has agents or leases, and whether all heals\n"
     "  --quiet        no traces of failing seeds\n"
     "  --heal-all     all managers and servers heal, not only a random core of them\n"
@@ -53,7 +54,7 @@ static const struct option known[] = {
     VALUE("pretend"), VALUE("ackers"), VALUE("until"), VALUE("play"), VALUE("line"), VALUE("mutant"), VALUE("flavour"),
     FLAG("trace"), FLAG("minimise"), FLAG("quiet"), FLAG("heal-all"), FLAG("live"), FLAG("no-live"), FLAG("marks"),
     FLAG("first"), FLAG("foreign"), FLAG("agents"), FLAG("leases"), FLAG("mixed"), FLAG("plots"), FLAG("no-plots"),
-    FLAG("ring"), FLAG("mutants"), FLAG("help"), {0}};
+    FLAG("ring"), FLAG("sites"), FLAG("mutants"), FLAG("help"), {0}};
 
 static int fail_usage(const char *what, const char *value)
 {
@@ -138,6 +139,7 @@ static int take_option(struct run_options *o, const char *name, const char *valu
     else if (text_equal(name, "agents")) o->world.has_agents = true;
     else if (text_equal(name, "leases")) o->world.has_agents = o->world.has_leases = true;
     else if (text_equal(name, "ring")) o->world.topology = TOPOLOGY_RING;
+    else if (text_equal(name, "sites")) o->world.topology = TOPOLOGY_SITES;
     else if (text_equal(name, "mixed")) o->world.is_mixed = true;
     else if (text_equal(name, "plots")) o->world.has_plots = true;
     else if (text_equal(name, "no-plots")) o->world.has_plots = false;

@@ -27,6 +27,8 @@ void check_leader(struct check *check, const struct manager *manager);
 /* As committed: the master of the site, one of its ackers; FSM_SERVER_NONE: none. */
 uint8_t check_master(const struct check *check, const struct site *site);
 uint8_t check_acker(const struct check *check, const struct site *site);
+/* As committed, in a set of sites. */
+struct site *check_primary(const struct check *check);
 /* A person is about to change what commits of the site's master wait for: switches semi-sync off there ('stranger'
  * NULL), or lets 'stranger', which is no acker, acknowledge. False: no proof rests on it at present, so the change
  * would test nothing. */

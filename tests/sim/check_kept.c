@@ -128,7 +128,17 @@ void check_kept_demoted(struct check_site *cs, const struct fsm_cluster *c)
     }
 }
 
-/* A transaction may be undone when it is saved, and no client received OK for it. */
+/* The servers of a standby site undo the same tail, which is saved once. */
+static bool is_saved(const struct check_site *cs, unsigned server, const struct mysqld_trx *trx)
+{
+    for (unsigned i = 0; i < cs->site->servers_n; i++) {
+        bool counts = i == server || cs->site->world->options.topology == TOPOLOGY_SITES;
+        if (counts && mysqld_is_within(cs->site->servers[i], cs->saved[i], trx)) return true;
+    }
+    return false;
+}
+
+/* A transaction may be undone when it is saved, and no client received OK for it or a site failover has lost it. */
 static void on_undo(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
 {
     struct check_site *cs = arg;
@@ -136,10 +146,10 @@ static void on_undo(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
     while (cs->site->servers[server] != m) server++;
     cs->lives[server] = 0; /* It has less than before, as it should. */
     if (trx->kind == MYSQLD_TRX_NO_ROWS) return;
-    if (!mysqld_is_within(m, cs->saved[server], trx))
+    if (!is_saved(cs, server, trx))
         world_break(cs->site->world, WORLD_SAFETY, "S5: %u-%u-%llu was undone on %s before it was saved", trx->domain,
                     trx->server, (unsigned long long)trx->seq, name_of(cs, server));
-    if (trx->kind != MYSQLD_TRX_WRITE || !check_was_answered(cs, trx->id)) return;
+    if (trx->kind != MYSQLD_TRX_WRITE || !check_was_answered(cs, trx->id) || check_is_given_up(cs, trx->id)) return;
     world_break(cs->site->world, WORLD_SAFETY, "S5: %u-%u-%llu was undone on %s, and a client received OK for it",
                 trx->domain, trx->server, (unsigned long long)trx->seq, name_of(cs, server));
 }

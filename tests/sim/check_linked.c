@@ -47,7 +47,7 @@ static bool site_works(const struct check_site *cs, struct text *why)
         text_addf(why, "%s does not take part", site->name);
     } else if (source && site_server_at(source, mysqld_link_source(site->servers[cs->master])) == FSM_SERVER_NONE) {
         text_addf(why, "%s does not replicate from %s", name_of(site, cs->master), source->name);
-    } else if (sim_now_us(site->world->sim) - cs->last_ok_us > FLOWS_US) {
+    } else if (!check_is_standby(cs) && sim_now_us(site->world->sim) - cs->last_ok_us > FLOWS_US) {
         text_addf(why, "%s takes no writes", site->name);
     }
     return why->len == 0;

@@ -100,7 +100,7 @@ static bool is_veiled(const struct check_site *cs, const struct fsm_cluster *c)
 static bool has_open_master(const struct check_site *cs, const struct fsm_cluster *c)
 {
     if (c->master >= c->servers_n || !runs(cs, c->master)) return false;
-    return mysqld_is_open(cs->site->servers[c->master]) && (is_up(cs, c->master) || is_heard(cs, c->master));
+    return check_is_serving(cs, c->master) && (is_up(cs, c->master) || is_heard(cs, c->master));
 }
 
 /* '*since_us' as long as 'is_so'. True when it has been so for 'bound_us'. */
@@ -392,18 +392,28 @@ static bool has_target(const struct check_site *cs, const struct fsm_cluster *c,
     return true;
 }
 
+/* By the promotion rules of the cluster file. */
+static bool is_allowed(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    const struct site *site = cs->site;
+    if (site->failover_to_same_zone && site->zones[server] != site->zones[c->master]) return false;
+    return site->promotions[server] != PROMOTION_NEVER;
+}
+
 /* Enough of them can be promoted, and acknowledge, with what 'holder' has. */
 static bool could_go_on_from(const struct check_site *cs, const struct fsm_cluster *c, uint8_t holder)
 {
     fsm_set unfenced = fsm_given_up_ackers(c, NULL, 0); /* They acknowledge for no other server. */
     unsigned fit_n = 0, ackers_n = 0;
+    bool has_candidate = false;
     for (uint8_t i = 0; i < c->servers_n; i++) {
         if (!is_fit(cs, c, i) || !mysqld_can_follow(cs->site->servers[i], cs->site->servers[holder])) continue;
         fit_n++;
+        has_candidate |= is_allowed(cs, c, i);
         ackers_n += !fsm_set_has(unfenced, i);
     }
     unsigned k = cs->site->acks_n;
-    return (fit_n > k && ackers_n >= k) || (fit_n > 0 && c->durability != DURABILITY_LOSSLESS);
+    return has_candidate && ((fit_n > k && ackers_n >= k) || c->durability != DURABILITY_LOSSLESS);
 }
 
 /* Read-only in the incarnation in which it was opened: an operator closed it, and will open it again ("closed"). An
@@ -482,7 +492,7 @@ static void check_flow(struct check_site *cs, const struct fsm_state *state, con
 {
     const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
     bool is_led = c->epoch != 0 && has_open_master(cs, c) && is_up(cs, c->master) && !is_led_half_deaf(cs);
-    bool is_stalled = is_led && mysqld_waiting_n(cs->site->servers[c->master]) > 0 &&
+    bool is_stalled = is_led && !cs->stays_closed && mysqld_waiting_n(cs->site->servers[c->master]) > 0 &&
                       sim_now_us(sim_of(cs)) - cs->last_ok_us > FLOWS_US;
     bool is_replaced = plan && plan->kind == PLAN_FAILOVER;
     bool can_flow = c->durability != DURABILITY_LOSSLESS || has_acker(cs, c);
@@ -609,7 +619,7 @@ static void check_server_told(struct check_site *cs, const struct word *word, ui
                               is_below_backup(cs, c, server));
     /* A server that is outside, or follows a master outside, may lose it and find it again between two probes. */
     bool is_fleeting = !is_led || !is_up(cs, c->master) || !is_up(cs, server);
-    bool is_in_place = runs(cs, server) && (server == c->master ? mysqld_is_open(m) : follows || is_fleeting);
+    bool is_in_place = runs(cs, server) && (server == c->master ? check_is_serving(cs, server) : follows || is_fleeting);
     if (!is_ok && buffer[0] == '\0')
         world_break(cs->site->world, WORLD_LIVENESS, "L2: nothing says what is wrong with %s", name_of(cs, server));
     /* That advice depends on the servers' facts, so status has it, and the stored reason has not. */
@@ -625,7 +635,7 @@ static void check_cluster_told(struct check_site *cs, const struct word *word)
 {
     const struct fsm_cluster *c = word->cluster;
     bool is_open = has_open_master(cs, c);
-    bool takes_writes = is_open && mysqld_can_acknowledge(cs->site->servers[c->master]);
+    bool takes_writes = is_open && (cs->stays_closed || mysqld_can_acknowledge(cs->site->servers[c->master]));
     /* It answers, and all its connections are taken, or one outside answers too few managers: it is not known whether
      * it takes writes. And without writes no commit waits, so the loss of an acker does not show. */
     bool is_idle = is_open && mysqld_waiting_n(cs->site->servers[c->master]) == 0;
@@ -640,10 +650,13 @@ static void check_cluster_told(struct check_site *cs, const struct word *word)
 
 /* --- the whole ---------------------------------------------------------------------------------------------------- */
 
-/* A failover in a ring waits for the readers (R2), and a cluster that is out of it for the operator (R4). */
+/* A failover in a ring waits for the readers (R2), and a cluster that is out of it for the operator (R4).
+ * A primary site that has been open depends on no standby (G5). */
 static bool depends_on_others(const struct check_site *cs)
 {
     const struct world *w = cs->site->world;
+    if (w->options.topology == TOPOLOGY_SITES && !check_is_standby(cs) && cs->check->move == fsm_plan_kind_none)
+        return false;
     return topology_is_linked(w) && (!w->is_all_healed || w->has_had_mistake || cs->is_out_of_ring);
 }
 

@@ -13,6 +13,8 @@ struct row {
     bool is_acked;    /* The client has the OK. */
     bool is_false;    /* No acker had it, and commits were to wait for one. */
     bool is_meddled;  /* An operator had changed what commits wait for. */
+    bool is_due;      /* The site that is becoming primary must open with it. */
+    bool is_given_up; /* A site failover has gone on without it. */
     bool is_outlived; /* Its server was in check_lease.outlived. */
 };
 
@@ -52,6 +54,7 @@ struct check_site {
     uint8_t cluster; /* FSM_CLUSTERS_MAX: not declared yet. */
     uint8_t master;
     bool is_out_of_ring;
+    bool stays_closed; /* Its master is a head. */
     uint8_t written; /* Master of the newest reign whose OPEN was committed, also when that plan has failed since. */
     uint64_t epoch, plan;
     uint64_t epoch_given; /* S1: the greatest that a plan was given. */
@@ -103,6 +106,8 @@ struct check {
     int64_t leaderless_since_us; /* In the liveness phase; 0: there is a leader. */
     int64_t lead_since_us, lead_before_us; /* The leader, and the one before, were established then. */
     uint64_t newest; /* Greatest index that any manager has applied. */
+    unsigned primary;        /* Of a set of sites, as committed; */
+    enum fsm_plan_kind move; /* and what has made it that, until it opens. */
     struct check_site sites[CLUSTERS_MAX];
 };
 
@@ -128,6 +133,15 @@ void check_meddle_end(struct check_site *cs);
 /* check_linked.c: R2. The server has just become writable. */
 void check_ring_opening(const struct check_site *cs, unsigned server);
 
+/* check_sites.c: G1 to G4. After each command; after a change of a server; when one has become writable. */
+void check_sites_init(struct check_site *cs);
+void check_sites_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c);
+void check_sites_look(struct check_site *cs);
+void check_sites_opening(const struct check_site *cs, unsigned server);
+bool check_is_standby(const struct check_site *cs);
+/* check_site.c. True when the master is what it is to be: open, or a head that runs. */
+bool check_is_serving(const struct check_site *cs, unsigned master);
+
 /* check_brakes.c: S7. After each command, before check_site_follow() takes note of it; after a change of a server. */
 void check_brakes_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c);
 void check_brakes_change(struct check_site *cs, unsigned server, uint64_t token);
@@ -145,6 +159,8 @@ void check_kept_init(struct check_site *cs);
 void check_kept(struct check_site *cs, unsigned server);
 /* True when a client received OK for the row, and no operator had meddled with what its commit waited for. */
 bool check_was_answered(struct check_site *cs, uint64_t id);
+/* True when a site failover has gone on without the row. */
+bool check_is_given_up(struct check_site *cs, uint64_t id);
 void check_kept_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *cluster);
 void check_kept_demoted(struct check_site *cs, const struct fsm_cluster *cluster);
 

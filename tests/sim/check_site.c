@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fsm/kind.h"
+#include "fsm/site_move.h"
 #include "fsm/words.h"
 #include "lib/base/mark.h"
 #include "lib/base/text.h"
@@ -59,9 +60,10 @@ static void on_ok(void *arg, struct mysqld *m, const struct mysqld_trx *trx, enu
     cs->rows_n += row->id == 0;
     /* After the end of its reign a server can answer only what an acker had before that (A3): it must be there, too. */
     bool is_lossless = ok == MYSQLD_OK_OF_KILLED ? cs->has_reign[server] : cs->was_proven[server];
-    if (check_is_meddled(cs, server)) is_lossless = false;
+    if (check_is_meddled(cs, server) || check_is_standby(cs)) is_lossless = false;
     *row = (struct row){trx->id, is_lossless, false, ok == MYSQLD_OK_FALSE, check_is_meddled(cs, server),
-                        fsm_set_has(cs->lease.outlived, (uint8_t)server)};
+                        .is_outlived = fsm_set_has(cs->lease.outlived, (uint8_t)server)};
+    row->is_given_up = check_is_standby(cs); /* It was under way at the fence. */
     cs->last_ok_us = sim_now_us(sim_of(cs));
     if (ok != MYSQLD_OK) SIM_TRACE(sim_of(cs), mysqld_node(m), "false OK for %llx", (unsigned long long)trx->id);
 }
@@ -70,6 +72,11 @@ bool check_was_answered(struct check_site *cs, uint64_t id)
 {
     const struct row *row = cs->rows_room ? row_slot(cs, id) : NULL;
     return row && row->id == id && row->is_acked && !row->is_meddled;
+}
+
+bool check_is_given_up(struct check_site *cs, uint64_t id)
+{
+    return cs->rows_room > 0 && row_slot(cs, id)->is_given_up;
 }
 
 void check_acked(struct check *check, struct site *site, unsigned server, uint64_t id)
@@ -111,6 +118,8 @@ static void check_opening(struct check_site *cs, unsigned server)
 {
     struct world *w = cs->site->world;
     uint64_t token = mysqld_fence(cs->site->servers[server])->token;
+    if (cs->site->promotions[server] == PROMOTION_NEVER)
+        world_break(w, WORLD_SAFETY, "S1: %s was opened, and is never to be promoted", name_of(cs, server));
     if (token != 0 && token == cs->opens[server]) return;
     if (token == 0 && cs->epoch == 0) return; /* By the operator, before Regent knew it. */
     world_break(w, WORLD_SAFETY, "S1: %s was opened under plan %llu, whose step open was never committed for it",
@@ -135,6 +144,7 @@ static void check_open(struct check_site *cs)
         bool is_open = mysqld_is_open(m);
         if (is_open && !cs->was_open[i] && cs->cluster != FSM_CLUSTERS_MAX) {
             SIM_TRACE(sim_of(cs), mysqld_node(m), "is open");
+            check_sites_opening(cs, i);
             check_opening(cs, i);
             check_rows(cs, i, "as it opens");
             check_ring_opening(cs, i);
@@ -342,6 +352,7 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
     cs->epoch = c->epoch;
     cs->master = c->master;
     cs->is_out_of_ring = c->ring.absence != fsm_absence_none;
+    check_sites_follow(cs, state, c);
     follow_reigns(cs, state, c);
     if (c->master < CLUSTER_SERVERS_MAX) cs->was_master[c->master] = true;
     check_kept_follow(cs, state, c);
@@ -351,7 +362,8 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
     const struct fsm_plan *plan = c->plan != 0 ? fsm_plan_find(state, c->plan) : NULL;
     if (plan && plan->step != cs->step) world_note_step(cs->site->world, cs->site, plan);
     cs->step = plan ? plan->step : fsm_step_none;
-    if (plan && plan->step == STEP_OPEN && plan->to < CLUSTER_SERVERS_MAX) cs->opens[plan->to] = plan->token;
+    bool opens = plan && plan->step == STEP_OPEN && !fsm_plan_moves_site(plan); /* That one only waits. */
+    if (opens && plan->to < CLUSTER_SERVERS_MAX) cs->opens[plan->to] = plan->token;
     if (plan && plan->step == STEP_UNDO) cs->opens[plan->from] = plan->token;
     check_lease_follow(cs, c, plan);
 }
@@ -359,9 +371,16 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
 void check_site_look(struct check_site *cs)
 {
     check_open(cs);
+    check_sites_look(cs);
     check_lease_stopped(cs);
     check_ackers(cs);
     follow_health(cs);
+}
+
+bool check_is_serving(const struct check_site *cs, unsigned master)
+{
+    const struct mysqld *m = cs->site->servers[master];
+    return cs->stays_closed ? mysqld_is_up(m) : mysqld_is_open(m);
 }
 
 void check_site_calm(struct check_site *cs)
@@ -371,7 +390,7 @@ void check_site_calm(struct check_site *cs)
     if (cs->epoch == 0 || cs->plan != 0)
         world_break(w, WORLD_LIVENESS, "L1: %s is not enrolled, and nothing has failed since it was declared",
                     cs->site->name);
-    else if (!mysqld_is_open(cs->site->servers[cs->master]) || cs->is_lossless == is_async)
+    else if (!check_is_serving(cs, cs->master) || (!cs->stays_closed && cs->is_lossless == is_async))
         world_break(w, WORLD_LIVENESS, "L1: %s is not open, or not lossless, and nothing has failed", cs->site->name);
 }
 
@@ -395,6 +414,7 @@ void check_site_init(struct check *check, struct check_site *cs, struct site *si
         mysqld_on_change(site->servers[i], on_change, cs);
     }
     check_kept_init(cs);
+    check_sites_init(cs);
 }
 
 void check_site_free(struct check_site *cs)

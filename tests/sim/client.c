@@ -42,7 +42,8 @@ static void give_up(struct client *c)
     c->stream = NULL;
     c->stage = CLIENT_IDLE;
     c->server = (c->server + 1) % c->site->servers_n;
-    later(c, rng_between(&c->rng, 10 * SIM_MS, 60 * SIM_MS));
+    bool is_mostly_refused = c->site->world->options.topology == TOPOLOGY_SITES; /* That would take most of the run. */
+    later(c, rng_between(&c->rng, 10 * SIM_MS, is_mostly_refused ? 300 * SIM_MS : 60 * SIM_MS));
 }
 
 static void on_patience_ends(void *arg)

@@ -290,15 +290,27 @@ void mysqld_declare_channel(struct mysqld *m, const struct mysqld *source)
     (void)TEXT_COPY(c->password, WIRE_PASSWORD);
 }
 
-void mysqld_set_up_replica(struct mysqld *m, const struct mysqld *source, bool is_acker)
+void mysqld_set_up_row(struct mysqld *m, uint64_t write_id)
+{
+    struct mysqld_trx t = {.domain = m->file.domain_id, .server = m->file.server_id, .seq = gtid_next_seq(m),
+                           .id = write_id, .kind = MYSQLD_TRX_WRITE, .flags = F_ENGINE};
+    (void)log_append(&m->log, &t, 0);
+}
+
+void mysqld_set_up_copy(struct mysqld *m, const struct mysqld *source)
 {
     MUST(!m->channels[DEFAULT].exists && m->log.n == 0);
-    mysqld_declare_channel(m, source);
     for (size_t i = 0; i < source->log.n; i++) {
         struct mysqld_trx t = source->log.e[i].t;
         t.flags = F_APPLIED | F_ENGINE;
         (void)log_append(&m->log, &t, source->log.e[i].at_us);
     }
+}
+
+void mysqld_set_up_replica(struct mysqld *m, const struct mysqld *source, bool is_acker)
+{
+    mysqld_set_up_copy(m, source);
+    mysqld_declare_channel(m, source);
     m->set_up_replica = true;
     m->set_up_acker = is_acker;
 }
@@ -467,6 +479,14 @@ sim_node mysqld_link_source(const struct mysqld *m)
     return SIM_WORLD;
 }
 
+bool mysqld_link_has_write(const struct mysqld *m, uint64_t write_id)
+{
+    for (const struct channel *c = &m->channels[DEFAULT + 1]; c < m->channels + CHANNELS_MAX; c++)
+        for (size_t i = c->relay.head; c->sql && i < c->relay.n; i++)
+            if (c->relay.e[i].t.kind == MYSQLD_TRX_WRITE && c->relay.e[i].t.id == write_id) return true;
+    return false;
+}
+
 bool mysqld_link_acknowledges(const struct mysqld *m)
 {
     for (const struct channel *c = &m->channels[DEFAULT + 1]; c < m->channels + CHANNELS_MAX; c++)
@@ -605,6 +625,12 @@ void mysqld_on_undo(struct mysqld *m, mysqld_dropped_fn *fn, void *arg)
 {
     m->on_undo = fn;
     m->on_undo_arg = arg;
+}
+
+void mysqld_on_log(struct mysqld *m, mysqld_dropped_fn *fn, void *arg)
+{
+    m->on_log = fn;
+    m->on_log_arg = arg;
 }
 
 void mysqld_on_drop(struct mysqld *m, mysqld_dropped_fn *fn, void *arg)

@@ -81,6 +81,9 @@ void mysqld_stop(struct mysqld *m);
 /* Before its first start: it replicates from 'source' (a declaration made by hand, as an operator does), as acker or
  * not, and holds what the source holds; its threads start at boot in spite of skip_slave_start, once. */
 void mysqld_set_up_replica(struct mysqld *m, const struct mysqld *source, bool is_acker);
+/* Before its first start: it has written one row; it holds what 'source' holds, and has no channel. */
+void mysqld_set_up_row(struct mysqld *m, uint64_t write_id);
+void mysqld_set_up_copy(struct mysqld *m, const struct mysqld *source);
 /* Before its first start: an open master, semi-sync on, once. */
 void mysqld_set_up_master(struct mysqld *m, bool is_lossless);
 
@@ -183,6 +186,8 @@ void mysqld_received_pos(const struct mysqld *m, struct gtid_pos *pos);
 sim_node mysqld_source(const struct mysqld *m, bool *is_receiving);
 /* The source of a named channel whose threads both work; SIM_WORLD: it has no such channel. */
 sim_node mysqld_link_source(const struct mysqld *m);
+/* True when the write waits in the relay log of a named channel whose applier runs. */
+bool mysqld_link_has_write(const struct mysqld *m, uint64_t write_id);
 /* True when one of its named channels acknowledges what it receives. */
 bool mysqld_link_acknowledges(const struct mysqld *m);
 /* When its receiver last heard anything of its source; 0: never. */
@@ -230,5 +235,7 @@ typedef void mysqld_dropped_fn(void *arg, struct mysqld *m, const struct mysqld_
 void mysqld_on_drop(struct mysqld *m, mysqld_dropped_fn *fn, void *arg);
 /* The same for a transaction at the end of the binary log that Regent undoes. */
 void mysqld_on_undo(struct mysqld *m, mysqld_dropped_fn *fn, void *arg);
+/* The same for a transaction that Regent's control account is about to log. */
+void mysqld_on_log(struct mysqld *m, mysqld_dropped_fn *fn, void *arg);
 
 #endif

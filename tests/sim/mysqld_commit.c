@@ -262,6 +262,7 @@ void commit_begin(struct mysqld *m, struct session *s, const struct mysqld_trx *
     c->session = s;
     c->t = *t;
     if (s) s->commit = c;
+    if (s && s->account == ACCOUNT_CONTROL && m->on_log) m->on_log(m->on_log_arg, m, t);
     begin(m, c);
 }
 

@@ -519,6 +519,8 @@ struct mysqld {
     void *on_drop_arg;
     mysqld_dropped_fn *on_undo;
     void *on_undo_arg;
+    mysqld_dropped_fn *on_log;
+    void *on_log_arg;
     /* Texts of the positions, written again when they change. */
     struct { struct pos pos; char text[POS_TEXT_SIZE]; } shown[4];
 };

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "lib/base/text.h"
+#include "tests/sim/check.h"
 
 /* --- values of faults --------------------------------------------------------------------------------------------- */
 
@@ -33,14 +34,20 @@ uint64_t nemesis_some(struct nemesis *n, struct line *fault, const char *key, ui
     return some & among;
 }
 
-struct site *nemesis_site(struct nemesis *n)
+struct site *nemesis_site_of(struct nemesis *n, const char *key)
 {
     struct world *w = n->world;
-    struct rng rng = line_rng(n->fault, "cluster");
-    struct value name = line_text(n->fault, "cluster", w->sites_n ? w->sites[rng_below(&rng, w->sites_n)].name : "");
+    struct rng rng = line_rng(n->fault, key);
+    struct value name = line_text(n->fault, key, w->sites_n ? w->sites[rng_below(&rng, w->sites_n)].name : "");
+    if (text_equal(name.text, "primary") && w->options.topology == TOPOLOGY_SITES) return check_primary(w->check);
     for (unsigned i = 0; i < w->sites_n; i++)
         if (text_equal(w->sites[i].name, name.text)) return &w->sites[i];
-    line_refuse(n->fault, "cluster", "a cluster of this world");
+    line_refuse(n->fault, key, "a cluster of this world");
+}
+
+struct site *nemesis_site(struct nemesis *n)
+{
+    return nemesis_site_of(n, "cluster");
 }
 
 sim_node nemesis_node(struct nemesis *n, const struct line *fault, const char *key)
@@ -111,6 +118,8 @@ static const struct {
     {"fault trial", nemesis_trial},
     {"fault lose-site", nemesis_lose_site},
     {"fault cut-site", nemesis_cut_site},
+    {"fault site-switchover", nemesis_site_switchover},
+    {"fault site-failover", nemesis_site_failover},
     {"fault switchover", nemesis_switchover},
     {"fault maintenance", nemesis_maintenance},
     {"fault kill-masters", nemesis_kill_masters},

@@ -4,6 +4,7 @@
 #include "lib/base/text.h"
 #include "plan/channels.h"
 #include "plan/plan.h"
+#include "plan/site_move.h"
 #include "tests/sim/check.h"
 #include "tests/sim/nemesis_private.h"
 #include "tests/sim/site.h"
@@ -12,14 +13,21 @@ enum { LOOK_US = 2 * SIM_S, SAID_SIZE = 4096 };
 
 /* --- faults ------------------------------------------------------------------------------------------------------- */
 
+/* Its "cluster" may only say whose plan it waits for; then "site" names the one that is hit. */
+static struct site *find_hit(struct nemesis *n)
+{
+    return line_has(n->fault, "site") ? nemesis_site_of(n, "site") : nemesis_site(n);
+}
+
 void nemesis_lose_site(struct nemesis *n)
 {
-    struct site *site = nemesis_site(n);
+    struct site *site = find_hit(n);
     bool loses_power = draw_word(n->fault, "loss", "kill,power") == 1;
     int64_t for_us = nemesis_time(n, "for", 2 * SIM_S, 60 * SIM_S);
     struct rng rng = line_rng(n->fault, "boots");
     for (unsigned i = 0; i < site->servers_n; i++) {
         struct victim v = nemesis_server(n, site, i);
+        if (line_flag(n->fault, "master_only", false) && i != check_master(n->world->check, site)) continue;
         if (loses_power) sim_host_off(n->sim, v.node);
         else sim_kill(n->sim, v.node);
         nemesis_later(&v, for_us + rng_log_between(&rng, SIM_MS, 5 * SIM_S), nemesis_boot);
@@ -36,7 +44,7 @@ static uint64_t servers_of(const struct site *site)
 /* Its clients stay with it, and so may some managers. Or only the sites lose each other, and all managers see both. */
 void nemesis_cut_site(struct nemesis *n)
 {
-    uint64_t inside = servers_of(nemesis_site(n)), all = 0;
+    uint64_t inside = servers_of(find_hit(n)), all = 0;
     for (unsigned i = 0; i < n->world->sites_n; i++) all |= servers_of(&n->world->sites[i]);
     if (nemesis_flag(n, "from_managers", 700000)) {
         all |= nemesis_all_managers(n);
@@ -57,6 +65,7 @@ struct request {
     judge_fn *judge;
     struct site *site;
     uint8_t server;
+    const struct site *to; /* The next primary. */
 };
 
 static void ask_as_leader(void *arg)
@@ -91,6 +100,44 @@ static bool judge_rebuild(const struct request *r, const struct plan_input *in, 
                           struct text *said)
 {
     return plan_operator_rebuild(in, r->server, command, said);
+}
+
+static bool judge_site_switchover(const struct request *r, const struct plan_input *in, struct fsm_command *command,
+                                  struct text *said)
+{
+    uint8_t to = fsm_cluster_index(in->state, site_cluster(r->to));
+    return plan_operator_site_switchover(in, to, 0, command, said) == FSM_OK;
+}
+
+/* The operator states that the primary is down only when that is true. Its servers come back read-only. */
+static bool judge_site_failover(const struct request *r, const struct plan_input *in, struct fsm_command *command,
+                                struct text *said)
+{
+    uint8_t to = fsm_cluster_index(in->state, site_cluster(r->to));
+    bool is_down = true;
+    for (unsigned i = 0; i < r->site->servers_n; i++) is_down &= !mysqld_is_up(r->site->servers[i]);
+    return plan_operator_site_failover(in, to, is_down, command, said) == FSM_OK;
+}
+
+static void move_primary(struct nemesis *n, const char *name, judge_fn *judge)
+{
+    struct world *w = n->world;
+    if (w->options.topology != TOPOLOGY_SITES) line_refuse(n->fault, "the fault", "a world with sites");
+    struct site *primary = check_primary(w->check);
+    struct rng rng = line_rng(n->fault, "to");
+    (void)line_text(n->fault, "to", w->sites[(primary->index + 1 + rng_below(&rng, w->sites_n - 1)) % w->sites_n].name);
+    const struct site *to = nemesis_site_of(n, "to");
+    if (to != primary) ask((struct request){.name = name, .judge = judge, .site = primary, .to = to});
+}
+
+void nemesis_site_switchover(struct nemesis *n)
+{
+    move_primary(n, "a site switchover from", judge_site_switchover);
+}
+
+void nemesis_site_failover(struct nemesis *n)
+{
+    move_primary(n, "a site failover from", judge_site_failover);
 }
 
 /* --- the operator on call ----------------------------------------------------------------------------------------- */

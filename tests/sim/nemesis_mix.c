@@ -140,6 +140,21 @@ static void draw_leases(struct nemesis *n, const struct site *site, int64_t from
 
 /* --- the whole ---------------------------------------------------------------------------------------------------- */
 
+/* Most site failovers follow the loss of the primary site. Some are asked for while it works. */
+static void draw_site_moves(struct nemesis *n, int64_t until_us)
+{
+    struct rng rng = nemesis_rng(n->world->sites, "site moves");
+    for (int64_t at_us = pause_us(&rng, 1, 10000); at_us < until_us; at_us += pause_us(&rng, 2000, 30000)) {
+        bool is_switchover = rng_chance(&rng, 600000);
+        if (!is_switchover && rng_chance(&rng, 750000)) {
+            const char *loss = rng_chance(&rng, 600000) ? "lose-site" : "cut-site";
+            line_set(nemesis_add(n, loss, at_us, NULL), "site", "primary");
+            at_us += pause_us(&rng, 200, 8000);
+        }
+        (void)nemesis_add(n, is_switchover ? "site-switchover" : "site-failover", at_us, NULL);
+    }
+}
+
 /* Returns when other faults may begin. */
 static int64_t draw_trials(struct nemesis *n, int64_t until_us)
 {
@@ -174,8 +189,11 @@ int64_t nemesis_draw(struct nemesis *n)
     n->strikes_from_us = from_us;
     until_us = draw_singles(n, from_us, until_us, is_given ? 0 : FAULTS_MIN);
     line_set_time(world, "heals", until_us);
+    if (w->options.topology == TOPOLOGY_SITES) draw_site_moves(n, until_us);
     for (const struct site *site = w->sites; site < w->sites + w->sites_n; site++) {
-        draw_opening(n, site, from_us);
+        /* The first move of the primary is to meet whole sites more often than not. */
+        struct rng rng = nemesis_rng(site, "late opening");
+        draw_opening(n, site, w->options.topology == TOPOLOGY_SITES ? pause_us(&rng, 1000, 60000) : from_us);
         if (topology_is_linked(w)) draw_site_faults(n, site, from_us, until_us);
         if (w->options.has_agents && !w->options.has_leases) draw_agents(n, site, until_us);
         if (!has_plots) continue;

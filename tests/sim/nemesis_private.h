@@ -68,6 +68,8 @@ int64_t nemesis_time(struct nemesis *n, const char *key, int64_t low_us, int64_t
 bool nemesis_flag(struct nemesis *n, const char *key, uint32_t ppm);
 /* Some of 'among' (bits of nodes), each with this chance. */
 uint64_t nemesis_some(struct nemesis *n, struct line *fault, const char *key, uint64_t among, uint32_t ppm);
+/* The cluster that is the value of 'key': a name, or "primary". */
+struct site *nemesis_site_of(struct nemesis *n, const char *key);
 /* Its "cluster". */
 struct site *nemesis_site(struct nemesis *n);
 /* The node with the name that is the value of 'key'. */
@@ -141,7 +143,7 @@ fault_fn nemesis_hit_leader, nemesis_part_managers, nemesis_isolate_leader, neme
     nemesis_return_master;
 
 /* --- nemesis_linked.c --- */
-fault_fn nemesis_lose_site, nemesis_cut_site;
+fault_fn nemesis_lose_site, nemesis_cut_site, nemesis_site_switchover, nemesis_site_failover;
 /* The operator 'arg' (a struct on_call) returns a lost cluster to its ring, and at the end rebuilds servers. */
 sim_fn nemesis_look_after_links;
 

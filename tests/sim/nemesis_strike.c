@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "fsm/kind.h"
+#include "fsm/site_move.h"
 #include "lib/base/text.h"
 #include "tests/sim/nemesis_private.h"
 
@@ -215,12 +216,25 @@ static void draw_at_step(struct nemesis *n, struct occasion *o, const struct fsm
         line_set(fault, "who", "old-master");
 }
 
+/* A whole site fails, or the head that is to be opened. */
+static void draw_at_site_step(struct nemesis *n, struct occasion *o, const struct fsm_plan *plan)
+{
+    if (!rng_chance(&o->rng, 120000)) return;
+    bool is_cut = rng_chance(&o->rng, 400000);
+    struct line *fault = add_strike(n, o, is_cut ? "cut-site" : "lose-site");
+    line_set(fault, "site", "%s", rng_chance(&o->rng, 600000) ? plan->site : o->moment.site->name);
+    if (!is_cut) (void)draw_flag(fault, "master_only", 600000);
+    (void)draw_log_time(fault, "delay", 10, 100 * SIM_MS);
+}
+
 void nemesis_step(struct nemesis *n, struct site *site, const struct fsm_plan *plan)
 {
     struct occasion o = {.moment = {"", site, NULL, plan->from, plan->to, plan->acker}};
     struct text name = TEXT_ON(o.moment.name);
     text_addf(&name, "%s:%s", fsm_plan_kind_name(plan->kind), fsm_step_name(plan->step));
     if (!find_occasion(n, &o, plan->step)) return;
-    if (o.is_drawn && n->world->options.has_plots && fsm_plan_moves_master(plan)) draw_at_step(n, &o, plan);
+    bool strikes = o.is_drawn && n->world->options.has_plots;
+    if (strikes && (fsm_plan_moves_master(plan) || fsm_plan_moves_site(plan))) draw_at_step(n, &o, plan);
+    if (strikes && fsm_plan_moves_site(plan)) draw_at_site_step(n, &o, plan);
     nemesis_meet(n, &o.moment);
 }

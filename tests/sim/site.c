@@ -14,6 +14,11 @@ enum { DECLARE_RETRY_US = 100 * SIM_MS };
 
 /* --- declaring ---------------------------------------------------------------------------------------------------- */
 
+static bool begins_as_standby(const struct site *site)
+{
+    return site->world->options.topology == TOPOLOGY_SITES && site->index > 0;
+}
+
 static void fill_spec(const struct site *site, struct fsm_cluster_spec *spec)
 {
     (void)TEXT_COPY(spec->name, site->name);
@@ -27,12 +32,17 @@ static void fill_spec(const struct site *site, struct fsm_cluster_spec *spec)
     spec->timeout_ms = site->timeout_ms;
     spec->write_timeout_ms = 6000;
     spec->fence = site->fence;
+    spec->ackers_in_other_zone = site->ackers_in_other_zone;
+    spec->failover_to_same_zone = site->failover_to_same_zone;
+    if (begins_as_standby(site)) (void)TEXT_COPY(spec->standby_of, site->world->sites[0].name);
     spec->servers_n = (uint8_t)site->servers_n;
     for (unsigned i = 0; i < site->servers_n; i++) {
         const char *name = sim_node_name(site->world->sim, mysqld_node(site->servers[i]));
         (void)TEXT_COPY(spec->servers[i].name, name);
         (void)snprintf(spec->servers[i].address, FSM_ADDRESS_SIZE, "%s:3306", name);
         spec->servers[i].role = i == 0 ? ROLE_MASTER : i == 1 ? ROLE_BACKUP : ROLE_REPLICA;
+        spec->servers[i].zone[0] = site->zones[i];
+        spec->servers[i].promote = site->promotions[i];
     }
 }
 
@@ -176,17 +186,38 @@ bool site_has_id(const struct site *site, uint32_t server_id)
     return server_id >= site_id(site, 0) && server_id < site_id(site, site->servers_n);
 }
 
+/* A ring needs both settings; the sites of a set may have them or not. */
+static void take_domain(const struct site *site, struct mysqld_options *options)
+{
+    struct line *cluster = scenario_line(site->world->scenario, "cluster", site->name);
+    bool is_ring = site->world->options.topology == TOPOLOGY_RING;
+    options->domain_id = is_ring || draw_flag(cluster, "own_domain", 400000) ? site->index + 1 : 0;
+    options->ignores_duplicates = is_ring || draw_flag(cluster, "ignores_duplicates", 500000);
+    options->delays_read_only = false;
+}
+
+/* Master and backup begin in different zones, and may be promoted: a cluster file that says otherwise is wrong. */
+static void take_rules(struct site *site, unsigned i, struct line *line)
+{
+    static const enum fsm_promotion ranks[] = {PROMOTION_PREFER, PROMOTION_NEUTRAL, PROMOTION_LAST, PROMOTION_NEVER};
+    struct line *cluster = scenario_line(site->world->scenario, "cluster", site->name);
+    struct rng rng = line_rng(line, "promote");
+    if (!draw_flag(cluster, "zones", 400000)) return;
+    site->ackers_in_other_zone = site->durability != DURABILITY_ASYNC && draw_flag(cluster, "other_zone", 500000);
+    site->failover_to_same_zone = draw_flag(cluster, "same_zone", 200000);
+    site->zones[i] = (char)('x' + (i < 2 ? i : draw_word(line, "zone", "x,y,z")));
+    unsigned drawn = i >= 2 && rng_chance(&rng, 500000) ? 3 : (unsigned)rng_below(&rng, 3);
+    site->promotions[i] = ranks[line_word(line, "promote", "prefer,neutral,last,never", drawn)];
+}
+
 static void make_server(struct site *site, unsigned i)
 {
     struct mysqld_options options = mysqld_options_of(site->flavour, site_id(site, i));
     char name[SIM_NAME_SIZE];
     (void)snprintf(name, sizeof name, "%c%u", site->name[0], i + 1);
     struct line *line = scenario_line(site->world->scenario, "server", name);
-    if (topology_is_linked(site->world) && site->flavour == FLAVOUR_MARIADB) {
-        options.domain_id = site->index + 1;
-        options.ignores_duplicates = true;
-        options.delays_read_only = false;
-    }
+    if (topology_is_linked(site->world) && site->flavour == FLAVOUR_MARIADB) take_domain(site, &options);
+    if (topology_is_linked(site->world)) take_rules(site, i, line);
     options.stops_by_kill = site->stops_by_kill;
     options.has_foreign = site->world->options.has_foreign;
     options.fsync_us = (uint32_t)draw_log_number(line, "fsync_us", 100, 3000);
@@ -271,9 +302,12 @@ void site_init(struct site *site, struct world *world, unsigned index, char lett
         site->fence.ruled_out = draw_flag(line, "acks_suffice", 400000) ? 0 : FSM_LAYER_ACKS;
     }
     for (unsigned i = 0; i < site->servers_n; i++) make_server(site, i);
-    mysqld_set_up_master(site->servers[0], site->durability != DURABILITY_ASYNC);
+    bool has_acker = site->durability != DURABILITY_ASYNC && !begins_as_standby(site);
+    if (world->options.topology == TOPOLOGY_SITES && index == 0) mysqld_set_up_row(site->servers[0], 1);
+    if (begins_as_standby(site)) mysqld_set_up_copy(site->servers[0], world->sites[0].servers[0]);
+    else mysqld_set_up_master(site->servers[0], has_acker);
     for (unsigned i = 1; i < site->servers_n; i++)
-        mysqld_set_up_replica(site->servers[i], site->servers[0], i == 1 && site->durability != DURABILITY_ASYNC);
+        mysqld_set_up_replica(site->servers[i], site->servers[0], i == 1 && has_acker);
     for (unsigned i = 0; i < site->servers_n; i++) mysqld_start(site->servers[i]);
     for (unsigned i = 0; i < site->clients_n; i++) site->clients[i] = client_new(site, i);
 }

@@ -5,6 +5,7 @@
 
 #include "fsm/channel.h"
 #include "lib/base/text.h"
+#include "tests/sim/check.h"
 #include "tests/sim/site.h"
 
 enum { DECLARE_RETRY_US = 500 * SIM_MS };
@@ -12,6 +13,7 @@ enum { DECLARE_RETRY_US = 500 * SIM_MS };
 const struct site *topology_source(const struct site *site)
 {
     const struct world *w = site->world;
+    if (w->options.topology == TOPOLOGY_SITES && site != check_primary(w->check)) return check_primary(w->check);
     if (w->options.topology != TOPOLOGY_RING) return NULL;
     return &w->sites[(site->index + w->sites_n - 1) % w->sites_n];
 }

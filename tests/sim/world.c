@@ -176,9 +176,10 @@ static void take_options(struct world_options *o, struct line *line)
     if (o->is_mixed) {
         agents = (unsigned)rng_below(&rng, KINDS_N);
         o->heals_all |= rng_chance(&rng, 500000);
-        if (o->topology == TOPOLOGY_SEPARATE && rng_chance(&rng, 150000)) o->topology = TOPOLOGY_RING;
+        if (o->topology == TOPOLOGY_SEPARATE && rng_chance(&rng, 400000))
+            o->topology = rng_chance(&rng, 350000) ? TOPOLOGY_RING : TOPOLOGY_SITES;
     }
-    o->topology = (enum topology)line_word(line, "topology", "separate,ring", o->topology);
+    o->topology = (enum topology)line_word(line, "topology", "separate,ring,sites", o->topology);
     agents = line_word(line, "agents", "no,yes,with-leases", agents);
     o->has_agents = agents != NO_AGENTS;
     o->has_leases = agents == LEASES;

@@ -16,7 +16,7 @@ enum { CLUSTERS_MAX = 4, CLUSTER_SERVERS_MAX = 6, CLUSTER_CLIENTS_MAX = 4 };
 enum world_verdict { WORLD_OK = 0, WORLD_SAFETY = 1, WORLD_LIVENESS = 3 };
 enum { WORLD_CRASH = 4 }; /* Never a verdict: the process ends. */
 
-enum topology { TOPOLOGY_SEPARATE, TOPOLOGY_RING }; /* tests/sim/topology.h */
+enum topology { TOPOLOGY_SEPARATE, TOPOLOGY_RING, TOPOLOGY_SITES }; /* tests/sim/topology.h */
 
 /* What they say of the world counts where the scenario says nothing. */
 struct world_options {
@@ -62,6 +62,9 @@ struct site {
     enum fsm_durability durability;
     uint32_t probe_ms, timeout_ms;
     struct fsm_fence_policy fence;
+    bool ackers_in_other_zone, failover_to_same_zone;
+    char zones[CLUSTER_SERVERS_MAX];                    /* One letter; 0: none. */
+    enum fsm_promotion promotions[CLUSTER_SERVERS_MAX];
     unsigned servers_n, clients_n, acks_n;
     struct mysqld *servers[CLUSTER_SERVERS_MAX];
     struct client *clients[CLUSTER_CLIENTS_MAX];
