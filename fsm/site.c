@@ -6,6 +6,7 @@
 #include "fsm/channel.h"
 #include "fsm/fork.h"
 #include "fsm/kinds/kind_parts.h"
+#include "lib/base/mutant.h"
 
 const struct fsm_cluster *fsm_site_primary(const struct fsm_state *state, const struct fsm_cluster *cluster)
 {
@@ -232,7 +233,7 @@ enum fsm_code fsm_site_check_step(struct fsm_apply *a, const struct fsm_cluster 
 {
     bool skips_open = next == STEP_REPOINT && (plan->step == STEP_ESTABLISH || plan->step == STEP_PROMOTE);
 
-    if (!may_open(plan)) return FSM_OK;
+    if (!may_open(plan) || MUTANT(standby_opened)) return FSM_OK;
     if (fsm_site_stays_closed(cluster) && next == STEP_OPEN) {
         return FSM_REFUSE(a, FSM_UNSAFE, "%s follows another site, and stays read-only", cluster->name);
     }
@@ -271,7 +272,8 @@ const char *fsm_site_invariant(const struct fsm_state *state, const struct fsm_c
     if (primary == NULL) return NULL;
     HOLDS(fsm_site_is_same_set(cluster, primary), "the sites of a set agree on their primary (G1)");
     HOLDS(cluster->site.epoch == primary->site.epoch, "the sites of a set agree on their epoch (G1)");
-    HOLDS(!has_head || plan == NULL || !may_open(plan) || plan->step != STEP_OPEN, "no plan opens a head (G1)");
+    bool opens = plan != NULL && may_open(plan) && plan->step == STEP_OPEN;
+    HOLDS(!has_head || !opens || MUTANT(standby_opened), "no plan opens a head (G1)");
     HOLDS(cluster->channels_n == (has_head ? 1 : 0), "a head has one channel, and a primary site has none");
     return NULL;
 }

@@ -267,7 +267,8 @@ static void end_establish(struct work *w)
     uint8_t to = w->plan->to;
     const struct fsm_reign *reign = &w->cluster->reigns[0];
     const struct view_reading *row = work_reading(w, to, failover_proving_verb(w));
-    struct fsm_cmd_plan_step *step = work_advance(w, fsm_site_stays_closed(w->cluster) ? STEP_REPOINT : STEP_OPEN);
+    bool stays_closed = fsm_site_stays_closed(w->cluster) && !MUTANT(standby_opened);
+    struct fsm_cmd_plan_step *step = work_advance(w, stays_closed ? STEP_REPOINT : STEP_OPEN);
     (void)TEXT_COPY(step->target, row->executed);
     step->started_s[to] = row->started_s;
     step->no_tx = row->no_tx;

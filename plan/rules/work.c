@@ -152,7 +152,8 @@ static void assert_allowed(const struct work *w, uint8_t server, enum verb_kind 
     MUST(w->update->verbs_n < FSM_SERVERS_MAX);
     if (kind == VERB_OPEN || kind == VERB_PROMOTE) MUST(server == plan->to); /* S1: only the committed choice. */
     if (kind == VERB_FREEZE || kind == VERB_THAW) MUST(fsm_plan_switches_over(plan) && server == plan->from);
-    if (kind == VERB_OPEN || kind == VERB_THAW) MUST(!fsm_site_stays_closed(w->cluster)); /* G1 */
+    bool opens = (kind == VERB_OPEN && !MUTANT(standby_opened)) || kind == VERB_THAW;
+    if (opens) MUST(!fsm_site_stays_closed(w->cluster)); /* G1 */
     if (kind == VERB_REIGN_ROW || kind == VERB_COMMIT_EMPTY) MUST(!fsm_site_stays_closed(w->cluster)); /* G2 */
     if (kind == VERB_POWER_OFF) MUST(plan->step == STEP_REVOKE);
     if (kind == VERB_POWER_OFF) MUST(server == plan->from || plan->kind == PLAN_SITE_FAILOVER);

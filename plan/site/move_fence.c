@@ -5,6 +5,7 @@
 #include "fsm/fencing.h"
 #include "fsm/fork.h"
 #include "fsm/job.h"
+#include "lib/base/mutant.h"
 #include "plan/due/repair.h"
 #include "plan/site/move.h"
 
@@ -32,7 +33,7 @@ static bool has_lease(const struct work *w, uint8_t server)
 
 enum fsm_fence move_choose_fence(const struct work *w, uint8_t server, bool is_down)
 {
-    if (work_reads(w, server)) return FENCE_F2_CLOSED;
+    if (work_reads(w, server) || MUTANT(site_unfenced)) return FENCE_F2_CLOSED;
     if (is_down || obeys_old_managers(w, server)) return fsm_fence_none;
     if (fsm_fence_suffices(w->cluster, FENCE_F4_DEVICE) && stop_can_power_off(w, server)) return FENCE_F4_DEVICE;
     return has_lease(w, server) ? FENCE_F3_LEASE : fsm_fence_none;
@@ -68,7 +69,7 @@ static enum stop_state wait_for(const struct work *w, const char *what, struct t
 
 static enum stop_state fence_server(struct work *w, uint8_t server, enum fsm_fence *fence, struct text *said)
 {
-    bool is_closed = work_is_done(w, server, VERB_CLOSE);
+    bool is_closed = work_is_done(w, server, VERB_CLOSE) || (MUTANT(site_unfenced) && !work_reads(w, server));
     *fence = is_closed ? FENCE_F2_CLOSED : move_choose_fence(w, server, w->plan->accept_loss);
     if (is_closed) {
         text_add(said, "read-only, and without clients");

@@ -90,7 +90,8 @@ static enum fsm_plan_state rebuild(struct agent *a)
         if (start(a) == PLAN_STATE_RUNNING || sim_process(sim_of(a), mysqld_node(a->m)) != SIM_RUNNING) {
             return PLAN_STATE_RUNNING;
         }
-        if (mysqld_fence(a->m)->identity[0] == '\0') mysqld_follow_copy(a->m, peer);
+        bool is_head = a->order.peer_site[0] != '\0'; /* It gets its source from a plan. */
+        if (mysqld_fence(a->m)->identity[0] == '\0' && !is_head) mysqld_follow_copy(a->m, peer);
     } else if ((a->order.flags & JOB_KEEPS_OLD) == 0 || a->order.step != JOB_STEP_CLEAN) {
         check_agent_deletes(a->world->check, a->site, a->server, a->has_own_rows);
     }

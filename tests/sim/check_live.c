@@ -9,6 +9,7 @@
 
 #include "fsm/fencing.h"
 #include "fsm/kind.h"
+#include "fsm/site_move.h"
 #include "lib/base/mark.h"
 #include "manager/ops/report.h"
 #include "plan/errant.h"
@@ -158,7 +159,9 @@ static void check_failed(struct check_site *cs, const struct fsm_plan *plan)
 void check_live_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
 {
     const struct fsm_plan *plan = fsm_plan_find(state, cs->plan);
-    if (plan && plan->state != PLAN_STATE_RUNNING && plan->state != PLAN_STATE_FINISHED) check_failed(cs, plan);
+    bool has_failed = plan && plan->state != PLAN_STATE_RUNNING && plan->state != PLAN_STATE_FINISHED;
+    /* An operator's site failover ends any plan. */
+    if (has_failed && !fsm_plan_moves_site(fsm_plan_find(state, c->plan))) check_failed(cs, plan);
     plan = fsm_plan_find(state, c->plan);
     bool is_new = c->plan != cs->plan;
     if (!plan || (!is_new && plan->step == cs->step)) return;
@@ -216,6 +219,7 @@ static bool waits_for_stranger(const struct check_site *cs, const struct fsm_pla
 
 static bool is_excused(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan)
 {
+    if (plan->to == FSM_SERVER_NONE) return false; /* It has no candidate. */
     return waits_for_acker(cs, c, plan) || waits_for_applier(cs, c, plan) || waits_for_stranger(cs, plan);
 }
 
@@ -684,6 +688,7 @@ void check_live_end(struct check_site *cs)
     if (!is_watched) return;
     SIM_TRACE(sim_of(cs), SIM_WORLD, "%s is %s: %s (%s)", cs->site->name, report_state_name(word.state), word.text,
               word.why);
+    if (word.cluster->epoch == 0 && cs->stays_closed) return; /* The whole site is being rebuilt. */
     check_cluster_told(cs, &word);
     for (uint8_t i = 0; i < cs->site->servers_n; i++) check_server_told(cs, &word, i);
 }

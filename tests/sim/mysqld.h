@@ -47,6 +47,7 @@ struct mysqld_options {
     uint32_t kill_conn_timeout_s, slave_net_timeout_s;
     uint32_t sync_binlog, flush_log, sync_relay_log; /* 1: durable. */
     uint32_t max_connections;
+    uint32_t trx_bytes; /* Of each transaction of a tail that is saved. */
     /* The host: */
     bool stops_by_kill; /* Its unit has KillSignal=SIGKILL. */
     bool has_foreign;   /* It shows an idle channel from outside, of which only the receiver may be restarted. */

@@ -63,16 +63,16 @@ static bool is_doubtful(const struct mysqld *m, size_t first)
 /* The bytes are not modelled. Transactions count as large, so that most tails have several pieces. */
 static void fetch(struct session *s, size_t first, const char *obstacle)
 {
-    enum { TRX_BYTES = 20000 };
+    size_t trx_bytes = s->m->now.trx_bytes;
     struct answer {
         const char *cells[FSM_PIECES_MAX * UNDO_COLUMNS_N];
         char size[24], transactions[24];
     } *a = arena_alloc(&s->reply->arena, sizeof(*a));
     size_t n = s->m->log.n - first;
-    bool is_cut = n * TRX_BYTES >= (size_t)FSM_PIECES_MAX * FSM_PIECE_BYTES;
+    bool is_cut = n * trx_bytes >= (size_t)FSM_PIECES_MAX * FSM_PIECE_BYTES;
     memset(a, 0, sizeof(*a));
     struct text size = TEXT_ON(a->size), transactions = TEXT_ON(a->transactions);
-    text_add_u64(&size, is_cut ? 0 : n * TRX_BYTES + 1, 0);
+    text_add_u64(&size, is_cut ? 0 : n * trx_bytes + 1, 0);
     text_add_u64(&transactions, n, 0);
     a->cells[UNDO_SIZE] = a->size;
     a->cells[UNDO_TRANSACTIONS] = a->transactions;

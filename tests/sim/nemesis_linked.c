@@ -93,7 +93,7 @@ static bool judge_return(const struct request *r, const struct plan_input *in, s
                          struct text *said)
 {
     (void)r;
-    return ring_operator_return(in, POLICY_MERGE, command, said) == FSM_OK;
+    return ring_operator_return(in, POLICY_MERGE, false, command, said) == FSM_OK;
 }
 
 static bool judge_rebuild(const struct request *r, const struct plan_input *in, struct fsm_command *command,

@@ -56,7 +56,10 @@ SEEDS = (("--flavour mariadb --heal-all", 1, 10, 200),
          ("--heal-all", 401, 2, 40),
          ("--flavour mariadb --agents --heal-all", 501, 2, 5),
          ("--flavour mariadb --leases --heal-all", 601, 4, 50),
-         ("--leases --no-live", 701, 3, 30))
+         ("--leases --no-live", 701, 3, 30),
+         ("--ring --heal-all", 801, 2, 20),
+         ("--sites --heal-all", 901, 3, 30),
+         ("--sites --leases --no-live", 1001, 1, 10))
 SMALL = ["--line", "world clusters=a managers=3 heals=25s"]
 PROMISES = {"failover": 60, "change": 30, "seconds": 120, "faults": 5, "writes": 10, "probes": 20}
 
@@ -296,7 +299,8 @@ def exit_cases():
                "a minority of managers")]
     cases += [(2, ["--line", "world clusters=a faults=listed heals=1s", "--line", line], what) for line, what in (
         ("fault kill-server at=0s who=m1", "needs a server"), ("fault agent at=0s", "a world with agents"),
-        ("fault lease at=0s", "a world with leases"))]
+        ("fault lease at=0s", "a world with leases"), ("fault site-failover at=0s", "a world with sites"))]
+    cases += [(2, ["--ring", "--line", "world clusters=a"], "needs two or three")]
     cases += [(code, [*alone, "--pretend", str(code)], "FAILED seed 2: ") for code in (1, 3, 4)]
     cases += [(code, [*alone, "--seeds", "2", "--pretend", str(code), "--quiet"], "2 violations: " + what)
               for code, what in ((1, "2 of safety, 0 of liveness"), (3, "0 of safety, 2 of liveness"),

@@ -218,6 +218,7 @@ static void make_server(struct site *site, unsigned i)
     struct line *line = scenario_line(site->world->scenario, "server", name);
     if (topology_is_linked(site->world) && site->flavour == FLAVOUR_MARIADB) take_domain(site, &options);
     if (topology_is_linked(site->world)) take_rules(site, i, line);
+    if (site->world->options.topology == TOPOLOGY_SITES) options.trx_bytes = 300; /* A site loses longer tails. */
     options.stops_by_kill = site->stops_by_kill;
     options.has_foreign = site->world->options.has_foreign;
     options.fsync_us = (uint32_t)draw_log_number(line, "fsync_us", 100, 3000);

@@ -25,6 +25,7 @@ static void fill_channel(const struct site *to, struct fsm_channel_spec *spec)
     (void)TEXT_COPY(spec->from, topology_source(to)->name);
     (void)TEXT_COPY(spec->to, to->name);
     (void)TEXT_COPY(spec->source, draw_flag(line, "reads_master", 400000) ? FSM_SOURCE_MASTER : FSM_SOURCE_ACKER);
+    spec->merges = draw_flag(line, "merges", 400000);
     spec->position = POSITIONING_GTID;
     spec->timeout_ms = (uint32_t)draw_log_number(line, "cluster_timeout_ms", FSM_LOST_MIN_MS, 30000);
 }
