@@ -28,7 +28,7 @@ bool fsm_fork_is_settled(const struct fsm_state *state, const struct fsm_cluster
 
 /* --- marking --- */
 
-/* The first fork stays: on MariaDB a later one has greater numbers, which would hide what lies beyond the first. */
+/* The first fork stays: GTIDs are used again, so a later one would hide what lies beyond the first. */
 static bool mark(const struct fsm_apply *a, struct fsm_fork *fork, const char *position)
 {
     if (fork->stage != fsm_fork_stage_none) return false;

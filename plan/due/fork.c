@@ -26,16 +26,11 @@ static void find_limit(const struct work *w, const struct fsm_fork *fork, const 
     (void)position_add(w->cluster->flavour, limit, own);
 }
 
+/* The primary's present position proves nothing: on MySQL too, a master whose tail was undone uses its GTIDs again. */
 bool fork_admits(const struct work *w, uint8_t server, const char *position)
 {
-    const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
-    const struct view_facts *master = primary != NULL ? ring_master(w, fsm_cluster_index(w->in->state, primary)) : NULL;
     char limit[FSM_GTID_SIZE];
     find_limit(w, fsm_fork_of(w->cluster, server), position, limit);
-    /* A receiver that the managers could not reach may have continued in the new history. Only sets can show that. */
-    if (traits_of(w->cluster)->has_gtid_sets && master != NULL) {
-        (void)position_add(w->cluster->flavour, limit, master->binlog);
-    }
     return position_contains(w->cluster->flavour, limit, position) &&
            !position_conflicts(w->cluster->flavour, limit, position);
 }

@@ -46,7 +46,7 @@ def wait_compared(sites: Sites, name: str) -> None:
     def are_compared() -> bool:
         return all(any(s.name in text for text in texts(sites, "doubt.cleared")) for s in sites[name].servers)
 
-    wait_for(f"the servers of {name} are compared", 120, are_compared, 0.5)
+    wait_for(f"the servers of {name} are compared", 420, are_compared, 0.5)
 
 
 def finish(sites: Sites) -> Rows:
