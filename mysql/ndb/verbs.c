@@ -5,7 +5,7 @@
 #include "mysql/mysql/verbs.h"
 #include "mysql/ndb/module.h"
 
-enum { IDLE_READINGS = 3, CONNECT_MS = 3000, NEXT_EPOCH_MS = 500 };
+enum { IDLE_READINGS = 3, CONNECT_MS = 10000, NEXT_EPOCH_MS = 500 };
 
 static const char pulse[] =
     "INSERT INTO regent.pulse VALUES (@@GLOBAL.server_id, 1) ON DUPLICATE KEY UPDATE beats = beats + 1;\n";
