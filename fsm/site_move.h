@@ -32,8 +32,10 @@ enum fsm_code fsm_site_check_move(const struct fsm_state *state, const struct fs
 
 /* --- for the two kinds --- */
 
+/* fsm_site_check_move() for the command that begins the plan, and for the one that enters OPEN. */
 enum fsm_code fsm_site_check_begin(struct fsm_apply *a, const struct fsm_cluster *cluster);
 enum fsm_code fsm_site_check_commit(const struct fsm_step_context *s);
+/* Changes the primary. The target of the command is what the new one must have before it opens. */
 void fsm_site_commit(const struct fsm_step_context *s);
 void fsm_site_describe_aim(const struct fsm_step_context *s);
 

@@ -25,6 +25,7 @@ void move_await_opening(struct work *w);
 
 /* --- move_fence.c --- */
 
+/* fsm_site_to_fence(), and the servers that managers from before a recovery could open. */
 fsm_set move_to_fence(const struct work *w);
 /* The fence that can be tried on 'server', or none. 'is_down': as in plan/site_move.h. */
 enum fsm_fence move_choose_fence(const struct work *w, uint8_t server, bool is_down);

@@ -170,7 +170,8 @@ void render_plan(const struct style *s, json_t *plan)
     fputc('\n', s->out);
     put_line(s->out, "reason:", field(plan, "reason"));
     bool is_of_site = json_object_get(plan, "site") != NULL;
-    put_line(s->out, is_of_site ? "primary:" : replaces_master(plan) ? "master:" : "server:", servers_of(plan, servers));
+    const char *label = replaces_master(plan) ? "master:" : "server:";
+    put_line(s->out, is_of_site ? "primary:" : label, servers_of(plan, servers));
     put_line(s->out, "epoch:", field(plan, "epoch"));
     put_line(s->out, "cause:", words_cause(field(plan, "verdict")));
     put_line(s->out, "begun by:", actor_of(plan, by));
