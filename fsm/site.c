@@ -111,6 +111,21 @@ static enum fsm_code check_primary(const struct fsm_cluster *primary, const stru
     return check_channels(primary, primary, why);
 }
 
+/* G1: a plan has to close its master at once. */
+static enum fsm_code check_conversion(const struct fsm_cluster *cluster, const struct fsm_cluster *primary,
+                                      struct text *why)
+{
+    if (fsm_window_runs(&cluster->window) || fsm_is_in_place(cluster)) {
+        return REFUSE(why, FSM_UNSAFE, "%s or its master is in maintenance, and would stay writable: regent "
+                      "maintenance off first", cluster->name);
+    }
+    if (cluster->paused) {
+        return REFUSE(why, FSM_UNSAFE, "%s is paused, and would stay writable: regent cluster resume %s first",
+                      cluster->name, cluster->name);
+    }
+    return check_channels(cluster, primary, why);
+}
+
 enum fsm_code fsm_site_check_spec(const struct fsm_state *state, const struct fsm_cluster_spec *spec, struct text *why)
 {
     const struct fsm_cluster *known = fsm_cluster_find(state, spec->name);
@@ -136,7 +151,7 @@ enum fsm_code fsm_site_check_spec(const struct fsm_state *state, const struct fs
                       "remove that standby first", known->name, primary->name);
     }
     enum fsm_code code = check_primary(primary, spec, why);
-    return code == FSM_OK && known != NULL ? check_channels(known, primary, why) : code;
+    return code == FSM_OK && known != NULL ? check_conversion(known, primary, why) : code;
 }
 
 void fsm_site_join(struct fsm_apply *a, struct fsm_cluster *cluster)

@@ -177,6 +177,22 @@ static void a_new_primary_opens_after_its_own_failover(void **state)
     assert_false(fsm_site_is_in_set(shop));
 }
 
+static void a_cluster_that_no_plan_would_close_is_not_converted(void **state)
+{
+    struct fixture *x = *state;
+    char said[FSM_TEXT_SIZE];
+    struct text why = TEXT_ON(said);
+    (void)enrol_other(x, "east");
+    struct fsm_cluster *shop = enrol_other(x, "shop");
+    shop->paused = true;
+    declare(x, "shop", "east");
+    fixture_refused(x, FSM_UNSAFE, "is paused");
+    shop->paused = false;
+    shop->servers[DB1].window.is_in_place = true;
+    assert_int_equal(fsm_site_check_spec(x->state, declare(x, "shop", "east"), &why), FSM_UNSAFE);
+    assert_non_null(strstr(said, "in maintenance"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -184,6 +200,7 @@ int main(void)
         FSM_TEST(no_plan_opens_a_standby),
         FSM_TEST(any_other_cluster_needs_its_fence_and_its_opening),
         FSM_TEST(a_new_primary_opens_after_its_own_failover),
+        FSM_TEST(a_cluster_that_no_plan_would_close_is_not_converted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
