@@ -271,7 +271,10 @@ void fsm_site_note_finished(struct fsm_apply *a, struct fsm_cluster *cluster, co
         fsm_site_connect(a, cluster);
     }
     if (!may_open(plan)) return;
-    if (cluster->site.stage == SITE_CATCHING_UP && plan->accept_loss) FSM_TEXT_SET(cluster->site.due, plan->target);
+    if (cluster->site.stage == SITE_CATCHING_UP && plan->accept_loss) {
+        FSM_TEXT_SET(cluster->site.due, plan->target);
+        fsm_fork_site(a, fsm_cluster_find(a->state, cluster->site.former), cluster); /* The others may have more. */
+    }
     if (cluster->site.stage != SITE_OPENING) return;
     cluster->site.stage = fsm_site_stage_none;
     FSM_RECORD(a, cluster, site_opened, cluster->name);

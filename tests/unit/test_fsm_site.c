@@ -193,6 +193,23 @@ static void a_cluster_that_no_plan_would_close_is_not_converted(void **state)
     assert_non_null(strstr(said, "in maintenance"));
 }
 
+static void a_loss_accepted_before_the_opening_forks_the_old_primary(void **state)
+{
+    struct fixture *x = *state;
+    struct fsm_cluster *shop = make_standby(x);
+    const struct fsm_cluster *east = fsm_cluster_find(x->state, "east");
+    make_primary(x, shop);
+    fixture_failover_until(x, STEP_ESTABLISH);
+    struct fsm_plan *plan = fsm_apply_running(x->state, shop);
+    plan->by_operator = plan->accept_loss = true;
+    fixture_establish(x)->next = STEP_REPOINT;
+    fixture_ok(x);
+    fixture_step(x, STEP_DONE);
+    fixture_ok(x);
+    assert_int_equal(east->fork.stage, FORK_UNCHECKED);
+    assert_true(east->fork.was_primary);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -201,6 +218,7 @@ int main(void)
         FSM_TEST(any_other_cluster_needs_its_fence_and_its_opening),
         FSM_TEST(a_new_primary_opens_after_its_own_failover),
         FSM_TEST(a_cluster_that_no_plan_would_close_is_not_converted),
+        FSM_TEST(a_loss_accepted_before_the_opening_forks_the_old_primary),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
