@@ -55,6 +55,9 @@ enum fsm_code fsm_site_check_move(const struct fsm_state *state, const struct fs
         text_addf(why, "%s or its head is in maintenance, and would stay read-only: regent maintenance off", site);
     } else if (to->paused) {
         text_addf(why, "%s is paused, and would stay read-only: regent cluster resume %s", site, site);
+    } else if (!text_equal(to->filters, primary->filters)) {
+        text_addf(why, "%s needs the same `filters` as %s, to take its place: regent cluster apply", site,
+                  primary->name);
     } else if (kind == PLAN_SITE_SWITCHOVER ? fsm_is_forked(to) : awaits_check(to)) {
         text_addf(why, "%s may have transactions that %s has lost in a failover: see regent status %s", site,
                   primary->name, site);

@@ -298,6 +298,13 @@ static void it_ends_any_plan_but_another_site_failover(void **arg)
     fixture_refused(x, FSM_BUSY, "runs on east");
 }
 
+static void a_site_with_other_filters_does_not_take_over(void **arg)
+{
+    (void)arg;
+    (void)TEXT_COPY(west->filters, "replicate_ignore_db=logs");
+    assert_refused(false, "the same `filters`");
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, fixture_teardown)
 
 int main(void)
@@ -313,6 +320,7 @@ int main(void)
         TEST(the_word_does_not_count_against_what_a_manager_sees),
         TEST(a_site_that_could_not_open_does_not_become_primary),
         TEST(it_ends_any_plan_but_another_site_failover),
+        TEST(a_site_with_other_filters_does_not_take_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
