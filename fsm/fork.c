@@ -109,7 +109,7 @@ static void diverge(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t se
 void fsm_fork_site(struct fsm_apply *a, const struct fsm_cluster *old, struct fsm_cluster *primary)
 {
     /* Then the other sites are on another branch, and no position of the new primary says where that begins. */
-    bool has_other_history = primary->fork.at[0] != '\0';
+    bool has_other_history = fsm_has_other_history(primary);
 
     memset(&primary->fork, 0, sizeof(primary->fork));
     FOR_EACH_STANDBY(a->state, primary, each) {

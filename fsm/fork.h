@@ -12,6 +12,12 @@ static inline bool fsm_is_forked(const struct fsm_cluster *cluster)
     return cluster->fork.stage != fsm_fork_stage_none;
 }
 
+/* True when the primary may have continued otherwise than this site. A fork without a position is only announced. */
+static inline bool fsm_has_other_history(const struct fsm_cluster *cluster)
+{
+    return cluster->fork.at[0] != '\0' || cluster->fork.stage == FORK_DIVERGED;
+}
+
 /* The fork of the head is that of its cluster, and stands for all members. */
 static inline const struct fsm_fork *fsm_fork_of(const struct fsm_cluster *cluster, uint8_t server)
 {

@@ -34,9 +34,11 @@ fsm_set fsm_site_to_fence(const struct fsm_cluster *cluster)
 }
 
 /* G5. A site that has diverged for good is still better than none. */
-static bool awaits_check(const struct fsm_cluster *site)
+static bool awaits_check(const struct fsm_cluster *site, const struct fsm_cluster *primary)
 {
     if (site->fork.at[0] == '\0') return false; /* No other history has begun. */
+    /* The check waits until the primary has caught up, which a lost one never does. */
+    if (site->fork.stage == FORK_UNCHECKED && primary->site.stage == SITE_CATCHING_UP) return false;
     return fsm_is_forked(site) && site->fork.stage != FORK_DIVERGED;
 }
 
@@ -58,7 +60,7 @@ enum fsm_code fsm_site_check_move(const struct fsm_state *state, const struct fs
     } else if (!text_equal(to->filters, primary->filters)) {
         text_addf(why, "%s needs the same `filters` as %s, to take its place: regent cluster apply", site,
                   primary->name);
-    } else if (kind == PLAN_SITE_SWITCHOVER ? fsm_is_forked(to) : awaits_check(to)) {
+    } else if (kind == PLAN_SITE_SWITCHOVER ? fsm_is_forked(to) : awaits_check(to, primary)) {
         text_addf(why, "%s may have transactions that %s has lost in a failover: see regent status %s", site,
                   primary->name, site);
     } else if (kind == PLAN_SITE_SWITCHOVER && fsm_doubt_keeps_out(&to->servers[to->master].doubt)) {

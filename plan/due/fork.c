@@ -121,7 +121,9 @@ static bool awaits_check(const struct fsm_fork *fork)
 static void begin(struct work *w, uint8_t server)
 {
     work_look_again(w);
-    if (!fsm_fork_is_settled(w->in->state, w->cluster) || !work_is_read_since(w, server)) return;
+    /* A site that is half undone cannot take over. It is checked again if the fork may still move. */
+    if (w->cluster->fork.stage != FORK_UNDOING && !fsm_fork_is_settled(w->in->state, w->cluster)) return;
+    if (!work_is_read_since(w, server)) return;
     if (repair_pauses(w, PLAN_DISCARD, server, RETRY_MS, true)) return;
     (void)work_begin(w, PLAN_DISCARD, server, FSM_SERVER_NONE, FSM_FORKED);
 }

@@ -39,6 +39,7 @@ uint8_t move_find_donor(const struct work *w, uint8_t to)
     char has[FSM_GTID_SIZE], offered[FSM_GTID_SIZE];
     uint8_t donor = RING_NONE;
     uint64_t most_n = 0;
+    if (fsm_has_other_history(&w->in->state->clusters[to])) return RING_NONE; /* G5: their GTIDs do not compare. */
     ring_received(w->cluster, ring_master(w, to), has);
     FOR_EACH_STANDBY(w->in->state, w->cluster, standby) {
         uint8_t place = fsm_cluster_index(w->in->state, standby);

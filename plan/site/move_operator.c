@@ -1,6 +1,7 @@
 /* Whether the primary site can be changed now, and what that would do: site_move.h. PURE. */
 #include <string.h>
 
+#include "fsm/fork.h"
 #include "plan/channels.h"
 #include "plan/dry_run.h"
 #include "plan/due/repair.h"
@@ -121,11 +122,35 @@ enum fsm_code plan_operator_site_switchover(const struct plan_input *in, uint8_t
 
 /* --- failover --- */
 
+/* G5. A site with another history is the last resort, since all others are then rebuilt from it. */
+static bool has_better_site(const struct work *w, const struct fsm_cluster *to, struct text *why)
+{
+    if (!fsm_has_other_history(to)) return false;
+    if (to->fork.stage == FORK_UNCHECKED && work_reads(w, w->cluster->master)) {
+        text_addf(why, "%s still answers, and %s is checked once that is writable: see regent site status",
+                  w->cluster->name, to->name);
+        return true;
+    }
+    FOR_EACH_STANDBY(w->in->state, w->cluster, other) {
+        uint8_t place = fsm_cluster_index(w->in->state, other);
+        if (other->epoch == 0 || fsm_has_other_history(other) || ring_master(w, place) == NULL) continue;
+        const struct view_channel *link = move_link(w, place);
+        if (link != NULL && link->sql_errno != 0) continue; /* It would be refused too. */
+        text_addf(why, "%s has not followed %s since a failover, and %s has: regent site failover --to %s", to->name,
+                  w->cluster->name, other->name, other->name);
+        return true;
+    }
+    return false;
+}
+
 static void describe_gap(const struct work *w, const struct work *to, struct text *dry)
 {
     const char *old = w->cluster->name, *site = to->cluster->name;
     struct site_gap gap = site_measure_gap(w->in, to->in->cluster);
-    if (gap.unreceived_n < 0) {
+    if (fsm_has_other_history(to->cluster)) {
+        text_addf(dry, DRY_WARNING "%s has not followed %s since a failover: all later writes are lost, and all other "
+                       "sites must be rebuilt from it\n", site, old);
+    } else if (gap.unreceived_n < 0) {
         text_addf(dry, "how far %s is behind is not known: these managers have not seen %s since they started\n", site,
                   old);
     } else {
@@ -199,7 +224,7 @@ enum fsm_code plan_operator_site_failover(const struct plan_input *in, uint8_t p
     const struct work *to = ring_other(&w, place, &room);
     enum fsm_code code = fsm_site_check_move(in->state, w.cluster, site, PLAN_SITE_FAILOVER, dry);
     if (code != FSM_OK) return code;
-    if (!can_open(to, site, dry)) return FSM_UNSAFE;
+    if (!can_open(to, site, dry) || has_better_site(&w, to->cluster, dry)) return FSM_UNSAFE;
     describe_gap(&w, to, dry);
     code = check_word(&w, describe_fences(&w, is_down, dry), is_down, dry);
     if (code != FSM_OK) return code;

@@ -1,7 +1,9 @@
 /* Site switchover and site failover (G3, G4), round by round, with the readings and outcomes that servers rarely give
  * on demand. tests/integ/test_site_moves.py has the ordinary runs. */
 #include "fsm/site_move.h"
+#include "plan/due/fork.h"
 #include "plan/rules/ring.h"
+#include "plan/site/move.h"
 #include "plan/site_move.h"
 #include "plan/traffic.h"
 #include "tests/unit/proto_fixture.h"
@@ -305,6 +307,57 @@ static void a_site_with_other_filters_does_not_take_over(void **arg)
     assert_refused(false, "the same `filters`");
 }
 
+/* --- forks --- */
+
+static struct work turn_to_west(void)
+{
+    in.cluster = WEST;
+    in.view = &views[WEST];
+    in.others[EAST] = &views[EAST];
+    memset(&update, 0, sizeof(update));
+    return (struct work){.in = &in, .cluster = west, .update = &update};
+}
+
+static void a_diverged_site_is_the_last_resort(void **arg)
+{
+    enum { NORTH = SITES_N };
+    static struct view view;
+    const struct work w = {.in = &in, .cluster = east};
+    struct text dry = TEXT_ON(said);
+    (void)arg;
+    x->state->clusters[NORTH] = *west;
+    (void)TEXT_COPY(x->state->clusters[NORTH].name, "north");
+    fsm_graph_update(x->state);
+    view = views[WEST];
+    in.others[NORTH] = &view;
+    (void)TEXT_COPY(view.managers[0].servers[MASTER].facts.binlog, "0-1-20");
+    assert_int_equal(move_find_donor(&w, WEST), NORTH);
+    west->fork = (struct fsm_fork){.stage = FORK_DIVERGED, .at = "0-1-9"};
+    assert_int_equal(move_find_donor(&w, WEST), RING_NONE);
+    assert_refused(false, "--to north");
+    view.managers[0].servers[MASTER].outcome = VIEW_TIMED_OUT;
+    assert_int_equal(plan_operator_site_failover(&in, WEST, false, &x->command, &dry), FSM_OK);
+    assert_non_null(strstr(said, "WARNING: west has not followed east"));
+}
+
+static void a_forked_site_replaces_a_primary_that_was_lost_while_catching_up(void **arg)
+{
+    struct text dry = TEXT_ON(said);
+    (void)arg;
+    east->site.stage = SITE_CATCHING_UP;
+    west->fork = (struct fsm_fork){.stage = FORK_UNCHECKED, .at = "0-1-9"};
+    assert_refused(true, "east still answers");
+    observe(EAST, ALL, VIEW_TIMED_OUT);
+    assert_int_equal(plan_operator_site_failover(&in, WEST, true, &x->command, &dry), FSM_OK);
+    assert_non_null(strstr(said, "WARNING: west has not followed east"));
+
+    west->fork.stage = FORK_UNDOING;
+    assert_refused(true, "has lost in a failover");
+    struct work w = turn_to_west();
+    assert_true(fork_begin(&w));
+    assert_int_equal(update.command.u.plan_begin.kind, PLAN_DISCARD);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, fixture_teardown)
 
 int main(void)
@@ -321,6 +374,8 @@ int main(void)
         TEST(a_site_that_could_not_open_does_not_become_primary),
         TEST(it_ends_any_plan_but_another_site_failover),
         TEST(a_site_with_other_filters_does_not_take_over),
+        TEST(a_diverged_site_is_the_last_resort),
+        TEST(a_forked_site_replaces_a_primary_that_was_lost_while_catching_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
