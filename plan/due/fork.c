@@ -7,6 +7,7 @@
 #include "plan/doubt.h"
 #include "plan/due/repair.h"
 #include "plan/due/returning.h"
+#include "plan/rules/head.h"
 #include "plan/rules/ring.h"
 
 enum { RETRY_MS = 2000 };
@@ -135,12 +136,21 @@ static bool has_head(const struct work *w)
     return work_reads(w, head) && fsm_has_one_reign(w->cluster) && doubt_has_all_commits(w, head);
 }
 
+/* The check would wait for that applier, and keep out the plans that replace a lost acker, for which it may wait. */
+static bool executes_last_copy(const struct work *w)
+{
+    if (!head_lacks_source(w)) return false;
+    const struct view_channel *link = ring_link(ring_master(w, w->in->cluster), fsm_site_channel(w->cluster));
+    return link != NULL && link->applier && !head_has(w, link->received);
+}
+
 bool fork_begin(struct work *w)
 {
     const struct fsm_cluster *c = w->cluster;
     if (!awaits_check(&c->fork) || c->epoch == 0 || c->paused || fsm_is_in_place(c)) return false;
     bool is_undoing = c->fork.stage == FORK_UNDOING;
     if (!is_undoing && (!has_head(w) || !fsm_fork_is_settled(w->in->state, c))) return false;
+    if (!is_undoing && executes_last_copy(w)) return false;
     WORK_WHY(w, "%s is to be checked for transactions that the primary site lacks", work_name(w, c->master));
     if (work_reads(w, c->master)) begin(w, c->master);
     if (!w->update->propose) (void)close_begin(w);

@@ -15,6 +15,7 @@
 #include "plan/due/repair.h"
 #include "plan/due/saving.h"
 #include "plan/evidence.h"
+#include "plan/rules/head.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/ring.h"
 #include "plan/rules/stopped.h"
@@ -81,7 +82,7 @@ static void fill(const struct work *w, struct verb *v)
 {
     const struct fsm_salvage *saved = saved_of(w);
     v->is_mixed = !is_for_fork(w);
-    v->may_refetch = true;
+    v->may_refetch = v->kind != VERB_UNLINK || !head_lacks_source(w); /* Its relay log may be the last copy. */
     v->is_async = v->kind == VERB_UNLINK;
     v->patience_ms = DRAIN_MS;
     if (v->server != w->cluster->master) work_source(w, v, w->cluster->master);

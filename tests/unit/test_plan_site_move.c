@@ -358,6 +358,27 @@ static void a_forked_site_replaces_a_primary_that_was_lost_while_catching_up(voi
     assert_int_equal(update.command.u.plan_begin.kind, PLAN_DISCARD);
 }
 
+static void the_check_keeps_the_relay_log_while_the_primary_is_lost(void **arg)
+{
+    struct work w = turn_to_west();
+    struct view_channel *link = &facts(WEST, MASTER)->channels[0];
+    (void)arg;
+    west->fork = (struct fsm_fork){.stage = FORK_UNCHECKED, .at = "0-1-15"};
+    facts(WEST, MASTER)->outside_n = 1;
+    *link = (struct view_channel){.applier = true, .received = "0-1-12"};
+    ring_link_name("site-west", link->name);
+    observe(EAST, ALL, VIEW_TIMED_OUT);
+    assert_false(fork_begin(&w));
+    link->applier = false;
+    decide();
+    perform(VERB_STATE_DONE);
+    assert_int_equal(update.verbs[0].kind, VERB_UNLINK);
+    assert_false(update.verbs[0].may_refetch);
+    observe(EAST, ALL, VIEW_OK);
+    decide();
+    assert_true(update.verbs[0].may_refetch);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, fixture_teardown)
 
 int main(void)
@@ -376,6 +397,7 @@ int main(void)
         TEST(a_site_with_other_filters_does_not_take_over),
         TEST(a_diverged_site_is_the_last_resort),
         TEST(a_forked_site_replaces_a_primary_that_was_lost_while_catching_up),
+        TEST(the_check_keeps_the_relay_log_while_the_primary_is_lost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
