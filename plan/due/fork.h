@@ -32,6 +32,8 @@ void fork_begin_latecomer(struct work *w);
 
 /* Why the enrolled standby needs the data of its primary, as fork_report_rebuild_cause(). */
 const char *fork_find_rebuild_cause(const struct work *w);
+/* Why only an operator may have its data replaced: a static text, or NULL. */
+const char *fork_find_rebuild_hindrance(const struct work *w);
 /* True when it has no such cause, and is seen to replicate. */
 bool fork_follows_again(const struct work *w);
 

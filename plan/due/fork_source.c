@@ -60,6 +60,30 @@ const char *fork_find_rebuild_cause(const struct work *w)
     return is_purged(w) ? "the primary site no longer has the binary logs that it needs" : NULL;
 }
 
+/* MariaDB's numbers do not tell an old copy from an unrelated cluster. Only a source that has accepted it does. */
+static bool has_followed(const struct fsm_cluster *standby, const struct view_facts *head)
+{
+    if (standby->site.failover != 0) return true; /* The primary has followed it. */
+    return standby->site.brought[0] != '\0' &&
+           !position_contains(standby->flavour, standby->site.brought, head->binlog);
+}
+
+const char *fork_find_rebuild_hindrance(const struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    char own[FSM_GTID_SIZE];
+    if (!fsm_site_is_standby(c) || c->epoch == 0) return NULL;
+    if (c->fork.was_primary) return NULL; /* An operator has given up what it had not sent. */
+    const struct view_facts *head = facts_of(w, c->master);
+    const struct view_facts *master = ring_master(w, ring_place(w->in->state, c->site.primary));
+    if (!head->set || master == NULL || !ring_part(w->in->state, ring_one(w->in->cluster), head->binlog, own)) {
+        return "its position cannot be compared with that of the primary site";
+    }
+    if (!has_followed(c, head)) return "its site has never followed the primary site, and may have unrelated data";
+    if (position_contains(c->flavour, master->binlog, own)) return NULL;
+    return "its site has transactions of its own, which the primary site lacks";
+}
+
 bool fork_follows_again(const struct work *w)
 {
     const struct view_channel *link = find_link(w);

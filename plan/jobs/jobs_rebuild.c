@@ -165,7 +165,8 @@ const char *rebuild_find_hindrance(const struct work *w, uint8_t server)
     }
     if (f->channels_n > 0 && f->channels[0].delay_s > 0)
         return "it is a delayed replica, whose old data is its purpose";
-    if (is_head || w->cluster->epoch == 0) return NULL; /* The rest is about replicas in service. */
+    if (is_head) return fork_find_rebuild_hindrance(w);
+    if (w->cluster->epoch == 0) return NULL; /* The rest is about replicas in service. */
     if (stopped_by_hand(w, server)) return "it was stopped by hand, perhaps to keep its data";
     if (f->outside_n > 0) return "it has a channel from outside of the cluster, which a rebuild drops";
     if (awaits_engine(w, server)) return "its agent has not read yet whether the table is a MEMORY table";

@@ -2,6 +2,7 @@
  * on demand. tests/integ/test_site_moves.py has the ordinary runs. */
 #include "fsm/site_move.h"
 #include "plan/due/fork.h"
+#include "plan/jobs/jobs_private.h"
 #include "plan/rules/ring.h"
 #include "plan/site/move.h"
 #include "plan/site_move.h"
@@ -379,6 +380,33 @@ static void the_check_keeps_the_relay_log_while_the_primary_is_lost(void **arg)
     assert_true(update.verbs[0].may_refetch);
 }
 
+static void assert_waits_for_operator(const struct work *w, const char *binlog, const char *why)
+{
+    (void)TEXT_COPY(facts(WEST, MASTER)->binlog, binlog);
+    const char *hindrance = rebuild_find_hindrance(w, MASTER);
+    assert_non_null(hindrance);
+    if (strstr(hindrance, why) == NULL) fail_msg("%s", hindrance);
+}
+
+static void a_site_with_data_of_its_own_is_rebuilt_only_on_command(void **arg)
+{
+    static struct host_view host = {.report.may_rebuild = true};
+    const struct work w = turn_to_west();
+    (void)arg;
+    in.hosts[MASTER] = &host;
+    in.wall.us = INT64_C(1700000000000000);
+    (void)TEXT_COPY(west->site.brought, "0-11-5");
+    assert_null(rebuild_find_hindrance(&w, MASTER));
+    assert_waits_for_operator(&w, "0-11-5", "never followed");
+    west->site.failover = 1;
+    assert_null(rebuild_find_hindrance(&w, MASTER));
+    assert_waits_for_operator(&w, "0-1-8,2-11-3", "of its own");
+    observe(EAST, ALL, VIEW_TIMED_OUT);
+    assert_waits_for_operator(&w, "0-1-8", "cannot be compared");
+    west->fork.was_primary = true;
+    assert_null(rebuild_find_hindrance(&w, MASTER));
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, fixture_teardown)
 
 int main(void)
@@ -398,6 +426,7 @@ int main(void)
         TEST(a_diverged_site_is_the_last_resort),
         TEST(a_forked_site_replaces_a_primary_that_was_lost_while_catching_up),
         TEST(the_check_keeps_the_relay_log_while_the_primary_is_lost),
+        TEST(a_site_with_data_of_its_own_is_rebuilt_only_on_command),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
