@@ -407,6 +407,24 @@ static void a_site_with_data_of_its_own_is_rebuilt_only_on_command(void **arg)
     assert_null(rebuild_find_hindrance(&w, MASTER));
 }
 
+static void a_new_primary_ends_a_given_up_reign_by_a_failover(void **arg)
+{
+    (void)arg;
+    freeze();
+    perform(VERB_STATE_DONE);
+    (void)turn_to_west();
+    west->epoch = west->epoch_used = west->reigns[0].epoch = 2;
+    west->reigns[west->reigns_n++] = (struct fsm_reign){.epoch = 1, .master = DB4, .loss_accepted = true};
+    for (uint8_t i = 0; i < SERVERS_N; i++) {
+        facts(WEST, i)->binlog_on = facts(WEST, i)->log_replica_updates = facts(WEST, i)->gtid_strict = true;
+    }
+    memset(outcomes, 0, sizeof(outcomes));
+    plan_step(&in, &update);
+    if (!update.propose) fail_msg("%s", update.why);
+    assert_int_equal(update.command.kind, CMD_PLAN_BEGIN);
+    assert_int_equal(update.command.u.plan_begin.kind, PLAN_FAILOVER);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, fixture_teardown)
 
 int main(void)
@@ -427,6 +445,7 @@ int main(void)
         TEST(a_forked_site_replaces_a_primary_that_was_lost_while_catching_up),
         TEST(the_check_keeps_the_relay_log_while_the_primary_is_lost),
         TEST(a_site_with_data_of_its_own_is_rebuilt_only_on_command),
+        TEST(a_new_primary_ends_a_given_up_reign_by_a_failover),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
