@@ -60,7 +60,9 @@ void check_kept(struct check_site *cs, unsigned server)
     if (mysqld_link_acknowledges(m))
         world_break(w, WORLD_SAFETY, "S2: %s acknowledges for another cluster", name_of(cs, server));
     mysqld_applied_pos(m, &applied);
-    bool is_same = cs->lives[server] == life && !mysqld_has_undone_tail(m);
+    /* Only with channels does a tail hold replicated transactions, so that its removal sets that position back. */
+    bool is_undoing = topology_is_linked(w) && mysqld_has_undone_tail(m);
+    bool is_same = cs->lives[server] == life && !is_undoing;
     if (is_same && (logged_n < cs->logged_n[server] || is_rewound(&cs->applied[server], &applied)))
         world_break(w, WORLD_SAFETY, "S5: %s lost transactions while it ran", name_of(cs, server));
     cs->lives[server] = life;
