@@ -189,6 +189,8 @@ def test_the_other_direction_needs_no_operator_when_the_donor_has_written_nothin
     ring = NdbRing(scene, options=DIRECT)
     ring.start()
     ring.link(TRIANGLE, cluster_timeout="2s")
+    spread(ring, ["east"], SURVIVORS)  # Else north may write a pulse behind CREATE TABLE, which is a row of its own.
+    ring.wait_whole()
     first = ring.epochs("east", 1)  # Behind the pulses with which north's channels began.
     wait_for("both have the row", 60, lambda: ring.has("west", first) and ring.has("north", first))
     rows = lose_east_with_one_behind(ring, "west", "north")
@@ -469,6 +471,7 @@ def test_an_sql_node_goes_into_maintenance_and_another_one_is_removed(scene):
     assert first.slave()["Replicate_Ignore_Server_Ids"] == "11, 12"
     assert rows | spread(ring, ["east"], ["west"]) <= ring.check()
 
+    first.sql("STOP REPLICA")
     first.sql("SET GLOBAL binlog_format = STATEMENT, GLOBAL ndb_log_transaction_compression = ON, "
               "GLOBAL ndb_allow_copying_alter_table = OFF")
     wait_for("the check knows the settings", 30, lambda: {
