@@ -8,7 +8,9 @@
 #include "fsm/job.h"
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
+#include "fsm/site_move.h"
 #include "fsm/version.h"
+#include "lib/base/mark.h"
 #include "model/advice.h"
 #include "model/position.h"
 #include "plan/due/neutralise.h"
@@ -44,6 +46,21 @@ static bool hides_failed_plan(const struct work *w, const struct fsm_plan *detac
     return false;
 }
 
+/* A site failover ends the running plan, and its fence replaces the token of that one on every server. */
+static bool hides_interrupted_plan(const struct work *w, const struct fsm_plan *fence)
+{
+    const struct fsm_plan *failover = fence->kind == PLAN_CLOSE ? work_find_plan(w, w->cluster->site.failover) : fence;
+    if (failover == NULL) return false;
+    FOR_EACH_PLAN(w, p) {
+        if (p->token >= failover->token) continue;
+        if (p->state == PLAN_STATE_FINISHED || !fsm_kind_of(p)->stops_receivers) continue;
+        if (failover->started.us / 1000 - p->ended.us / 1000 > LOST_MS) continue;
+        MARK(site_fence_hides_plan);
+        return true;
+    }
+    return false;
+}
+
 bool stopped_by_plan(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -52,6 +69,7 @@ bool stopped_by_plan(const struct work *w, uint8_t server)
     if (p->kind == PLAN_NEUTRALISE) return neutralise_leaves_stopped(p, server);
     if (text_equal(p->verdict, STOPPED_APPLIER_VERDICT)) return f->channels[0].applier;
     if (p->kind == PLAN_DETACH) return hides_failed_plan(w, p);
+    if (p->kind == PLAN_SITE_FAILOVER || text_equal(p->verdict, FSM_OLD_PRIMARY)) return hides_interrupted_plan(w, p);
     return fsm_kind_of(p)->stops_receivers && (p->state != PLAN_STATE_FINISHED || p->kind == PLAN_HALT);
 }
 
