@@ -234,7 +234,9 @@ static enum fsm_code advance(const struct change *x)
     /* S9: the old data is the way back from a copy that was not found equal. */
     bool is_in_doubt = (s->doubt.causes & ~(uint32_t)DOUBT_BY_ROUTINE) != 0;
     if (next == JOB_STEP_CLEAN && is_in_doubt && !MUTANT(cleans_early)) x->job->flags |= JOB_KEEPS_OLD;
-    if (next == JOB_STEP_FOLLOW && !is_site) FSM_TEXT_SET(x->job->peer, fsm_server_name(x->cluster, x->cluster->master));
+    if (next == JOB_STEP_FOLLOW && !is_site) {
+        FSM_TEXT_SET(x->job->peer, fsm_server_name(x->cluster, x->cluster->master));
+    }
     x->job->step = next;
     return record(x, PHRASE_job_step);
 }
