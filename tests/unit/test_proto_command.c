@@ -198,7 +198,9 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
     c->kind = kind;
     switch (kind) {
     case CMD_CLUSTER_SET: fill_cluster_set(&c->u.cluster_set); return;
-    case CMD_SERVER_CHANGE: c->u.server_change = (struct fsm_cmd_server_change){"c", "s", 2, "to", 9, 7}; return;
+    case CMD_SERVER_CHANGE:
+        c->u.server_change = (struct fsm_cmd_server_change){"c", "s", 2, "to", 9, 7, "rack", PROMOTION_NEVER};
+        return;
     case CMD_SERVER_STATE: fill_server_state(&c->u.server_state); return;
     case CMD_PLAN_BEGIN:
         FILL(c->u.plan_begin.cluster);
