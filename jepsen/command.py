@@ -16,10 +16,11 @@ import pymysql
 
 from jepsen import history, options, summary
 from jepsen.check import judge
-from jepsen.clients import WORKLOADS, Clients
+from jepsen.clients import WORKLOADS
+from jepsen.clients.applications import Applications
 from jepsen.lab import base, remote_file
 from jepsen.lab.hosts import HostsLab
-from jepsen.lab.local import LocalLab
+from jepsen.lab.layouts import LAYOUTS
 from jepsen.lab.remote import RemoteLab
 from jepsen.nemesis import schedule
 from jepsen.output import say
@@ -52,7 +53,8 @@ def _rounds(o: argparse.Namespace, runner: Runner) -> Iterator[list[schedule.Dra
 
 def _save_state(lab: base.Lab, path: Path) -> None:
     with path.open("w") as f, contextlib.suppress(subprocess.TimeoutExpired, Failure):
-        for command in (["status"], ["explain", lab.cluster_name], ["member", "list"], ["events", "--verbose"]):
+        for command in (["status"], *(["explain", name] for name in lab.clusters), ["ring", "status"],
+                        ["member", "list"], ["events", "--verbose"]):
             print("$ regent", *command, "\n" + "".join(lab.regent(*command, seconds=5)[1:]), file=f)
 
 
@@ -62,12 +64,13 @@ def _play(o: argparse.Namespace, lab: base.Lab, out: Path) -> None:
     run = Run(command=options.repeat(o), started=datetime.datetime.now().astimezone().isoformat(timespec="seconds"),
               flavour=lab.scene.flavour, versions=lab.versions, workload=o.workload, durability=lab.durability,
               seed=o.seed, timeout_ms=lab.timeout_ms, write_timeout_ms=lab.write_timeout_ms,
-              judges_speed=not o.cycles, ended_ns=0, servers=list(lab.servers), faults=[], events=[],
+              judges_speed=not o.cycles and lab.layout == "single", ended_ns=0, servers=list(lab.servers),
+              layout=lab.layout, clusters=lab.clusters, faults=[], events=[],
               shape_trouble=[], comparisons=[], rebuilds=[], crashes=[], aborted="")
     log = history.History(str(out / "history.edn"))
-    clients = Clients(workload, log, {name: (s.address, s.port) for name, s in lab.servers.items()}, lab.account)
+    clients = Applications(lab, workload, log)
     runner = Runner(lab, run, log, clients, answers_quarantine=options.may_damage(o),
-                    compares_rounds=options.may_damage(o) or "rebuild" in o.nemesis)
+                    compares_rounds=options.may_damage(o) or "rebuild" in o.nemesis or lab.layout != "single")
     try:
         runner.play(_rounds(o, runner))
     except ENDINGS as e:
@@ -85,9 +88,11 @@ def _play(o: argparse.Namespace, lab: base.Lab, out: Path) -> None:
 
 
 def _own_lab(o: argparse.Namespace, scene: Scene) -> base.Lab:
-    say(f"seed {o.seed}: {len(base.SERVERS)} servers and {len(base.MANAGERS)} managers start in {scene.dir}")
     settings = scene, o.durability, o.mutant, "clock" in o.nemesis, options.has_agents(o)
-    return HostsLab(*settings) if o.hosts else LocalLab(*settings)
+    lab = HostsLab(*settings) if o.hosts else LAYOUTS[o.layout](*settings)
+    servers_n = len(base.SERVERS) if o.hosts else sum(map(len, lab.clusters.values()))
+    say(f"seed {o.seed}: {servers_n} servers and {len(base.MANAGERS)} managers start in {scene.dir}")
+    return lab
 
 
 def _remote_lab(o: argparse.Namespace, scene: Scene) -> base.Lab:

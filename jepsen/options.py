@@ -11,8 +11,9 @@ import time
 
 from jepsen.clients import WORKLOADS
 from jepsen.lab.base import find_faketime
+from jepsen.lab.layouts import LAYOUTS
 from jepsen.nemesis import namespaces
-from jepsen.nemesis.schedule import NEMESES, NOT_OVER_SSH, OF_AGENTS, SOAK
+from jepsen.nemesis.schedule import ALL, NEMESES, NOT_OVER_SSH, OF_AGENTS, OF_CLUSTERS, OF_SITES, SOAK
 from jepsen.stage.scene import FLAVOURS, Failure, binary
 
 TIME_MAX_S, CYCLES_MAX = 6 * 3600, 2000  # Binary logs and the history are kept in memory.
@@ -37,9 +38,9 @@ def _cycles(text: str) -> int:
 def _nemeses(text: str) -> list[str]:
     names = [name.strip() for name in text.split(",")]
     for name in names:
-        if name not in NEMESES:
-            raise argparse.ArgumentTypeError(f"there is no fault '{name}'; choose from {','.join(NEMESES)}")
-    return [name for name in NEMESES if name in names]  # Their order must not change the schedule.
+        if name not in ALL:
+            raise argparse.ArgumentTypeError(f"there is no fault '{name}'; choose from {','.join(ALL)}")
+    return [name for name in ALL if name in names]  # Their order must not change the schedule.
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -55,6 +56,9 @@ def _parser() -> argparse.ArgumentParser:
     place.add_argument("--cluster", metavar="FILE", help="run over SSH on a cluster of yours whose hosts all have a "
                        "marker; FILE has the keys cluster, hosts and ssh")
     place.add_argument("--check", metavar="DIR", help="judge an earlier run again")
+    p.add_argument("--layout", choices=list(LAYOUTS), default="single", help="with --local: one cluster (the default); "
+                   f"a ring of three, which adds the faults {', '.join(OF_CLUSTERS)}; or a primary and a standby site, "
+                   f"which also adds {', '.join(OF_SITES)}")
     p.add_argument("--workload", choices=list(WORKLOADS), default="append",
                    help="default: append; awkward gives each server an agent")
     p.add_argument("--nemesis", type=_nemeses, metavar="FAULT,...", help=f"of {', '.join(NEMESES)}; the last needs "
@@ -83,13 +87,27 @@ def _fit_cluster(parser: argparse.ArgumentParser, o: argparse.Namespace) -> None
     o.nemesis = o.nemesis or [name for name in (SOAK if o.cycles else NEMESES) if name not in NOT_OVER_SSH]
 
 
+def _fit_layout(parser: argparse.ArgumentParser, o: argparse.Namespace) -> list[str]:
+    """Returns the faults that it adds."""
+    added = {"ring": [*OF_CLUSTERS], "standby": [*OF_CLUSTERS, *OF_SITES]}.get(o.layout, [])
+    for name in o.nemesis or ():
+        if name not in (*NEMESES, *added) or (added and name in OF_AGENTS):
+            parser.error(f"the fault {name} is not for --layout {o.layout}")
+    if added and not o.local:
+        parser.error(f"--layout {o.layout} needs --local")
+    if added and o.workload != "append":
+        parser.error(f"--layout {o.layout} has only the workload append")
+    return added
+
+
 def parse(arguments: list[str]) -> argparse.Namespace:
     parser = _parser()
     o = parser.parse_args(arguments)
+    known = [*NEMESES, *_fit_layout(parser, o)]
     if o.cluster is not None:
         _fit_cluster(parser, o)
     o.durability = o.durability or "lossless"
-    possible = [name for name in NEMESES if (o.hosts if name == "power" else not o.cycles or name in SOAK)]
+    possible = [name for name in known if (o.hosts if name == "power" else not o.cycles or name in SOAK)]
     o.nemesis = o.nemesis or [name for name in possible if name not in OF_AGENTS]
     for name in o.nemesis:
         if name not in possible:
@@ -110,6 +128,7 @@ def has_agents(o: argparse.Namespace) -> bool:
 def repeat(o: argparse.Namespace) -> str:
     """The command with the same schedule."""
     place = "--hosts" if o.hosts else f"--local {o.local}" if o.local else f"--cluster {shlex.quote(o.cluster)}"
+    place += "" if o.layout == "single" else f" --layout {o.layout}"
     durability = "" if o.cluster else f" --durability {o.durability}"
     return (f"regent-jepsen {place} --workload {o.workload}{durability} --nemesis {','.join(o.nemesis)} "
             + (f"--cycles {o.cycles}" if o.cycles else f"--time {o.time}s")

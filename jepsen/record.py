@@ -23,6 +23,13 @@ class Op:
     final: bool = False  # One of the reads of everything, after the clients have stopped.
 
 
+class SiteMove(TypedDict):
+    """A site switchover or failover that the harness has ordered."""
+    old: str
+    new: str
+    received: NotRequired[dict[str, str]]  # Only of a failover: the newest lists on the new site's head before it.
+
+
 class Fault(TypedDict):
     number: int  # From 1.
     nemesis: str  # As in --nemesis.
@@ -35,6 +42,7 @@ class Fault(TypedDict):
     repaired_ns: int | None  # The cluster and the managers have their declared shape; None: not in time.
     overlaps: bool  # Another fault came before that, so neither has figures of its own.
     trouble: str  # What was still wrong when it was not repaired.
+    move: NotRequired[SiteMove]
 
 
 class Event(TypedDict):
@@ -42,6 +50,7 @@ class Event(TypedDict):
     time_ns: int
     kind: str
     text: str
+    cluster: NotRequired[str]
 
 
 class Difference(TypedDict):
@@ -85,6 +94,8 @@ class Run(TypedDict):
     judges_speed: bool  # False: outages are reported, and no budget applies.
     ended_ns: int
     servers: list[str]
+    layout: NotRequired[str]  # Older records lack this and the next, and are of a single cluster.
+    clusters: NotRequired[dict[str, list[str]]]  # The servers of each. Of sites, the first begins as the primary.
     faults: list[Fault]
     events: list[Event]
     shape_trouble: list[str]  # How the cluster differed from its declaration at the end.

@@ -11,11 +11,11 @@ import time
 from typing import Callable, Iterable
 
 from jepsen import compare, output, shape
-from jepsen.clients import Clients
+from jepsen.clients.applications import Applications
 from jepsen.history import History
 from jepsen.lab.base import Host, Lab
 from jepsen.nemesis.process import CLOCK_JUMPS_S
-from jepsen.nemesis.schedule import Draw
+from jepsen.nemesis.schedule import OF_SITES, Draw
 from jepsen.nemesis.target import SERVER_ROLES, Act, Target
 from jepsen.rebuilds import Caretaker
 from jepsen.record import Comparison, Event, Fault, Rebuild, Run
@@ -25,13 +25,13 @@ QUIET_S = 1
 
 
 class Runner:
-    def __init__(self, lab: Lab, run: Run, history: History, clients: Clients, answers_quarantine: bool = False,
+    def __init__(self, lab: Lab, run: Run, history: History, clients: Applications, answers_quarantine: bool = False,
                  compares_rounds: bool = False) -> None:
         """'compares_rounds': for a run with rebuilds, each of which would wipe out a difference before the end."""
         self.lab, self.run, self.history, self.clients = lab, run, history, clients
         self._answers_quarantine, self._compares_rounds = answers_quarantine, compares_rounds
         self._caretaker = Caretaker(lab)
-        self.roles: dict[str, list[str]] = {}
+        self.shape = shape.Shape({}, list(lab.clusters))  # When all was last whole.
         self._wall_s = time.time() + lab.clock_ahead_s - self.now_s()  # When the history began.
         self._event_index = lab.old_index
         self._may_end: set[str] = set()
@@ -62,7 +62,7 @@ class Runner:
 
     def _find_roles(self) -> None:
         try:
-            self.roles = shape.find_roles(self.lab)
+            self.shape = shape.find(self.lab)
         except shape.Trouble:
             began_ns = self.history.now_ns()
             if not self._answers_quarantine or not (ordered := self._caretaker.tend()):
@@ -70,11 +70,14 @@ class Runner:
             server, text = ordered
             self.run.setdefault("rebuilds", []).append(Rebuild(time_ns=began_ns, server=server, text=text))
             self.say(f"    the harness ordered a rebuild of {server}: {text}")
-            self.roles = shape.find_roles(self.lab)
+            self.shape = shape.find(self.lab)
+
+    def _have_written(self, since_ns: int) -> bool:
+        return all(self.clients.of[cluster].last_ok_ns >= since_ns for cluster in self.shape.writable)
 
     def _wait_for_write(self, seconds: float) -> None:
         since_ns, until_s = self.history.now_ns(), self.now_s() + seconds
-        while self.clients.last_ok_ns < since_ns and self.now_s() < until_s:
+        while not self._have_written(since_ns) and self.now_s() < until_s:
             self.sleep_until(self.now_s() + 0.02)
 
     def wait_whole(self) -> str:
@@ -82,7 +85,7 @@ class Runner:
 
         def check() -> None:
             self._find_roles()
-            if self.clients.last_ok_ns < since_ns:
+            if not self._have_written(since_ns):
                 raise shape.Trouble("no write is acknowledged")
 
         # A fault may end with a kill. Each `regent status` would then take a processor from the outage that is timed.
@@ -98,21 +101,25 @@ class Runner:
             for event in [e for e in events if e["index"] > self._event_index]:
                 self._event_index = event["index"]
                 self.run["events"].append(Event(time_ns=self._event_ns(event["time"]), kind=event["kind"],
-                                                text=event["text"]))
+                                                text=event["text"], cluster=event.get("cluster") or ""))
 
     def _event_ns(self, stamp: str) -> int:
         """The leader's clock may have jumped."""
         at_s = datetime.datetime.fromisoformat(stamp).timestamp() - self._wall_s
         return int(1e9 * min((at_s - jump_s for jump_s in (0, *CLOCK_JUMPS_S)), key=lambda s: abs(s - self.now_s())))
 
-    def _begin(self, draw: Draw, cast: dict[str, Host], overlaps: bool) -> tuple[float, Fault, Act]:
+    def _begin(self, draw: Draw, casts: dict[str, dict[str, Host]], overlaps: bool) -> tuple[float, Fault, Act]:
         """Returns when the fault is to end, too."""
+        cast = casts[random.Random(draw.seed + 2).choice(self.shape.writable if draw.nemesis in OF_SITES else [*casts])]
+        masters = {cluster: hosts["master"] for cluster, hosts in casts.items()}
         began_ns, victim = self.history.now_ns(), cast[draw.role].name
-        act = draw.act(Target(self.lab, draw.role, cast, random.Random(draw.seed)))
+        act = draw.act(Target(self.lab, draw.role, cast, random.Random(draw.seed), masters))
         hit = next(act)
         fault = Fault(number=len(self.run["faults"]) + 1, nemesis=draw.nemesis, role=draw.role, victim=victim,
                       text=hit.text, effect=hit.effect, began_ns=began_ns, ended_ns=began_ns, repaired_ns=None,
                       overlaps=overlaps, trouble="")
+        if hit.move:
+            fault["move"] = hit.move
         self.run["faults"].append(fault)
         self.history.nemesis(f"start-{draw.nemesis}", hit.text)
         self.say(f"fault {fault['number']}: {hit.text}")
@@ -124,12 +131,12 @@ class Runner:
         """True when it was repaired."""
         self._caretaker = Caretaker(self.lab)
         dice = random.Random(draws[0].seed + 1)
-        cast = {role: (self.lab.servers if role in SERVER_ROLES else self.lab.managers)[dice.choice(names)]
-                for role, names in self.roles.items()}
+        casts = {cluster: {role: (self.lab.servers if role in SERVER_ROLES else self.lab.managers)[dice.choice(names)]
+                           for role, names in roles.items()} for cluster, roles in self.shape.roles.items()}
         active = []
         for draw in draws:
             self.sleep_until(self.now_s() + draw.after_s)
-            active.append(self._begin(draw, cast, len(draws) > 1))
+            active.append(self._begin(draw, casts, len(draws) > 1))
         for end_s, fault, act in sorted(active, key=lambda entry: entry[0]):
             self.sleep_until(end_s)
             next(act, None)
@@ -138,8 +145,9 @@ class Runner:
         trouble = self.wait_whole()
         for _, fault, _ in active:
             fault["trouble"], fault["repaired_ns"] = trouble, None if trouble else self.history.now_ns()
-        self.say(f"    NOT repaired within {REPAIR_S} s: {trouble}" if trouble else
-                 f"    repaired: master {self.roles['master'][0]}, backup {self.roles['backup'][0]}")
+        places = "; ".join(f"{'master' if cluster in self.shape.writable else 'head'} {roles['master'][0]}, "
+                           f"backup {roles['backup'][0]}" for cluster, roles in self.shape.roles.items())
+        self.say(f"    NOT repaired within {REPAIR_S} s: {trouble}" if trouble else f"    repaired: {places}")
         self.collect()
         if not trouble:
             self.lab.note_repair()
@@ -147,12 +155,12 @@ class Runner:
 
     def _compare(self, began_ns: int, is_final: bool) -> None:
         self._find_roles()
-        master = self.roles["master"][0]
+        master = self.shape.master(self.shape.writable[0])
         others = [name for name in self.lab.servers if name != master]
         reading = compare.read(self.lab.sql, self.lab.account.database, master, others)
         found = reading.found
         if found:  # A transaction whose client has given up may have committed between the reads of two servers.
-            shape.check_servers(self.lab, master)
+            shape.find(self.lab)
             found = compare.read(self.lab.sql, self.lab.account.database, master, others).found
         self.run.setdefault("comparisons", []).append(Comparison(
             began_ns=began_ns, ended_ns=self.history.now_ns(), is_final=is_final, master=master,
@@ -180,9 +188,9 @@ class Runner:
         return self._are_equal(is_final=False)
 
     def _switch_back(self) -> None:
-        declared = next(iter(self.lab.servers))
-        if shape.find_roles(self.lab)["master"] != [declared]:
-            shape.ask(self.lab, "switchover", self.lab.cluster_name, "--to", declared, "--yes")
+        for cluster, (declared, *_) in self.lab.clusters.items():
+            if shape.find(self.lab).master(cluster) != declared:
+                shape.ask(self.lab, "switchover", cluster, "--to", declared, "--yes")
 
     def play(self, rounds: Iterable[list[Draw]]) -> None:
         self.clients.start()
@@ -190,10 +198,12 @@ class Runner:
         is_whole = not trouble and all(map(self._ends_well, rounds))
         self.clients.stop()
         if is_whole:
-            trouble = self.wait(self._switch_back, 30) or self.wait(lambda: shape.check_declared(self.lab), 30)
+            seconds = 30 * len(self.lab.clusters)
+            trouble = self.wait(self._switch_back, seconds) or self.wait(lambda: shape.check_declared(self.lab), 30)
         self.run["shape_trouble"] += [trouble] if trouble else []
         if is_whole and not trouble:
             self.say("the servers are compared")
             self._are_equal(is_final=True)
         self.say("the clients read all data")
-        self.clients.read_all()
+        for cluster in self.shape.writable if is_whole else self.lab.clusters:
+            self.clients.of[cluster].read_all()

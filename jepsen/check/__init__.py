@@ -3,7 +3,7 @@ import bisect
 import itertools
 from types import ModuleType
 
-from jepsen.check import bank, cause, healing, lost, masters, order, plans, reads, rows, speed
+from jepsen.check import bank, cause, healing, lost, masters, order, plans, reads, rows, sites, speed
 from jepsen.check.facts import Facts
 from jepsen.check.finding import Finding, Outcome, anomalies, count
 from jepsen.record import Check, Op, Results, Run
@@ -45,10 +45,11 @@ def _verdict(run: Run, checks: dict[ModuleType, Check]) -> tuple[str, str]:
 def judge(run: Run, ops: list[Op]) -> Results:
     facts = Facts(ops)
     all_plans = plans.gather(run)
-    checks = {checker: _check(checker, run, facts, all_plans) for checker in (*OF_DATA, healing, speed)}
+    of_data = (*OF_DATA, sites) if run.get("layout") == "standby" else OF_DATA
+    checks = {checker: _check(checker, run, facts, all_plans) for checker in (*of_data, healing, speed)}
     outages = speed.Outages(run, facts)
     ok_n, failed_n = len(facts.acknowledged), sum(t.op.type == "fail" for t in facts.transactions)
-    lost_n, anomalies_n = checks[lost]["anomalies_n"], sum(checks[checker]["anomalies_n"] for checker in OF_DATA)
+    lost_n, anomalies_n = checks[lost]["anomalies_n"], sum(checks[checker]["anomalies_n"] for checker in of_data)
     verdict, reason = _verdict(run, checks)
     summary = (f"{count(ok_n, 'transaction')} acknowledged, {count(lost_n, 'write')} lost, {anomalies(anomalies_n)}; "
                f"{checks[healing]['summary']} {reason}").strip()

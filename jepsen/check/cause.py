@@ -2,8 +2,9 @@
 
 A plan is found by its epoch where that is possible: the times of events come from clocks that a fault may have set.
 """
+from jepsen.check.facts import cluster_of
 from jepsen.check.finding import Finding
-from jepsen.check.plans import Plan
+from jepsen.check.plans import Plan, gather
 from jepsen.check.speed import over_ns
 from jepsen.record import Anomaly, Event, Fault, Op, Run
 
@@ -78,6 +79,10 @@ def explain(run: Run, plans: list[Plan], finding: Finding) -> Anomaly:
     fault = finding.fault or _last_fault(run, finding.time_ns)
     op = finding.lost or finding.stale
     if op and op.epoch is not None:
+        if cluster := cluster_of(run, op.server):  # Each counts its own epochs.
+            run = run.copy()
+            run["events"] = [event for event in run["events"] if event.get("cluster") == cluster]
+            plans = gather(run)
         cause, events = _of_acknowledgement(run, plans, op, is_lost=op is finding.lost)
     else:
         cause, events = _of_fault(run, plans, fault) if fault else ("", [])

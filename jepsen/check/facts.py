@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-from jepsen.record import Op
+from jepsen.record import Op, Run
 
 
 @dataclass(slots=True, eq=False)
@@ -57,6 +57,11 @@ class Facts:
                 elif transaction.op.type == "ok":
                     self.keys[key].reads.append((transaction, value or []))
         self.reads_n = sum(len(key.reads) for key in self.keys.values())
+
+
+def cluster_of(run: Run, server: str | None) -> str:
+    """Empty in a record that names no clusters."""
+    return next((name for name, servers in run.get("clusters", {}).items() if server in servers), "")
 
 
 def _pair(ops: list[Op]) -> list[Transaction]:

@@ -5,7 +5,7 @@ If such an answer is false, the write is lost, and is reported as that.
 """
 from collections.abc import Iterator
 
-from jepsen.check.facts import Facts, Transaction
+from jepsen.check.facts import Facts, Transaction, cluster_of
 from jepsen.check.finding import Finding, Outcome, anomalies, count
 from jepsen.record import Run, Span
 
@@ -58,5 +58,8 @@ def check(run: Run, facts: Facts) -> Outcome:
     reigns = _reigns(facts)
     if not reigns:
         return Outcome("No acknowledged transaction names its server and epoch.", state="unknown")
-    findings = [*_rivals(reigns), *_survivors(reigns)]
+    clusters: dict[str, Reigns] = {}  # Each counts its own epochs.
+    for (epoch, server), transactions in reigns.items():
+        clusters.setdefault(cluster_of(run, server), {})[epoch, server] = transactions
+    findings = [finding for own in clusters.values() for finding in (*_rivals(own), *_survivors(own))]
     return Outcome(f"{count(len(reigns), 'reign')}, {anomalies(len(findings))}.", findings)

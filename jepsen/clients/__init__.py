@@ -28,7 +28,11 @@ FINAL_RETRY_S = 0.05
 
 class Clients:
     def __init__(self, workload: Workload, history: History, servers: dict[str, tuple[str, int]],
-                 account: Account) -> None:
+                 account: Account, cluster: str | None = None, first: int = 0, slowdown: int = 1) -> None:
+        """Where there are several clusters: that of these servers, and the number of its first client."""
+        self._cluster = cluster
+        self._first = first
+        self._slowdown = slowdown
         self._workload = workload
         self._history = history
         self._servers = servers
@@ -47,9 +51,9 @@ class Clients:
         return max((client.last_ok_ns for client in self._clients), default=0)
 
     def start(self) -> None:
-        self._route = Route(self._servers, self._account)
+        self._route = Route(self._servers, self._account, self._cluster)
         for number, timeout_s in enumerate(TIMEOUTS_S):
-            client = Client(number, self._history, self._route, timeout_s, is_eager=number == 0)
+            client = Client(self._first + number, self._history, self._route, timeout_s, is_eager=number == 0)
             thread = threading.Thread(target=self._work, args=(client,), daemon=True)
             thread.start()
             self._clients.append(client)
@@ -82,8 +86,8 @@ class Clients:
 
     def read_all(self) -> None:
         """After stop(). Ends at the first read that cannot be had: the checkers then miss it, and say so."""
-        route = Route(self._servers, self._account)
-        client = Client(len(TIMEOUTS_S), self._history, route, FINAL_TIMEOUT_S, is_eager=True)
+        route = Route(self._servers, self._account, self._cluster)
+        client = Client(self._first + len(TIMEOUTS_S), self._history, route, FINAL_TIMEOUT_S, is_eager=True)
         try:
             for request in self._workload.final_reads(client.number):
                 if not _insist(client, request):
@@ -104,8 +108,9 @@ class Clients:
 
     def _turn(self, client: Client, dice: random.Random) -> None:
         workload, number = self._workload, client.number
-        next_s = time.monotonic() + (PACE_PERIOD_S if client.is_eager else dice.uniform(0, 2 * CONTEND_PERIOD_S))
-        with self._at_work[number]:
+        period_s = PACE_PERIOD_S if client.is_eager else dice.uniform(0, 2 * CONTEND_PERIOD_S)
+        next_s = time.monotonic() + self._slowdown * period_s
+        with self._at_work[number - self._first]:
             if not self._is_held and client.connect():
                 request = workload.pace(number) if client.is_eager else workload.contend(number, dice)
                 workload.note(number, client.perform(request))

@@ -7,7 +7,7 @@ import pymysql
 from pymysql.constants import ER
 
 from jepsen.clients.route import Route
-from jepsen.clients.session import EPOCH, RETRY_MS, TROUBLE, Session
+from jepsen.clients.session import RETRY_MS, TROUBLE, Session
 from jepsen.clients.workload import Request
 from jepsen.history import History
 
@@ -60,7 +60,7 @@ class Client:
                                         final=request.final)
         may_commit = len(request.statements) == 1  # A single statement commits by itself, in one round trip.
         try:
-            answers = self._session.ask([EPOCH, *([] if may_commit else ["BEGIN"]), *request.statements])
+            answers = self._session.ask([self._route.epoch_sql, *([] if may_commit else ["BEGIN"]), *request.statements])
             if not may_commit:
                 may_commit = True
                 self._session.ask(["COMMIT"])

@@ -5,7 +5,7 @@ Each server is watched by a thread of its own, so a silent one does not delay th
 import threading
 import time
 
-from jepsen.clients.session import EPOCH, RETRY_MS, TROUBLE, Account, Session
+from jepsen.clients.session import RETRY_MS, TROUBLE, Account, Session, epoch_sql
 
 IDLE_S = 1.0  # Between two looks while no client searches: the connection is ready when one does.
 FRESH_S = 0.1
@@ -13,9 +13,10 @@ TIMEOUT_S = 2.0
 
 
 class Route:
-    def __init__(self, servers: dict[str, tuple[str, int]], account: Account) -> None:
+    def __init__(self, servers: dict[str, tuple[str, int]], account: Account, cluster: str | None = None) -> None:
         self.servers = servers
         self.account = account
+        self.epoch_sql = epoch_sql(cluster)
         self._open: dict[str, tuple[float, int]] = {}  # When a server was seen open, and in which epoch.
         self._news = threading.Condition()
         self._wanted = {name: threading.Event() for name in servers}
@@ -54,7 +55,7 @@ class Route:
             self._wanted[name].clear()
             try:
                 session = session or Session(self.servers[name], self.account, self._gives_up)
-                epoch = session.ask([EPOCH])[0][0][0]
+                epoch = session.ask([self.epoch_sql])[0][0][0]
             except TROUBLE:
                 if session:
                     session.close()

@@ -16,9 +16,14 @@ OVERDUE_MS = 30
 RETRY_MS = 10
 SETTINGS = ["SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE", "SET autocommit=1, innodb_lock_wait_timeout=2"]
 
-# The epoch of an open server (the first reign has no row), or NULL. It is asked before the transaction begins: inside,
-# SERIALIZABLE would lock the end of the table, and a waiting commit would hold up the row of the next reign.
-EPOCH = "SELECT IF(@@read_only, NULL, IFNULL((SELECT epoch FROM regent.reign ORDER BY id DESC LIMIT 1), 1)) e"
+
+def epoch_sql(cluster: str | None) -> str:
+    """The epoch of an open server (the first reign has no row), or NULL. Channels bring the rows of other clusters.
+
+    It is asked before the transaction begins: inside, SERIALIZABLE would lock the end of the table, and a waiting
+    commit would hold up the row of the next reign."""
+    newest = f"WHERE cluster = '{cluster}' ORDER BY epoch" if cluster else "ORDER BY id"
+    return f"SELECT IF(@@read_only, NULL, IFNULL((SELECT epoch FROM regent.reign {newest} DESC LIMIT 1), 1)) e"
 
 
 class Account(NamedTuple):

@@ -74,11 +74,11 @@ class Keys:
 
 
 class Workload(abc.ABC):
-    def __init__(self, seed: int, flavour: str = "mariadb") -> None:
+    def __init__(self, seed: int, flavour: str = "mariadb", first_key: int = 0) -> None:
         self.seed = seed
         self.flavour = flavour
-        self.own = Keys(OWN)
-        self.shared = Keys(SHARED)
+        self.own = Keys(first_key + OWN)
+        self.shared = Keys(first_key + SHARED)
 
     def schema(self, account: Account) -> list[str]:
         return [f"USE {account.database}",

@@ -26,6 +26,7 @@ class Host(abc.ABC):
     disk: str  # A small file system of its own, with the program's data.
     switches: str  # The directory of preload_variables(), not on that disk.
     stop_signal: int = SIGTERM  # KillSignal of its unit.
+    stays_down = False  # A local lab does not start its program again.
 
     @property
     def addresses(self) -> frozenset[str]:
@@ -77,7 +78,9 @@ class Lab(abc.ABC):
     hosts: dict[str, Host]
     account: Account  # Of the clients.
     versions: str
-    cluster_name = CLUSTER
+    cluster_name = CLUSTER  # In the layout "single".
+    layout = "single"
+    slowdown = 1  # The clients wait so many times as long between their transactions.
     timeout_ms, write_timeout_ms = TIMEOUT_MS, WRITE_TIMEOUT_MS
     may_rebuild = True  # A fault may replace the data of a replica.
     old_index = 0  # The events up to it are of the time before the run.
@@ -97,13 +100,18 @@ class Lab(abc.ABC):
         return {name: self.hosts[name] for name in SERVERS}
 
     @property
+    def clusters(self) -> dict[str, list[str]]:
+        """The servers of each, in that order."""
+        return {self.cluster_name: list(self.servers)}
+
+    @property
     def managers(self) -> dict[str, Host]:
         """One may have the name of a server."""
         return {name: self.hosts[name] for name in MANAGERS}
 
     def prepare_master(self, *statements: str) -> None:
         """After start(), before the first fault."""
-        self.sql(SERVERS[0], *statements)
+        self.sql(next(iter(self.servers)), *statements)
 
     def note_repair(self) -> None:
         """The cluster is whole again after a round."""

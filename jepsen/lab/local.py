@@ -19,6 +19,7 @@ from jepsen.stage.agents import Agent, Agents
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
 from jepsen.stage.scene import Scene, binary, tail
+from jepsen.stage.servers import Server
 
 NETWORK = "10.77.0."
 DISK_SIZE = "25%"  # Of the memory; only what is written counts.
@@ -63,19 +64,28 @@ class LocalHost(base.Host):
 
 
 class LocalLab(base.Lab):
+    @property
+    def clusters(self) -> dict[str, list[str]]:
+        return {base.CLUSTER: list(base.SERVERS)}
+
+    @property
+    def servers(self) -> dict[str, base.Host]:
+        return {name: self.hosts[name] for name in self._server_names()}
+
+    def _server_names(self) -> list[str]:
+        return [name for names in self.clusters.values() for name in names]
+
     def start(self) -> None:
         servers.template(self.scene.flavour)  # While there is a network to fetch MySQL from.
         namespaces.own_mounts()
         self.scene.at_close(namespaces.World().__enter__().__exit__)
         run_tool(["ip", "-batch", "-"],
                  input=f"link add lan type bridge\naddress add {NETWORK}254/24 dev lan\nlink set lan up\n")
-        self._hosts = {name: LocalHost(self.scene, name, i + 1) for i, name in enumerate(base.SERVERS + base.MANAGERS)}
+        self._hosts = {name: LocalHost(self.scene, name, i + 1)
+                       for i, name in enumerate([*self._server_names(), *base.MANAGERS])}
         self.hosts = dict(self._hosts)
         self._crashes: list[tuple[str, str]] = []
-        cluster = self.cluster = self._start_servers()
-        self._start_managers()
-        self._group.add_cluster(cluster.file(self.durability, f"{base.TIMEOUT_MS}ms",
-                                             write_timeout=f"{base.WRITE_TIMEOUT_MS}ms"))
+        cluster = self.cluster = self._enrol()
         if self.has_agents:
             agents = Agents(self._group, cluster.servers)
             agents.start()
@@ -92,18 +102,26 @@ class LocalLab(base.Lab):
         faketime = base.find_faketime() if self.fakes_clocks else None
         return base.preload_variables(host.switches, binary("stall.so"), faketime)
 
-    def _start_servers(self) -> Cluster:
-        cluster = Cluster(self.scene, base.CLUSTER, len(base.SERVERS))
-        for server in cluster.servers:
+    def _place_servers(self, some: list[Server]) -> None:
+        for server in some:
             server.env = self._place(server)
             self._hosts[server.name].stop_signal = server.dialect.STOP_SIGNAL
             server.move_into(self._hosts[server.name].address, self._hosts[server.name].fd)
+
+    def _enrol(self) -> Cluster:
+        """Starts servers and managers. Returns the first cluster."""
+        cluster = Cluster(self.scene, base.CLUSTER, len(base.SERVERS))
+        self._place_servers(cluster.servers)
         cluster.give_own_accounts()
         cluster.start()
         cluster.master.sql(f"GRANT UPDATE, DELETE ON {base.CLUSTER}.* TO {cluster.secrets['writer']}@'%'")
+        self._place_managers()
+        self._group.start()
+        self._group.add_cluster(cluster.file(self.durability, f"{base.TIMEOUT_MS}ms",
+                                             write_timeout=f"{base.WRITE_TIMEOUT_MS}ms"))
         return cluster
 
-    def _start_managers(self) -> None:
+    def _place_managers(self) -> None:
         hosts = [self._hosts[name] for name in base.MANAGERS]
         self._group = Group(self.scene, cells={i: (host.address, host.fd) for i, host in enumerate(hosts)}, tls=True)
         for manager, host in zip(self._group.managers, hosts):
@@ -111,7 +129,6 @@ class LocalLab(base.Lab):
             manager.write_config()
             manager.variables = self._place(manager) | ({"REGENT_MUTANT": self.mutant} if self.mutant else {})
             manager.variables["ASAN_OPTIONS"] = self._group.environment()["ASAN_OPTIONS"] + ":verify_asan_link_order=0"
-        self._group.start()
 
     def supervise(self) -> None:
         for host in self._hosts.values():
@@ -121,10 +138,10 @@ class LocalLab(base.Lab):
             elif host.ended_s is None:
                 host.ended_s = time.monotonic()
                 code = self.scene.end(program.process)
-                if program.name not in base.SERVERS and code not in (0, -signal.SIGKILL):
+                if program.name not in self.servers and code not in (0, -signal.SIGKILL):
                     last_words = tail(self.scene.log_path(program.name), 1).strip()
                     self._crashes.append((program.name, f"exit code {code}: {last_words}"))
-            elif time.monotonic() >= host.ended_s + base.RESTART_S:
+            elif not host.stays_down and time.monotonic() >= host.ended_s + base.RESTART_S:
                 host.ended_s = None
                 program.start()
 
@@ -150,6 +167,6 @@ class LocalLab(base.Lab):
         return found
 
     def save_logs(self, directory: str) -> None:
-        for name in (*base.SERVERS, *base.MANAGERS, *(f"agent-{server}" for server in base.SERVERS)):
+        for name in (*self._server_names(), *base.MANAGERS, *(f"agent-{server}" for server in base.SERVERS)):
             with contextlib.suppress(FileNotFoundError):
                 shutil.copy(self.scene.log_path(name), directory)

@@ -23,8 +23,8 @@ def rules(side: str, addresses: Iterable[str], condition: str) -> str:
                    for family, some in families.items() if some)
 
 
-def _drop(t: Target, hit: Hit, hosts: list[Host], others: Iterable[Host], hooks: Iterable[str] = ("input", "output"),
-          condition: str = "") -> Act:
+def drop(t: Target, hit: Hit, hosts: list[Host], others: Iterable[Host], hooks: Iterable[str] = ("input", "output"),
+         condition: str = "") -> Act:
     """Drops packets between these hosts and the others. The table has the victim's role, so faults can overlap."""
     inside = {host.addresses: host for host in hosts}
     peers = [other for other in others if other.addresses not in inside]
@@ -42,29 +42,29 @@ def _drop(t: Target, hit: Hit, hosts: list[Host], others: Iterable[Host], hooks:
 
 
 def isolate(t: Target) -> Act:
-    return _drop(t, t.silence(f"{t} is cut off from all other hosts"), [t.host], _all(t))
+    return drop(t, t.silence(f"{t} is cut off from all other hosts"), [t.host], _all(t))
 
 
 def cut_from_managers(t: Target) -> Act:
     hit = t.silence(f"{t} is cut off from the managers")._replace(effect="none")
-    return _drop(t, hit, [t.host], t.lab.managers.values())
+    return drop(t, hit, [t.host], t.lab.managers.values())
 
 
 def cut_from_servers(t: Target) -> Act:
     hit = Hit(f"{t} is cut off from the servers", t.effect("other", "other"), t.dice.uniform(4, 10))
-    return _drop(t, hit, [t.host], t.lab.servers.values())
+    return drop(t, hit, [t.host], t.lab.servers.values())
 
 
 def split(t: Target) -> Act:
     partner = "leader" if t.role in SERVER_ROLES else "master"
     hit = Hit(f"{t} and {t.cast[partner].name} ({partner}) are cut off from the other hosts", "other",
               t.dice.uniform(4, 8))
-    return _drop(t, hit, [t.host, t.cast[partner]], _all(t))
+    return drop(t, hit, [t.host, t.cast[partner]], _all(t))
 
 
 def cut_one_way(t: Target) -> Act:
     hook, words = t.dice.choice([("input", "receives nothing from"), ("output", "can send nothing to")])
-    return _drop(t, t.silence(f"{t} {words} the other hosts"), [t.host], _all(t), [hook])
+    return drop(t, t.silence(f"{t} {words} the other hosts"), [t.host], _all(t), [hook])
 
 
 def slow_down(t: Target) -> Act:
@@ -72,4 +72,4 @@ def slow_down(t: Target) -> Act:
     hit = Hit(f"{t} sends {rate_kbit} kbit/s, and loses {loss_percent} % of its packets", t.effect("other", "other"),
               t.dice.uniform(4, 8))
     with t.host.sending_slowly(rate_kbit):
-        yield from _drop(t, hit, [t.host], _all(t), ["input"], f"numgen random mod 100 < {loss_percent}")
+        yield from drop(t, hit, [t.host], _all(t), ["input"], f"numgen random mod 100 < {loss_percent}")

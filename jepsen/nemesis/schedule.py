@@ -2,7 +2,7 @@
 import random
 from typing import Callable, Iterator, NamedTuple, Sequence, TypeVar
 
-from jepsen.nemesis import agent, disk, durability, network, operator, process
+from jepsen.nemesis import agent, cluster, disk, durability, network, operator, process, site
 from jepsen.nemesis.target import ROLES, SERVER_ROLES, Act, Target
 
 T = TypeVar("T")
@@ -39,6 +39,15 @@ NEMESES = {
                      [durability.relax_and_kill] * 3 + [durability.relax_for_a_while], may_overlap=False),
     "power": Nemesis(ANY, [process.cut_power]),
 }
+OF_CLUSTERS = {
+    "cluster-kill": Nemesis(["master"], [cluster.kill]),
+    "cluster-partition": Nemesis(["master"], [cluster.isolate, cluster.isolate, cluster.cut_channels]),
+}
+OF_SITES = {
+    "site-switchover": Nemesis(["master"], [site.switch_over, site.switch_over_and_kill], may_overlap=False),
+    "site-failover": Nemesis(["master"], [site.fail_over_dead, site.fail_over_alive], may_overlap=False),
+}
+ALL = NEMESES | OF_CLUSTERS | OF_SITES
 SOAK = ("kill", "pause", "partition", "one-way", "slow-net")  # They suit every role.
 OF_AGENTS = ("agent", "host", "rebuild", "relax")  # With one of these, each server has an agent.
 NOT_OVER_SSH = {  # And why.
@@ -67,17 +76,17 @@ def _deal(dice: random.Random, cards: Sequence[T]) -> Iterator[T]:
 
 
 def _draw(dice: random.Random, name: str, role: str, after_s: float) -> Draw:
-    return Draw(name, role, dice.choice(NEMESES[name].acts), dice.getrandbits(32), after_s)
+    return Draw(name, role, dice.choice(ALL[name].acts), dice.getrandbits(32), after_s)
 
 
 def mixed(seed: int, names: Sequence[str]) -> Iterator[list[Draw]]:
     """Rounds of one fault, or of two on different hosts."""
     dice = random.Random(seed)
-    roles = {name: _deal(dice, NEMESES[name].roles) for name in names}
+    roles = {name: _deal(dice, ALL[name].roles) for name in names}
     for name in _deal(dice, names):
         first = _draw(dice, name, next(roles[name]), dice.uniform(1, 2))
-        others = [(n, role) for n in names if NEMESES[n].may_overlap for role in NEMESES[n].roles if role != first.role]
-        if NEMESES[name].may_overlap and others and dice.random() < OVERLAP_SHARE:
+        others = [(n, role) for n in names if ALL[n].may_overlap for role in ALL[n].roles if role != first.role]
+        if ALL[name].may_overlap and others and dice.random() < OVERLAP_SHARE:
             yield [first, _draw(dice, *dice.choice(others), dice.uniform(0, dice.choice([0.2, 2.5])))]
         else:
             yield [first]

@@ -1,9 +1,10 @@
 """What a fault gets, and what it reports. A fault is a generator: it acts, yields once, and takes its act back."""
 import random
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Iterator, NamedTuple
 
 from jepsen.lab.base import Host, Lab
+from jepsen.record import SiteMove
 
 SERVER_ROLES = ("master", "backup", "replica")
 ROLES = (*SERVER_ROLES, "leader", "manager")
@@ -14,6 +15,7 @@ class Hit(NamedTuple):
     effect: str  # record.Fault
     lasts_s: float
     may_end_manager: bool = False
+    move: SiteMove | None = None
 
 
 Act = Iterator[Hit]
@@ -25,6 +27,12 @@ class Target:
     role: str
     cast: dict[str, Host]  # A host for each role.
     dice: random.Random
+    masters: dict[str, Host] = field(default_factory=dict)  # Of all clusters.
+
+    @property
+    def cluster(self) -> str:
+        """That of the servers in the cast."""
+        return next(name for name, servers in self.lab.clusters.items() if self.cast["master"].name in servers)
 
     @property
     def host(self) -> Host:

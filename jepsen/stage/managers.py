@@ -24,6 +24,7 @@ SANITIZERS = {"ASAN_OPTIONS": "abort_on_error=1:detect_leaks=1:quarantine_size_m
 
 TOO_SLOW = "was too slow"  # In what Regent says of a switchover that it has undone because a step took too long.
 NOT_OPENED = "is not writable yet"  # The same, if that step came after the point of no return.
+LAGS = "does not keep up"  # In the refusal of a site switchover.
 SWITCHOVER_TRIES = 4
 
 repeated: list[str] = []  # An entry for each operation that had to be repeated; the tests report them.

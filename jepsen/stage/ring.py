@@ -75,6 +75,7 @@ class Ring:
         self.scene = scene
         self.group = Group(scene)
         self.clusters = {name: Cluster(scene, name, servers_n, number=i + 1) for i, name in enumerate(names)}
+        self.timeout, self.write_timeout = "1s", None  # Under `detect` in the cluster files.
         self.writers = {}
         self._bursts = 0
         for number, cluster in enumerate(self.clusters.values(), 1):
@@ -111,7 +112,7 @@ class Ring:
             cluster.master.sql("STOP SLAVE", "RESET SLAVE ALL")
         for cluster in self.clusters.values():
             cluster.replicate()
-            self.group.add_cluster(cluster.file(durability))
+            self.group.add_cluster(cluster.file(durability, self.timeout, write_timeout=self.write_timeout))
         for cluster in self.clusters.values():
             self.group.wait_ok(cluster.master.name, 60, cluster.name)
 

@@ -28,7 +28,7 @@ class Sites(Ring):
 
     def cluster_file(self, name: str) -> str:
         """Writes it, and returns its path."""
-        path = Path(self[name].file(self.durability, self.timeout))
+        path = Path(self[name].file(self.durability, self.timeout, write_timeout=self.write_timeout))
         if name != self.first:
             path.write_text(f"{path.read_text()}standby_of: {self.first}\n")
         return str(path)

@@ -12,11 +12,10 @@ from test_hooks import Hooks
 from test_recover import group_id, recover
 
 from jepsen.stage.cluster import TABLE
-from jepsen.stage.managers import TOO_SLOW, Follow, Manager
+from jepsen.stage.managers import LAGS, TOO_SLOW, Follow, Manager
 from jepsen.stage.scene import Scene, wait_for
 from jepsen.stage.sites import Sites
 
-LAGS = "does not keep up"
 FAIL_OVER = ("site", "failover", "--yes", "--to")
 
 
