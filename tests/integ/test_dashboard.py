@@ -19,6 +19,7 @@ from jepsen.stage.managers import TOO_SLOW, Group
 from jepsen.stage.outside import Api, token_of
 from jepsen.stage.ring import Ring
 from jepsen.stage.scene import binary, wait_for
+from jepsen.stage.sites import Sites
 
 needs_browser = pytest.mark.skipif(not IS_POSSIBLE, reason="no chromium or web/node_modules ('make deps-web')")
 COMPRESSED_MAX = 60_000
@@ -547,6 +548,25 @@ def test_ring_is_drawn_with_its_detour(scene):
     page.see("Return to the ring", ".note:has-text('west:') button")
     page.getByRole("link", name="west was lost to its ring").click()
     page.see("regent channel return", ".story")
+
+
+@needs_browser
+@pytest.mark.only_in_full
+def test_sites_show_their_roles(scene):
+    sites = Sites(scene)
+    api = Api(sites.group)
+    sites.start()
+    page = Page(scene)
+    page.log_in(api.url(follower_of(sites.group)), "viewer")
+    page.see("primary site", ".card.good:has(h2 a:text-is('east'))")
+    page.see("read-only standby of east", ".card.good:has(h2 a:text-is('west'))")
+    look(page, "sites")
+    page.locator(".card h2 a:text-is('west')").click()
+    page.see("head", ".node.good:has-text('west1')")
+    page.see("west2 would become the head", ".note.good")
+    sites["west"].master.kill()
+    page.getByRole("link", name="Failover from west1 to west2").click()
+    page.see("west2 was the read-only head", ".story")
 
 
 ANSWERS = """\

@@ -120,6 +120,7 @@ export interface Cluster {
     plan: { token: number; kind: string; step: string } | null;
     servers: Server[];
     nodes?: { name: string; role: string; address: string; health: string; reason: string }[];
+    site?: { role: "primary" | "standby"; primary: string; lag_ms: number | null } | null;
     lease?: { state: string; length_ms: number };
     advice: string[];
     verification?: Verification | null;

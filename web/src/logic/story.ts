@@ -53,6 +53,7 @@ function movesOf(incident: Incident): Move[] {
 
 const opening = (move: Move) => move.events.find(opensMaster);
 const failure = (move: Move) => move.events.find((e) => e.kind === "plan.failed" || e.kind === "plan.aborted");
+const staysReadOnly = (move: Move) => move.events.some((e) => says(e, "is_head"));
 const byOperator = (event: LogEvent) => says(event, "asked_by_operator");
 const fenceOf = (move: Move) => move.events.map((e) => field(e, "fence")).find(Boolean) ?? "";
 
@@ -87,6 +88,8 @@ export function titleOf(incident: Incident): string {
     if (first.kind.startsWith("maintenance.")) return `Maintenance of ${serverOf(first)}`;
     if (incident.events.some((e) => e.kind === "ring.lost")) return `${incident.cluster} was lost to its ring`;
     if (move?.kind === "adopt") return `${move.to} was promoted by hand`;
+    if (move?.verdict === "site-primary") return `${incident.cluster} became the primary site`;
+    if (move !== undefined && move.from === move.to && staysReadOnly(move)) return `The head ${move.to} came back`;
     if (move !== undefined && move.from === move.to) return `The master ${move.to} was made writable again`;
     if (move !== undefined) return `${PLANS.get(move.kind)} from ${move.from} to ${move.to}`;
     if (troubleOf(first) !== undefined) return `Trouble with the master ${probed(first)}`;
@@ -137,6 +140,7 @@ function troubles(incident: Incident): string[] {
 function decision(move: Move, isFaultTold: boolean): string {
     const { begin, from } = move;
     const silence = silenceMs(begin);
+    if (move.verdict === "site-primary") return `On ${moment(begin.time)} the new primary site had caught up.`;
     if (byOperator(begin)) {
         const master = silence > 0 ? `${from} had not answered for ${duration(silence)}` : `was ${from}`;
         return `On ${moment(begin.time)} ${actorOf(begin)} asked for this ${move.kind}. The master ${master}.`;
@@ -173,6 +177,7 @@ function repair(first: Move, last: Move): string {
     const silence = silenceMs(first.begin);
     const took = duration(between(first.begin.time, opened.time) + silence);
     const since = silence > 0 ? `after the managers had lost ${first.from}` : "after the decision";
+    if (staysReadOnly(last)) return `${last.to} was the read-only head of this standby site ${took} ${since}.`;
     const fenced =
         fence !== undefined && last.from !== last.to ? ` Before that ${last.from} was fenced: ${fence}.` : "";
     return `${last.to} took writes as the master ${took} ${since}.${fenced}`;

@@ -92,6 +92,8 @@ export const FENCES = table({
 export const PLANS = table({
     failover: "Failover",
     switchover: "Switchover",
+    site_switchover: "Site switchover",
+    site_failover: "Site failover",
     reopen: "The restarted master is made writable",
     adopt: "A promotion by hand is accepted",
     close: "The old master is made read-only",

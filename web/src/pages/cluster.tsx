@@ -3,6 +3,7 @@ import { useLive } from "../data/live";
 import type { Cluster } from "../data/types";
 import { capitalised, count, duration, sentence } from "../logic/format";
 import { isSerious, problemsOf } from "../logic/problems";
+import { siteOf } from "../logic/sites";
 import { FLAVOURS } from "../logic/words";
 import { ActionList, useActions } from "../parts/actions";
 import { Heading, Missing, Moment, Note, Panel, State, Table, Term } from "../parts/basics";
@@ -100,6 +101,7 @@ export function ClusterPage({ name }: { name: string }) {
                         · <Term word="epoch" /> {cluster.epoch}
                     </>
                 )}
+                {cluster.site && ` · ${siteOf(cluster)}`}
                 {cluster.lease && ` · lease of ${duration(cluster.lease.length_ms)}: ${cluster.lease.state}`}
             </Heading>
             <Findings cluster={cluster} />

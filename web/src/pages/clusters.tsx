@@ -4,6 +4,7 @@ import { useLive } from "../data/live";
 import type { Cluster } from "../data/types";
 import { count, duration, linkTo, sentence, shortName } from "../logic/format";
 import { conditionOf, problemsOf, summaryOf, worstFirst } from "../logic/problems";
+import { isStandby, siteOf } from "../logic/sites";
 import { FLAVOURS, toneOf } from "../logic/words";
 import { Alarms } from "../parts/alarms";
 import { Facts, Heading, Note } from "../parts/basics";
@@ -43,7 +44,8 @@ function Card({ cluster }: { cluster: Cluster }) {
             </ul>
             <Facts
                 rows={[
-                    ["Master", cluster.master && short(cluster.master)],
+                    ["Site", siteOf(cluster)],
+                    [isStandby(cluster) ? "Head" : "Master", cluster.master && short(cluster.master)],
                     ["Semi-sync", cluster.master !== null && (cluster.ackers.map(short).join(", ") || "none")],
                     ["Highest lag", lags.length > 0 && duration(Math.max(...lags))],
                     [

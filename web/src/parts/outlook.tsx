@@ -4,6 +4,7 @@ import { urlOf } from "../data/api";
 import { useQuery } from "../data/query";
 import type { Cluster, Explanation, Forecast } from "../data/types";
 import { count, duration, sentence } from "../logic/format";
+import { isStandby } from "../logic/sites";
 import { PLANS, type Tone, toneOf } from "../logic/words";
 import { Facts, Pending } from "./basics";
 
@@ -52,6 +53,10 @@ export function outlookOf(cluster: Cluster, outage: string): Outlook {
     if (failover === null) return { tone: "plain", headline: "Not known whether a failover is possible", text: "" };
     if (!failover.possible)
         return { tone: "bad", headline: "No failover is possible now", text: sentence(failover.reason) };
+    if (isStandby(cluster)) {
+        const text = `${failover.to} would become the head, and stay read-only: a standby site takes no writes.`;
+        return { tone: "good", headline: "The head can be replaced now", text };
+    }
     const { forecast } = failover;
     const text = `${failover.to} would take over. ${protection(cluster)}${forecast ? expectedOutage(forecast) : ""}`;
     if (cluster.possible_loss !== null) return { tone: "warn", headline: "A failover now may lose writes", text };

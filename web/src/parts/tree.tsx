@@ -1,7 +1,8 @@
 // The servers of a cluster as a tree: each below the one from which it replicates.
 import type { Cluster, Server } from "../data/types";
 import { duration, linkTo, shortName, shortVersion } from "../logic/format";
-import { JOBS, roleName, toneOf } from "../logic/words";
+import { roleIn } from "../logic/sites";
+import { JOBS, toneOf } from "../logic/words";
 import { Badge, State } from "./basics";
 
 interface Branch {
@@ -36,7 +37,7 @@ function Node({ server, cluster }: { server: Server; cluster: Cluster }) {
         <a class={`node ${toneOf(server.health)}`} href={linkTo("clusters", cluster.name, server.name)}>
             <span class="line">
                 <strong title={server.name}>{shortName(server.name, cluster.servers)}</strong>{" "}
-                <span class={`role ${server.role}`}>{roleName(server.role)}</span> <State state={server.health} />
+                <span class={`role ${server.role}`}>{roleIn(cluster, server)}</span> <State state={server.health} />
             </span>
             <span class="faint">
                 {server.address}
