@@ -648,7 +648,8 @@ COMMAND(RUN(run_upgrade), "upgrade", "FILE", "take all managers and agents to a 
 COMMAND(RUN(run_demo), "demo", "[FAULT | stop DIR]", "show a failover, live",
         "Starts three managers, four database servers and a writer in a new directory, lets the master fail and "
         "return, switches back to it, and counts the lost rows. FAULT is kill (the default), freeze or leader+kill; "
-        "with ring, a ring of three clusters loses one and takes it back; with haproxy, the writer is behind HAProxy. "
+        "with ring, a ring of three clusters loses one and takes it back; with sites, a standby site takes over; "
+        "with haproxy, the writer is behind HAProxy. "
         "It needs no root, touches no other server, and leaves nothing behind; after --keep, demo stop DIR ends it. "
         "Where --flavour mysql finds no MySQL, it unpacks Debian's into ~/.cache/regent-tests, and that stays.",
         .takes = {P_DIR, P_KEEP, P_FLAVOUR}, .example = "freeze --keep",

@@ -5,6 +5,7 @@ Then the old master returns and becomes the backup, and a switchover makes it ma
     regent demo freeze           SIGSTOP it, and wake it up at the end
     regent demo leader+kill      SIGKILL it and the leading manager at the same instant
     regent demo ring             a ring of three clusters loses one, heals, and takes it back (ring_demo.py)
+    regent demo sites            two sites switch over; the primary is lost, and returns (sites_demo.py)
     regent demo --flavour mysql  on MySQL
     regent demo --keep           leave it running; its directory (--dir, or a new one) gets a file 'env'
     regent demo stop DIR         end a demo that was left running
@@ -39,9 +40,11 @@ from jepsen.stage.outside import Api, token_of  # noqa: E402
 from jepsen.stage.ring import Ring  # noqa: E402
 from jepsen.stage.scene import FLAVOURS, Failure, Interrupted, Scene  # noqa: E402
 from jepsen.stage.scene import binary, install_signal_handlers, wait_for  # noqa: E402
+from jepsen.stage.sites import Sites  # noqa: E402
 import haproxy_demo  # noqa: E402
 import ndb_demo  # noqa: E402
 import ring_demo  # noqa: E402
+import sites_demo  # noqa: E402
 
 DIRECTORY_MAX = 90  # Bytes: the path of a socket in it may have 107.
 ROWS = int(os.environ.get("DEMO_ROWS") or 500)  # Acknowledged before the fault, and again after it.
@@ -145,6 +148,18 @@ def run_demo(scene: Scene, kind: str) -> tuple[Stage, Api, bool]:
         return stage, api, play(stage, kind)
     except Failure:
         print(stage.describe(), file=sys.stderr)
+        raise
+
+
+def run_sites(scene: Scene) -> None:
+    find_files(scene)
+    say(f"starting four servers ({servers.title(scene.flavour)}) and three managers in {scene.dir}")
+    sites = Sites(scene)
+    keep_others_out(scene, sites.servers())
+    try:
+        sites_demo.play(sites, say)
+    except Failure:
+        print(sites.describe(), file=sys.stderr)
         raise
 
 
@@ -326,6 +341,9 @@ def perform(kind: str, flavour: str, directory: str, report_ready: Callable[[], 
             if kind == "ring":
                 run_ring(scene)
                 return 0
+            if kind == "sites":
+                run_sites(scene)
+                return 0
             if kind == "haproxy":
                 return 0 if run_haproxy(scene) else 1
             stage, api, good = run_demo(scene, kind)
@@ -404,8 +422,8 @@ def main(ending: str, directory: str, flavour: str, *words: str) -> int:
     if words[:1] == ("stop",):
         return stop(words[1]) if len(words) == 2 and words[1] else usage("`stop` wants the directory of the demo")
     kind = " ".join(words) or "kill"
-    if kind not in (*FAULTS, "ring", "haproxy"):
-        return usage(f'there is no fault "{kind}"; there are {", ".join(FAULTS)}, ring, haproxy')
+    if kind not in (*FAULTS, "ring", "sites", "haproxy"):
+        return usage(f'there is no fault "{kind}"; there are {", ".join(FAULTS)}, ring, sites, haproxy')
     if kind not in FAULTS and ending == "keep":
         return usage(f"--keep is not for the {kind} demo")
     if flavour not in FLAVOURS and (flavour, kind) != ("ndb", "ring"):

@@ -81,6 +81,22 @@ def test_demo_interrupted(tmp_path):
     assert_nothing_left(directory)
 
 
+@pytest.mark.only_in_full
+@pytest.mark.both_in_full
+def test_demo_sites(tmp_path, flavour):
+    directory = str(tmp_path / "demo")
+    demo = start(directory, "sites", "--flavour", flavour)
+    try:
+        output, _ = demo.communicate(timeout=600)
+    finally:
+        demo.terminate()
+    assert demo.returncode == 0, output
+    assert re.search(r"the switchover has lost none of [1-9]\d* rows", output), output
+    unsent = re.search(r"([1-9]\d*) acknowledged rows had not reached east", output)
+    assert unsent and re.search(rf"same \d+ rows\nacknowledged: \d+ rows, lost: {unsent[1]}\n$", output), output
+    assert_nothing_left(directory)
+
+
 @pytest.mark.parametrize("word, choices", [("flood", "leader+kill"), ("--flavour=oracle", "mariadb, mysql")])
 def test_demo_wrong_word(tmp_path, word, choices):
     demo = start(str(tmp_path / "demo"), word)
