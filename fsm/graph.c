@@ -1,6 +1,4 @@
 /* Keeps state->graph equal to the channels. PURE. */
-#include <string.h>
-
 #include "fsm/state.h"
 
 /* Channels seldom change, so the cluster is looked for at its 'likely' place first. */
@@ -31,9 +29,11 @@ void fsm_graph_update(struct fsm_state *state)
 {
     struct fsm_graph *graph = &state->graph;
 
-    memset(graph->reads, 0, sizeof(graph->reads));
-    memset(graph->read_by, 0, sizeof(graph->read_by));
-    memset(graph->readers, 0, sizeof(graph->readers));
+    for (uint8_t place = 0; place < FSM_CLUSTERS_MAX; place++) {
+        /* Pages that are never written take no memory. */
+        if (!ring_is_empty(graph->reads[place])) graph->reads[place] = RING_EMPTY;
+        if (!ring_is_empty(graph->readers[place])) graph->readers[place] = graph->read_by[place] = RING_EMPTY;
+    }
     for (uint8_t to = 0; to < FSM_CLUSTERS_MAX; to++) {
         uint8_t channels_n = to < fsm_places_end(state) ? state->clusters[to].channels_n : 0;
 
