@@ -29,7 +29,7 @@ static const struct step_words {
     {"site_switchover", "hold", "holding new connections at the proxies", "the proxies had time to hold them"},
     {"site_switchover", "freeze", "stopping writes on the old primary site", "the standby site has all writes"},
     {"site_switchover", "promote", "changing the primary site", "the primary site has changed"},
-    {"site_switchover", "open", "making the new primary site writable", NULL},
+    {"site_switchover", "open", "making the new primary site writable", "writes are accepted again"},
     {"site_switchover", "undo", "undoing the site switchover", "the first attempt is undone"},
     {"site_failover", "revoke", "fencing the old primary site", "the old primary site takes no writes"},
     {"site_failover", "catch_up", "applying what the standby sites have received", "the primary site has changed"},

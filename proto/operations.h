@@ -528,7 +528,7 @@ COMMAND(RUN(run_channel_replace), "channel replace", "CLUSTER", "give a lost NDB
         "`channel seed` does, and takes it back into its ring. --credentials names an administrator of all its "
         "clusters. See docs/operate/ndb.md.",
         .takes = {P_DRY_RUN, P_YES, P_ACCEPT_LOSS, P_DIR, P_CREDENTIALS, P_FROM, P_NDB_BACKUP},
-        .example = "east --from north --dir /backups --credentials admin.cnf",
+        .example = "east --from west --dir /srv --credentials admin.cnf",
         .texts = {{P_DIR, "where the backup files of the source's data nodes are"},
                   {P_FROM, "a cluster that it reads"},
                   {P_ACCEPT_LOSS, "continue although it has row changes that the source lacks"}})

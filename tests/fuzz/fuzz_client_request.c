@@ -58,7 +58,7 @@ static void seed(void)
         r.dry_run = r.accept_loss = op % 2 == 1;
         (void)TEXT_COPY(r.cluster, "shop");
         (void)TEXT_COPY(r.server, "db2");
-        if (op == CLIENT_CLUSTER_SET) seed_spec(&r.spec);
+        if (op == CLIENT_CLUSTER_SET || op == CLIENT_WHATIF_FILE) seed_spec(&r.spec);
         MUST(client_request_encode(&r, &bytes, &n) == 0);
         fuzz_put_owned(bytes, n);
     }
