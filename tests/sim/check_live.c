@@ -623,7 +623,8 @@ static void check_server_told(struct check_site *cs, const struct word *word, ui
                               is_below_backup(cs, c, server));
     /* A server that is outside, or follows a master outside, may lose it and find it again between two probes. */
     bool is_fleeting = !is_led || !is_up(cs, c->master) || !is_up(cs, server);
-    bool is_in_place = runs(cs, server) && (server == c->master ? check_is_serving(cs, server) : follows || is_fleeting);
+    bool is_in_place =
+        runs(cs, server) && (server == c->master ? check_is_serving(cs, server) : follows || is_fleeting);
     if (!is_ok && buffer[0] == '\0')
         world_break(cs->site->world, WORLD_LIVENESS, "L2: nothing says what is wrong with %s", name_of(cs, server));
     /* That advice depends on the servers' facts, so status has it, and the stored reason has not. */
