@@ -59,8 +59,9 @@ class Client:
         began_ns = self._history.client(self._process, "invoke", request.f, request.value, server=self._server,
                                         final=request.final)
         may_commit = len(request.statements) == 1  # A single statement commits by itself, in one round trip.
+        begin = [] if may_commit else ["BEGIN"]
         try:
-            answers = self._session.ask([self._route.epoch_sql, *([] if may_commit else ["BEGIN"]), *request.statements])
+            answers = self._session.ask([self._route.epoch_sql, *begin, *request.statements])
             if not may_commit:
                 may_commit = True
                 self._session.ask(["COMMIT"])
