@@ -17,9 +17,9 @@ bool my_is_untested(const char *version); /* Also for NDB. */
  * and skips the rest of the line; an older one skips two comments. */
 #define MY_SINCE(since, newer, older) "/*!" #since " " newer " # */ " older " /*\n*/"
 
-/* Of the list of stored procedures: raise it when one is added. An older probe_1 counts only those of its own release,
- * so without this the new one would be missed until a failover calls it. */
-enum { MY_PROCEDURES_VERSION = 2 };
+/* Of the stored procedures: raise it when one is added, or probe_1 gains a column. An older probe_1 counts only those
+ * of its own release, so without this nothing would be found missing. */
+enum { MY_PROCEDURES_VERSION = 3 };
 
 /* Inside probe_1 a session is listed under the definer, the control account. So a session that only probes holds a
  * user lock of this name, and is not ended with the control sessions. */

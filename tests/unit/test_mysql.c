@@ -141,7 +141,11 @@ static void test_procedures_of_an_older_release_are_replaced(void **state)
     assert_int_equal(probe(&result), VIEW_OK);
     assert_true(facts.mysql.lacks_guards);
     answer();
-    add_set(3, "reign_epochs|procedures_version|procedures_missing||2|0");
+    add_set(3, "reign_epochs|procedures_version|procedures_missing||2|0"); /* It lacks events_keys. */
+    assert_int_equal(probe(&result), VIEW_OK);
+    assert_true(facts.mysql.lacks_guards);
+    answer();
+    add_set(3, "reign_epochs|procedures_version|procedures_missing||3|0");
     assert_int_equal(probe(&result), VIEW_OK);
     assert_false(facts.mysql.lacks_guards);
 }
