@@ -203,6 +203,21 @@ static void declaration_reads_back(void **unused)
     free(h);
 }
 
+static void an_import_notices_changed_roles(void **unused)
+{
+    (void)unused;
+    struct handmade *h = handmade_new();
+    struct fsm_cluster_spec spec = {0};
+    json_t *d = report_declaration(&h->state.clusters[0]);
+    assert_true(declaration_read(d, &spec));
+    assert_false(declaration_take_present_roles(d, &spec));
+    assert_int_equal(json_object_set_new(d, "master", json_string(spec.servers[2].name)), 0);
+    assert_true(declaration_take_present_roles(d, &spec));
+    assert_true(spec.servers[0].role == ROLE_REPLICA && spec.servers[2].role == ROLE_MASTER);
+    json_decref(d);
+    free(h);
+}
+
 /* That is how `cluster check --json` shows a file. */
 static void a_checked_file_keeps_its_devices(void **unused)
 {
@@ -324,6 +339,7 @@ int main(void)
         cmocka_unit_test(tokens_and_what_became_of_them),
         cmocka_unit_test(plans_and_events),
         cmocka_unit_test(declaration_reads_back),
+        cmocka_unit_test(an_import_notices_changed_roles),
         cmocka_unit_test(a_checked_file_keeps_its_devices),
         cmocka_unit_test(colours_only_when_asked),
         cmocka_unit_test(no_escape_from_a_server),

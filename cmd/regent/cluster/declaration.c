@@ -29,3 +29,23 @@ void declaration_apply(const struct fsm_cluster_spec *spec, struct fsm_cluster *
         cluster->servers[i].state = SERVER_NEW;
     }
 }
+
+static bool give_role(struct fsm_cluster_spec *spec, const char *name, enum fsm_role role)
+{
+    struct fsm_server_spec *named = NULL, *holder = NULL;
+    for (struct fsm_server_spec *s = spec->servers; s < spec->servers + spec->servers_n; s++) {
+        if (text_equal(s->name, name)) named = s;
+        if (s->role == role) holder = s;
+    }
+    if (named == NULL || named == holder) return false;
+    if (holder != NULL) holder->role = named->role;
+    named->role = role;
+    return true;
+}
+
+bool declaration_take_present_roles(json_t *declaration, struct fsm_cluster_spec *spec)
+{
+    bool has_other_backup = give_role(spec, text_at(declaration, "backup"), ROLE_BACKUP);
+    bool has_other_master = give_role(spec, text_at(declaration, "master"), ROLE_MASTER);
+    return has_other_backup || has_other_master;
+}

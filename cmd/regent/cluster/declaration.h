@@ -11,6 +11,9 @@
 /* False when it is no declaration; its content is checked by the group. */
 bool declaration_read(json_t *declaration, struct fsm_cluster_spec *spec);
 
+/* A cluster is registered as it runs, so this gives 'spec' the present master and backup. True: a role has changed. */
+bool declaration_take_present_roles(json_t *declaration, struct fsm_cluster_spec *spec);
+
 /* The cluster as the managers would hold it before its enrolment. */
 void declaration_apply(const struct fsm_cluster_spec *spec, struct fsm_cluster *cluster);
 

@@ -199,19 +199,6 @@ static void import_limits(struct import *x)
     if (has_any) change(x, &r);
 }
 
-/* A cluster is registered as it runs, and failovers have left the roles of its file behind. */
-static void give_role(struct fsm_cluster_spec *spec, const char *name, enum fsm_role role)
-{
-    struct fsm_server_spec *named = NULL, *holder = NULL;
-    for (struct fsm_server_spec *s = spec->servers; s < spec->servers + spec->servers_n; s++) {
-        if (text_equal(s->name, name)) named = s;
-        if (s->role == role) holder = s;
-    }
-    if (named == NULL) return;
-    if (holder != NULL) holder->role = named->role;
-    named->role = role;
-}
-
 static void import_clusters(struct import *x, bool are_standbys)
 {
     json_t *cluster;
@@ -220,14 +207,17 @@ static void import_clusters(struct import *x, bool are_standbys)
         struct client_request r = {.op = CLIENT_CLUSTER_SET, .create = true};
         MUST(declaration_read(cluster, &r.spec));
         if ((r.spec.standby_of[0] != '\0') != are_standbys || x->has_lost_leader) continue;
-        give_role(&r.spec, text_at(cluster, "backup"), ROLE_BACKUP);
-        give_role(&r.spec, text_at(cluster, "master"), ROLE_MASTER);
+        bool has_other_roles = declaration_take_present_roles(cluster, &r.spec);
         if (x->version >= FSM_VERSION_IMPORT) {
             r.spec.former_generations_n = (uint32_t)number_at(cluster, "generation") + 1;
             r.spec.former_epoch = (uint32_t)number_at(cluster, "epoch");
         }
         if (are_standbys) (void)await_number(x, CLIENT_CLUSTER_SHOW, r.spec.standby_of, "epoch", 1);
-        change(x, &r);
+        enum client_code code = ask_change(x->cli, &r);
+        note(x, code);
+        if (code != CLIENT_OK || !has_other_roles) continue;
+        fprintf(stderr, "regent: %s is declared with the roles that its servers have now. To restore those of its "
+                        "file: regent cluster apply FILE\n", r.spec.name);
     }
 }
 
