@@ -53,8 +53,8 @@ void events_hand_over(const struct work *w, struct verb *clear)
 bool events_are_parked(const struct work *w)
 {
     const struct view_events *newest = last_read(w->in->view, w->cluster->master);
-    if (newest != NULL && events_count_idle(w, newest->parked_n) > 0) return true;
-    return events_count_idle(w, facts_of(w, w->cluster->master)->events.parked_n) > 0;
+    if (newest != NULL && events_would_start(w, newest->parked_n)) return true;
+    return events_would_start(w, facts_of(w, w->cluster->master)->events.parked_n);
 }
 
 bool events_are_unread(const struct work *w)

@@ -21,6 +21,8 @@ void events_add_result(const struct work *w, struct text *t);
 
 /* --- events_foreign.c --- */
 
+/* True when a promotion might start any of the master's 'parked_n' events. */
+bool events_would_start(const struct work *w, uint32_t parked_n);
 /* How many of the master's 'parked_n' events run neither in another cluster nor on the primary site. */
 uint32_t events_count_idle(const struct work *w, uint32_t parked_n);
 /* How many events are enabled on both servers. */

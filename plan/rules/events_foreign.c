@@ -34,25 +34,29 @@ static bool is_on(const struct view_events *events, uint32_t key)
 }
 
 /* The sites of one set have the same events. */
-static ring_set find_owners(const struct work *w)
+static ring_set without_own_sites(const struct work *w, ring_set clusters)
 {
-    ring_set others = ring_others(w->in->state, w->in->cluster), owners = RING_EMPTY;
-    RING_EACH(c, others) {
-        if (!fsm_site_is_same_set(w->cluster, &w->in->state->clusters[c])) ring_add(&owners, c);
+    ring_set rest = RING_EMPTY;
+    RING_EACH(c, clusters) {
+        if (!fsm_site_is_same_set(w->cluster, &w->in->state->clusters[c])) ring_add(&rest, c);
     }
-    return owners;
+    return rest;
 }
 
+enum upstream_copy { COPY_NONE, COPY_DISABLED, COPY_ENABLED };
+
 /* An old reading will do: a cluster that is down keeps its events. */
-static bool is_owned_elsewhere(const struct work *w, uint32_t key)
+static enum upstream_copy find_upstream_copy(const struct work *w, uint32_t key)
 {
-    ring_set owners = find_owners(w);
+    ring_set owners = without_own_sites(w, ring_upstream(w->in->state, w->in->cluster));
+    enum upstream_copy copy = COPY_NONE;
     RING_EACH(c, owners) {
         const struct view_observation *master = ring_master_seen(w, c);
         if (master == NULL) continue;
-        if (is_on(&master->facts.events, key) || set_has(master->facts.events.off, key)) return true;
+        if (is_on(&master->facts.events, key)) return COPY_ENABLED;
+        if (set_has(master->facts.events.off, key)) copy = COPY_DISABLED;
     }
-    return false;
+    return copy;
 }
 
 /* Writes the keys of the master's parked events that belong to others, and returns their number. */
@@ -63,20 +67,32 @@ static uint32_t list_foreign(const struct work *w, char keys[FSM_EVENT_KEYS_SIZE
     uint32_t n = 0;
     for (uint32_t i = 0; events->has_keys && i < events->parked_n; i++) {
         uint32_t key = events->keys[events->on_n + i];
-        if (!set_has(w->cluster->foreign_events, key) && !is_owned_elsewhere(w, key)) continue;
+        if (!set_has(w->cluster->foreign_events, key) && find_upstream_copy(w, key) == COPY_NONE) continue;
         text_addf(&t, "%s%" PRIX32, n++ > 0 ? "," : "", key);
     }
     return n;
+}
+
+bool events_would_start(const struct work *w, uint32_t parked_n)
+{
+    char keys[FSM_EVENT_KEYS_SIZE];
+    if (parked_n == 0 || fsm_site_stays_closed(w->cluster)) return false;
+    if (w->in->state->version < FSM_VERSION_RING_NOTES) return true; /* The log cannot name those of others. */
+    return parked_n > list_foreign(w, keys);
 }
 
 uint32_t events_count_idle(const struct work *w, uint32_t parked_n)
 {
     char keys[FSM_EVENT_KEYS_SIZE];
     if (parked_n == 0 || fsm_site_stays_closed(w->cluster)) return 0;
+    const struct view_events *events = &facts_of(w, w->cluster->master)->events;
     /* Without their names, advice to enable them might run the events of another cluster twice. */
-    if (w->cluster->channels_n > 0 && !facts_of(w, w->cluster->master)->events.has_keys) return 0;
-    uint32_t foreign_n = list_foreign(w, keys);
-    return parked_n > foreign_n ? parked_n - foreign_n : 0;
+    if (w->cluster->channels_n > 0 && !events->has_keys) return 0;
+    uint32_t elsewhere_n = list_foreign(w, keys);
+    /* A disabled copy keeps an event parked, but does not show whose it is. */
+    for (uint32_t i = 0; events->has_keys && i < events->parked_n; i++)
+        elsewhere_n -= find_upstream_copy(w, events->keys[events->on_n + i]) == COPY_DISABLED;
+    return parked_n > elsewhere_n ? parked_n - elsewhere_n : 0;
 }
 
 uint32_t events_count_shared(const struct view_events *a, const struct view_events *b)
@@ -108,7 +124,7 @@ bool events_note_foreign(struct work *w)
 void events_exclude_foreign(const struct work *w, struct verb *verb)
 {
     struct text ids = TEXT_ON(verb->foreign_ids);
-    ring_set owners = find_owners(w);
+    ring_set owners = without_own_sites(w, ring_others(w->in->state, w->in->cluster));
     (void)TEXT_COPY(verb->foreign_events, w->cluster->foreign_events);
     RING_EACH(c, owners) {
         const struct fsm_cluster *owner = &w->in->state->clusters[c];

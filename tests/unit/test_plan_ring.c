@@ -9,13 +9,16 @@
  *     check    status    heal CLUSTER [accept-loss]    return CLUSTER POLICY [anyway]
  *     version N    merges READER (on_cluster_back)    silent CLUSTER MS    master-down CLUSTER    copied CLUSTER
  *     step CLUSTER                what the leader records, or the next stage of a return
- *     collect CLUSTER             whether its readers let it fail over */
+ *     collect CLUSTER             whether its readers let it fail over
+ *     rejects CLUSTER MS          its master refuses the managers; its replicas lost it MS ago, or with 0 have not
+ *     lease CLUSTER    events CLUSTER (what follows from its parked ones) */
 #include <glob.h>
 #include <stdio.h>
 
 #include "lib/file.h"
 #include "mysql/outline.h"
 #include "plan/channels.h"
+#include "plan/rules/events.h"
 #include "plan/rules/ring.h"
 #include "tests/unit/proto_fixture.h"
 
@@ -171,6 +174,10 @@ static void set(struct view_facts *f, const char *setting)
     if (text_equal(setting, "closed")) f->read_only = true;
     else if (text_equal(setting, "quiet")) f->ring.quiet_ms = 60000;
     else if (text_equal(setting, "event")) f->events = (struct view_events){.has_keys = true, .on_n = 1, .keys = {7}};
+    else if (text_equal(setting, "disabled")) f->events = (struct view_events){.has_keys = true, .off = "7"};
+    else if (text_equal(setting, "parked"))
+        f->events = (struct view_events){.has_keys = true, .parked_n = 1, .keys = {7}};
+    else if (text_equal(setting, "many-events")) f->events.has_keys = false;
     else if (text_equal(setting, "receives-nothing")) f->channels[0].io = VIEW_IO_CONNECTING;
     else if (text_equal(setting, "server_id=11")) f->server_id = 11;
     else if (text_equal(setting, "domain=1")) f->ring.domain = 1;
@@ -221,6 +228,36 @@ static void end_master(uint8_t c)
     for (uint8_t m = 0; m < MANAGERS_N; m++) views[c]->managers[m].servers[0].outcome = VIEW_REFUSED;
 }
 
+static void reject_managers(uint8_t c, int64_t unheard_ms)
+{
+    observe(c, VIEW_OK, 0);
+    end_master(c);
+    views[c]->managers[0].servers[0].refused_span_ms = 9000;
+    for (uint8_t i = 1; i < 4; i++) {
+        facts(c, i)->channels[0].io = unheard_ms == 0 ? VIEW_IO_YES : VIEW_IO_CONNECTING;
+        facts(c, i)->channels[0].idle_ms = unheard_ms;
+    }
+}
+
+static void give_lease(struct fsm_cluster *cluster)
+{
+    cluster->lease = (struct fsm_lease){.phase = LEASE_HELD, .epoch = cluster->epoch, .token = 1, .length_ms = 5000};
+}
+
+static void judge_events(uint8_t c)
+{
+    struct plan_update *update = calloc(1, sizeof(*update));
+    struct work w = {.in = input(c), .cluster = &x->state->clusters[c], .update = update};
+    in.wall.us = INT64_MAX / 2;
+    if (events_note_foreign(&w)) {
+        x->command = update->command;
+        apply();
+    }
+    text_addf(&out, "foreign [%s], warns of %u, %s a switchover\n", w.cluster->foreign_events,
+              events_count_idle(&w, facts(c, 0)->events.parked_n), events_are_parked(&w) ? "refuses" : "allows");
+    free(update);
+}
+
 static void copy_to_backup(uint8_t c)
 {
     (void)TEXT_COPY(facts(c, 1)->channels[0].received, facts(c, 0)->binlog);
@@ -251,6 +288,9 @@ static void perform(char **words)
     else if (text_equal(words[0], "merges")) x->state->clusters[c].channels[0].spec.merges = true;
     else if (text_equal(words[0], "silent")) observe(c, VIEW_TIMED_OUT, strtol(words[2], NULL, 10));
     else if (text_equal(words[0], "master-down")) end_master(c);
+    else if (text_equal(words[0], "rejects")) reject_managers(c, strtol(words[2], NULL, 10));
+    else if (text_equal(words[0], "lease")) give_lease(&x->state->clusters[c]);
+    else if (text_equal(words[0], "events")) judge_events(c);
     else if (text_equal(words[0], "copied")) copy_to_backup(c);
     else if (text_equal(words[0], "step")) step(c);
     else if (text_equal(words[0], "collect")) collect(c);
