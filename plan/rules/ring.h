@@ -43,7 +43,9 @@ const struct view_facts *ring_master(const struct work *w, uint8_t cluster);
 const struct view_observation *ring_master_seen(const struct work *w, uint8_t cluster);
 /* True when the leader reads any server of that cluster. */
 bool ring_answers(const struct work *w, uint8_t cluster);
-/* True when all managers that are heard, and they are a majority, find that the process of that master has ended. */
+/* For how long no replica of that master has heard it. 0: one is connected; INT64_MAX: none can tell. */
+int64_t ring_master_unheard_ms(const struct work *w, uint8_t cluster);
+/* True when that master refuses all managers that are heard, they are a majority, and no replica contradicts them. */
 bool ring_master_is_gone(const struct work *w, uint8_t cluster);
 /* Appends what a new copy of w's cluster would lose, and how to save that. Its master is read. */
 void ring_add_only_here(const struct work *w, struct text *t);

@@ -57,12 +57,29 @@ bool ring_answers(const struct work *w, uint8_t cluster)
     return false;
 }
 
+int64_t ring_master_unheard_ms(const struct work *w, uint8_t cluster)
+{
+    const struct fsm_cluster *its = &w->in->state->clusters[cluster];
+    const struct view *view = view_of(w, cluster);
+    int64_t unheard_ms = INT64_MAX;
+    if (view == NULL || its->master == FSM_SERVER_NONE) return unheard_ms;
+    for (uint8_t i = 0; i < its->servers_n; i++) {
+        const struct view_observation *o = evidence_best(its, view, i);
+        const struct view_channel *ch = o != NULL ? evidence_channel_from(its, &o->facts, its->master) : NULL;
+        if (ch == NULL) continue;
+        if (ch->io == VIEW_IO_YES) return 0;
+        if (ch->idle_ms >= 0 && ch->idle_ms < unheard_ms) unheard_ms = ch->idle_ms;
+    }
+    return unheard_ms;
+}
+
 bool ring_master_is_gone(const struct work *w, uint8_t cluster)
 {
     const struct fsm_cluster *its = &w->in->state->clusters[cluster];
     const struct view *view = view_of(w, cluster);
     unsigned heard_n = 0;
     if (view == NULL || its->master == FSM_SERVER_NONE) return false;
+    if (ring_master_unheard_ms(w, cluster) == 0) return false; /* A firewall refuses the managers. */
     for (uint8_t m = 0; m < view->managers_n; m++) {
         const struct view_observation *o = &view->managers[m].servers[its->master];
         if (!evidence_heard(view, m)) continue;
