@@ -3,11 +3,15 @@
  * Any CHANGE discards the relay log when both threads are stopped. With the applier running it keeps it, and takes all
  * options of the receiver but auto-position. */
 #include "model/relay_log.h"
+#include "mysql/mysql/module.h"
 #include "mysql/mysql/verbs.h"
 
 enum { STAGE_CHANGED = 1u << 4, STAGE_STOPPED = 1u << 5, STAGE_GIVEN_UP = 1u << 6 }; /* Above those of ENROL. */
 
 enum { APPLY_MS = 2000 };
+
+#define WORKERS MY_SINCE(80026, "replica_parallel_workers", "slave_parallel_workers")
+#define WORKERS_NOW MY_SINCE(80026, "@@GLOBAL.replica_parallel_workers", "@@GLOBAL.slave_parallel_workers")
 
 static void end_statement(struct text *sql, const char *channel)
 {
@@ -16,8 +20,8 @@ static void end_statement(struct text *sql, const char *channel)
     text_add(sql, ";\n");
 }
 
-void my_add_on_channel(struct text *sql, const struct view_facts *facts, const char *action, const char *channel,
-                       const char *part)
+static void add_on_channel(struct text *sql, const struct view_facts *facts, const char *action, const char *channel,
+                           const char *part)
 {
     text_addf(sql, "%s %s%s%s", action, words_for(facts, WORD_REPLICA), part[0] != '\0' ? " " : "", part);
     end_statement(sql, channel);
@@ -26,7 +30,7 @@ void my_add_on_channel(struct text *sql, const struct view_facts *facts, const c
 static void add_guarded(struct script *s, const char *action, const char *channel, const char *part)
 {
     script_guard(s);
-    my_add_on_channel(&s->sql, s->facts, action, channel, part);
+    add_on_channel(&s->sql, s->facts, action, channel, part);
 }
 
 void my_end_half(struct script *s, const char *channel)
@@ -49,10 +53,33 @@ static void prepare_stop(struct script *s, const char *name)
     }
 }
 
+/* An applier reads the setting as it starts. One guard, so that no deadline leaves the setting lowered. A server
+ * without workers gets none: its other settings may not allow them. */
+void my_start_with_workers(struct script *s, const char *channel, const char *part, unsigned workers_n)
+{
+    script_statement(s, "SET @parallel = " WORKERS_NOW ";\n");
+    text_addf(&s->sql, "SET GLOBAL " WORKERS " = IF(@parallel > 0, %u, 0);\n", workers_n);
+    add_on_channel(&s->sql, s->facts, "START", channel, part);
+    text_add(&s->sql, "SET GLOBAL " WORKERS " = @parallel;\n");
+}
+
+/* A worker owns its GTID while it waits for its turn to commit. So two channels that bring the same transactions in
+ * different orders wait for each other for ever, if both have several workers. Only a link that starts alone may. */
+static bool needs_one_worker(const struct script *s, const char *channel)
+{
+    bool is_link = strncmp(channel, VIEW_LINK, strlen(VIEW_LINK)) == 0;
+    int others_n = s->facts->channels_n + s->facts->outside_n - (view_find_link(s->facts, channel) != NULL);
+
+    return is_link && others_n > 0;
+}
+
 void my_on_channel(struct script *s, const char *action, const char *channel, const char *part)
 {
+    bool starts_applier = text_equal(action, "START") && !text_equal(part, "IO_THREAD");
+
     if (text_equal(action, "STOP") && part[0] == '\0') prepare_stop(s, channel);
-    add_guarded(s, action, channel, part);
+    if (starts_applier && needs_one_worker(s, channel)) my_start_with_workers(s, channel, part, 1);
+    else add_guarded(s, action, channel, part);
 }
 
 void my_start_applier(struct script *s, const char *channel)

@@ -7,7 +7,6 @@
  * - The server reports transactions that are no longer in its files. When the applier has nothing left to do, the relay
  *   log is discarded, and that position with it. */
 #include "model/relay_log.h"
-#include "mysql/mysql/module.h"
 #include "mysql/mysql/verbs.h"
 
 enum { STAGE_NO_SOURCE = 1u << 0 };
@@ -16,9 +15,6 @@ enum { STAGE_STARTED = 1u << 16, STAGE_SERIAL = 1u << 17, STAGE_REREAD = 1u << 1
 
 enum { IDLE_POLLS = 90 }; /* More than a second. */
 
-#define WORKERS MY_SINCE(80026, "replica_parallel_workers", "slave_parallel_workers")
-#define WORKERS_NOW MY_SINCE(80026, "@@GLOBAL.replica_parallel_workers", "@@GLOBAL.slave_parallel_workers")
-
 bool my_has_forgotten(const struct script *s, unsigned c)
 {
     const struct view_channel *channel = &s->facts->channels[c];
@@ -26,12 +22,9 @@ bool my_has_forgotten(const struct script *s, unsigned c)
     return relay_log_may_be_torn(channel) && !script_contains(s, s->facts->executed, channel->received);
 }
 
-/* An applier reads the setting as it starts. One guard, so that no deadline leaves the server without workers. */
 static enum verb_next start_without_workers(struct script *s, const char *channel)
 {
-    script_statement(s, "SET @parallel = " WORKERS_NOW ";\nSET GLOBAL " WORKERS " = 0;\n");
-    my_add_on_channel(&s->sql, s->facts, "START", channel, "SQL_THREAD");
-    text_add(&s->sql, "SET GLOBAL " WORKERS " = @parallel;\n");
+    my_start_with_workers(s, channel, "SQL_THREAD", 0);
     return script_send(s);
 }
 

@@ -40,9 +40,8 @@ bool my_loads_cascades(struct script *s);
 /* holder.c */
 void my_search_holder(struct text *sql, bool is_own);
 
-/* Appends "<action> REPLICA <part> FOR CHANNEL '<channel>';". */
-void my_add_on_channel(struct text *sql, const struct view_facts *facts, const char *action, const char *channel,
-                       const char *part);
+/* Statements about channels. 'part' names a thread; "": both. */
+void my_start_with_workers(struct script *s, const char *channel, const char *part, unsigned workers_n);
 void my_on_channel(struct script *s, const char *action, const char *channel, const char *part);
 void my_end_half(struct script *s, const char *channel);
 void my_start_applier(struct script *s, const char *channel);

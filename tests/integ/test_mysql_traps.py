@@ -12,7 +12,7 @@ import pymysql
 import pytest
 
 from jepsen.nemesis.faults import Stage
-from jepsen.stage.ring import MESH, Ring
+from jepsen.stage.ring import MESH, TABLE, Ring
 from jepsen.stage.scene import wait_for
 
 READ_ONLY, LOST = 1290, 2013
@@ -431,6 +431,26 @@ def test_status_has_the_error_of_a_parallel_worker(pair):
     backup.force(insert(1), logged=False)
     master.sql(insert(1))
     pair.group.wait_cluster(lambda c: "shop.writes; Duplicate entry" in c["servers"][1]["reason"], "the cause is named")
+
+
+@pytest.mark.mysql_in_full
+def test_two_channels_bring_the_same_transactions_in_different_orders(scene):
+    """With several workers on both, each channel would own a GTID for which the other waits."""
+    ring = Ring(scene)
+    east, west, north = (ring[name].master for name in ("east", "west", "north"))
+    east.append_option("slave_parallel_workers=4\nslave_preserve_commit_order=ON\n"
+                       "loose_slave_parallel_type=LOGICAL_CLOCK")
+    ring.start()
+    ring.link((("west", "east"), ("north", "east")), source="master", cluster_timeout="10m")
+    assert east.value("COUNT(*) FROM performance_schema.replication_applier_status_by_worker") <= 4 + 1
+    assert east.value("@@slave_parallel_workers") == 4
+    uuids, ids = {server.name: server.value("@@server_uuid") for server in (west, north)}, range(1000, 1100)
+    with east.connect() as reader:
+        reader.cursor().execute(f"LOCK TABLES {TABLE} READ")
+        for server, other in ((west, north), (north, west)):
+            server.type("".join(f"SET gtid_next = '{uuids[owner]}:{i}'; INSERT INTO {TABLE} VALUES ('{owner}', {i}, 0);"
+                                for i in ids for owner in (server.name, other.name)))
+    wait_for("east has all", 60, lambda: ring.rows(east) >= {(owner, i, 0) for owner in uuids for i in ids}, 0.2)
 
 
 @pytest.mark.mysql_in_full

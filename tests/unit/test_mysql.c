@@ -332,6 +332,21 @@ static void test_dropped_channel_does_not_wait_for_half_a_transaction(void **sta
     assert_non_null(strstr(rest, "STOP REPLICA FOR CHANNEL"));
 }
 
+static void test_link_beside_another_channel_gets_one_worker(void **state)
+{
+    (void)state;
+    for (int others_n = 0; others_n < 2; others_n++) {
+        server.is_master = others_n == 0;
+        begin(VERB_LINK);
+        (void)TEXT_COPY(run.verb.link, VIEW_LINK "a-b");
+        assert_int_equal(step(answer()), VERB_SEND);
+        const char *start = strstr(run.sql, "START REPLICA FOR CHANNEL 'regent-a-b'");
+        assert_non_null(start);
+        assert_int_equal(strstr(run.sql, "= IF(@parallel > 0, 1, 0);\nSTART") != NULL, others_n);
+        assert_int_equal(strstr(start, "= @parallel;") != NULL, others_n);
+    }
+}
+
 /* This server's count stays 1. */
 static void test_count_must_show(void **state)
 {
@@ -450,6 +465,7 @@ int main(void)
         cmocka_unit_test_setup(test_failed_load_of_foreign_keys_does_not_count, reset),
         cmocka_unit_test_setup(test_torn_relay_log_is_kept_until_it_is_executed, reset),
         cmocka_unit_test_setup(test_dropped_channel_does_not_wait_for_half_a_transaction, reset),
+        cmocka_unit_test_setup(test_link_beside_another_channel_gets_one_worker, reset),
         cmocka_unit_test_setup(test_count_must_show, reset),
         cmocka_unit_test_setup(test_enrolment_refuses_before_it_writes, reset),
         cmocka_unit_test_setup(test_golden_enrolment, reset),
