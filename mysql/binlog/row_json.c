@@ -81,7 +81,7 @@ static bool begin_value(struct walk *w, struct cursor *c, unsigned type)
     if (type <= LARGE_ARRAY) return open_level(w, c, type);
     if (type >= INT16 && type <= UINT64) return add_integer(w, c, type);
     if (type == DOUBLE) return add_as(w, c, TYPE_DOUBLE, 0, sizeof(double));
-    if (type == STRING) return add_as(w, c, TYPE_BLOB, 0, take_length(c));
+    if (type == STRING) return add_as(w, c, TYPE_VARCHAR, 0, take_length(c));
     if (type == OF_COLUMN) return add_of_column(w, c);
     static const char *const literals[] = {"NULL", "TRUE", "FALSE"};
     uint64_t literal = cursor_take(c, 1);
@@ -96,7 +96,7 @@ static bool add_member(struct walk *w, struct level *l)
     if (l->done_n++ > 0) text_add(w->to, ", ");
     if (l->is_object) {
         (void)cursor_skip(&key, cursor_take(&l->keys, l->width));
-        if (!add_as(w, &key, TYPE_BLOB, 0, cursor_take(&l->keys, KEY_LENGTH_SIZE))) return false;
+        if (!add_as(w, &key, TYPE_VARCHAR, 0, cursor_take(&l->keys, KEY_LENGTH_SIZE))) return false;
         text_add(w->to, ", ");
     }
     unsigned type = (unsigned)cursor_take(&l->values, 1);

@@ -7,7 +7,7 @@
 typedef void row_scalar_fn(struct text *to, const struct row_value *value);
 
 /* Appends the document as an expression of JSON_OBJECT() and JSON_ARRAY(). 'add_scalar' writes what a column could
- * hold, too. False: the document is damaged, and the expression ends there. */
+ * hold, too; text is a TYPE_VARCHAR. False: the document is damaged, and the expression ends there. */
 bool row_json_write(struct text *to, const struct row_value *document, row_scalar_fn *add_scalar);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/bytes.h"
+#include "lib/text_file.h"
 #include "mysql/binlog/row_compressed.h"
 #include "mysql/binlog/row_json.h"
 #include "mysql/binlog/tail_event.h"
@@ -14,18 +15,69 @@ enum {
     UUID_BYTES = 16,
     INET6_BYTES = 16,
     INET4_BYTES = 4,
+    CHARACTER_SIZE = 5, /* Of UTF-8, with a NUL. */
 };
 
+/* Copies the first UTF-8 character, and returns its length. 0: it is none, or a terminal would act on it. */
+static size_t take_character(const uint8_t *bytes, size_t size, bool allows_layout, char one[CHARACTER_SIZE])
+{
+    static const struct {
+        const char *first, *last;
+    } controls[] = {
+        {"", "\x1f"},
+        {"\x7f", "\xc2\x9f"},
+        {"\xe2\x80\xa8", "\xe2\x80\xae"}, /* These break the line, or change its direction, */
+        {"\xe2\x81\xa6", "\xe2\x81\xa9"}, /* as do these. */
+    };
+    memset(one, 0, CHARACTER_SIZE);
+    memcpy(one, bytes, size < CHARACTER_SIZE ? size : CHARACTER_SIZE - 1);
+    size_t n = text_file_utf8(one);
+    one[n] = '\0';
+    if (allows_layout && (one[0] == '\n' || one[0] == '\t')) return n;
+    for (size_t i = 0; i < ARRAY_LEN(controls); i++) {
+        if (strcmp(one, controls[i].first) >= 0 && strcmp(one, controls[i].last) <= 0) return 0;
+    }
+    return n;
+}
+
+static bool is_text(const uint8_t *bytes, size_t size, bool allows_layout)
+{
+    char one[CHARACTER_SIZE];
+    for (size_t at = 0, n; at < size; at += n) {
+        n = take_character(bytes + at, size - at, allows_layout, one);
+        if (n == 0) return false;
+    }
+    return true;
+}
+
+/* What is no text becomes \xNN. SQL has no such escape, so a literal must not need it. */
 static void add_bytes(struct text *to, const void *data, size_t size, bool is_value)
 {
     const uint8_t *bytes = data;
-    for (size_t i = 0; i < size; i++) {
-        const char one[] = {(char)bytes[i], '\0'};
-        bool is_layout = !is_value && (bytes[i] == '\n' || bytes[i] == '\t');
-        if (is_value && (bytes[i] == '\'' || bytes[i] == '\\')) text_add(to, "\\");
-        if ((bytes[i] >= ' ' && bytes[i] <= '~') || is_layout) text_add(to, one);
-        else text_addf(to, "\\x%02x", bytes[i]);
+    char one[CHARACTER_SIZE];
+    for (size_t at = 0, n; at < size; at += n > 0 ? n : 1) {
+        n = take_character(bytes + at, size - at, !is_value, one);
+        if (is_value && (bytes[at] == '\'' || bytes[at] == '\\')) text_add(to, "\\");
+        if (n > 0) text_add(to, one);
+        else text_addf(to, "\\x%02x", bytes[at]);
     }
+}
+
+static void add_escaped(void *to, const uint8_t *bytes, size_t size)
+{
+    add_bytes(to, bytes, size, true);
+}
+
+static void add_hex(void *to, const uint8_t *bytes, size_t size)
+{
+    for (size_t i = 0; i < size; i++) text_addf(to, "%02X", bytes[i]);
+}
+
+static void add_literal(struct text *to, const uint8_t *bytes, size_t size, bool as_text)
+{
+    text_add(to, as_text ? "'" : "X'");
+    (as_text ? add_escaped : add_hex)(to, bytes, size);
+    text_add(to, "'");
 }
 
 static unsigned long long number_of(const uint8_t *bytes, size_t size, bool is_big_endian)
@@ -156,15 +208,17 @@ static void add_fixed_readings(struct text *to, const struct row_value *v)
     text_add(to, "' */");
 }
 
-static void add_unpacked(void *to, const uint8_t *bytes, size_t size)
+static void check_piece(void *is_plain, const uint8_t *bytes, size_t size)
 {
-    add_bytes(to, bytes, size, true);
+    if (!is_printable(&(struct row_value){.bytes = bytes, .size = size})) *(bool *)is_plain = false;
 }
 
 static void add_compressed(struct text *to, const struct row_value *v)
 {
-    text_add(to, "'");
-    bool is_whole = row_compressed_read(v, add_unpacked, to);
+    bool is_plain = true;
+    (void)row_compressed_read(v, check_piece, &is_plain);
+    text_add(to, is_plain ? "'" : "X'");
+    bool is_whole = row_compressed_read(v, is_plain ? add_escaped : add_hex, to);
     text_add(to, is_whole ? "'" : "' /* Regent shows no more of this COMPRESSED value */");
 }
 
@@ -183,9 +237,30 @@ void tail_sql_value(struct text *to, const struct row_value *v)
     case TYPE_BLOB_COMPRESSED: case TYPE_VARCHAR_COMPRESSED: add_compressed(to, v); return;
     default: break;
     }
-    text_add(to, "'");
-    add_bytes(to, v->bytes, v->size, true);
-    text_add(to, "'");
+    add_literal(to, v->bytes, v->size, is_printable(v));
+}
+
+/* The log does not name the character set of a column. A binary string is stored as it is, in any of them. */
+static void add_readable(struct text *to, const struct row_value *v)
+{
+    bool is_string = v->type == TYPE_STRING || v->type == TYPE_VARCHAR || v->type == TYPE_BLOB;
+    if (is_string && !is_printable(v) && is_text(v->bytes, v->size, false)) {
+        text_add(to, "_binary ");
+        add_literal(to, v->bytes, v->size, true);
+    } else {
+        tail_sql_value(to, v);
+    }
+}
+
+/* JSON would encode a binary string in base64. */
+static void add_json_scalar(struct text *to, const struct row_value *v)
+{
+    if (v->type == TYPE_VARCHAR && !is_printable(v)) {
+        text_add(to, "_utf8mb4 ");
+        add_literal(to, v->bytes, v->size, is_text(v->bytes, v->size, false));
+    } else {
+        tail_sql_value(to, v);
+    }
 }
 
 struct rows {
@@ -200,8 +275,8 @@ static void add_column(void *arg, const struct row_value *v)
     bool is_old = r->type == TAIL_DELETE || (r->type == TAIL_UPDATE && r->images_n % 2 == 0);
     text_add(r->to, !v->is_first ? ", " : is_old ? "--   old (" : "--   new (");
     if (v->bytes == NULL) text_add(r->to, "NULL");
-    else if (v->type != TYPE_JSON) tail_sql_value(r->to, v);
-    else if (!row_json_write(r->to, v, tail_sql_value))
+    else if (v->type != TYPE_JSON) add_readable(r->to, v);
+    else if (!row_json_write(r->to, v, add_json_scalar))
         text_add(r->to, " /* Regent cannot read the rest of this JSON */");
     if (v->bytes != NULL) add_fixed_readings(r->to, v);
     if (!v->is_last) return;
@@ -224,7 +299,15 @@ static void add_rows(struct text *to, const struct tail_reader *r, const char *t
 
 static void add_statement(struct text *to, const uint8_t *sql, size_t size)
 {
-    add_bytes(to, sql, size, false);
+    if (is_text(sql, size, true)) {
+        add_bytes(to, sql, size, false);
+    } else { /* Once for the reader, and once for the server. */
+        text_add(to, "-- ");
+        add_bytes(to, sql, size, true);
+        text_add(to, "\nSET @saved = ");
+        add_literal(to, sql, size, false);
+        text_add(to, "; PREPARE saved FROM @saved; EXECUTE saved");
+    }
     text_add(to, ";\n");
 }
 
@@ -234,7 +317,8 @@ static void add_query(struct text *to, const struct tail_event *event)
     if (!tail_read_query(event, &query)) return;
     if (query.schema_n > 0) {
         text_add(to, "USE ");
-        add_statement(to, query.schema, query.schema_n);
+        add_bytes(to, query.schema, query.schema_n, false);
+        text_add(to, ";\n");
     }
     add_statement(to, query.sql, query.sql_n);
 }

@@ -53,7 +53,42 @@ static void an_update_is_done_backwards(void **state)
     assert_null(row_image_reverse(&r.map, &r.event, reversed));
     assert_memory_equal(reversed + r.event.size - (sizeof(images) - 1), images, sizeof(images) - 1);
     tail_sql(file, size, &text);
-    assert_non_null(strstr(sql, "-- UPDATE s.t\n--   old (1, 'a')\n--   new (2, NULL)\n--   old (3, 'b\\x0a')\n"));
+    assert_non_null(strstr(sql, "-- UPDATE s.t\n--   old (1, 'a')\n--   new (2, NULL)\n--   old (3, X'620A')\n"));
+}
+
+static void assert_shows(const char *part)
+{
+    char sql[1024];
+    struct text text = TEXT_ON(sql);
+    tail_sql(file, size, &text);
+    if (strstr(sql, part) == NULL) fail_msg("%s", sql);
+}
+
+static void literals_keep_their_bytes(void **state)
+{
+    (void)state;
+    make();
+    size = (size_t)(rows - file);
+    (void)ADD(TAIL_INSERT, "\1\0\0\0\0\0\0\0" "\2\3" "\0\1\5Zo\xc3\xab'" "\0\2\3Zo\xeb" "\0\3\2\xc2\x9b"
+                           "\0\4\3\xe2\x80\xae" "\0\5\1\0");
+    assert_shows("(1, _binary 'Zo\xc3\xab\\'')");
+    assert_shows("(2, X'5A6FEB')");
+    assert_shows("(3, X'C29B')");
+    assert_shows("(4, X'E280AE')");
+    assert_shows("(5, X'00')");
+    (void)ADD(TAIL_MAP, "\2\0\0\0\0\0\0\0" "\1s\0\1u\0" "\2\365\214" "\2\1\1\0"); /* JSON, TINYBLOB COMPRESSED */
+    (void)ADD(TAIL_INSERT, "\2\0\0\0\0\0\0\0" "\2\3" "\0" "\4\14\2\xc3\xab" "\2\0\33");
+    assert_shows("(_utf8mb4 '\xc3\xab' /* as JSON */, X'1B')");
+}
+
+static void statements_keep_their_bytes(void **state)
+{
+    (void)state;
+    make();
+    (void)ADD(TAIL_ANNOTATE, "DO\n'Zo\xc3\xab'");
+    assert_shows("\nDO\n'Zo\xc3\xab';\n");
+    (void)ADD(TAIL_ANNOTATE, "DO\n'\33'");
+    assert_shows("\n-- DO\\x0a\\'\\x1b\\'\nSET @saved = X'444F0A271B27'; PREPARE saved FROM @saved; EXECUTE saved;\n");
 }
 
 static void assert_obstacle(uint8_t *at, uint8_t value, const char *words)
@@ -98,6 +133,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_update_is_done_backwards),
+        cmocka_unit_test(literals_keep_their_bytes),
+        cmocka_unit_test(statements_keep_their_bytes),
         cmocka_unit_test(only_whole_rows_of_transactions_are_undone),
         cmocka_unit_test(damaged_files_are_read_within_their_bounds),
     };

@@ -89,6 +89,8 @@ static void show(const struct cli *cli, const struct salvage *s)
     MUST(sql != NULL);
     struct text text = text_on(sql, size);
     tail_sql(s->file, s->size, &text);
+    /* JSON takes no half of a character. */
+    while (text.cut && text.len > 0 && (unsigned char)sql[text.len - 1] > 0x7f) sql[--text.len] = '\0';
     if (cli->json) {
         MUST(json_object_set_new(s->json, "sql", json_string(sql)) == 0);
         print_json(s->json);
