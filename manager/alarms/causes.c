@@ -55,7 +55,9 @@ static bool raises_alarm(const struct search *s, const struct problem *p)
     enum alarm_cause cause = cause_of[p->code];
     if (p->code == PROBLEM_INTERNAL_FAULT) return true; /* Also in maintenance, whose end would change nothing. */
     if (cause == ALARM_NONE || !causes_are_judged(s->c)) return false;
+    /* These are why a standby site has stopped, and it never gets the alarm no_writes. */
     if (p->code == PROBLEM_STANDBY_DOWN) return true;
+    if (p->code == PROBLEM_SITE_FORKED || p->code == PROBLEM_SITE_DIVERGED) return true;
     if (!s->takes_writes) return cause == ALARM_NO_WRITES || p->code == PROBLEM_NOT_REGISTERED;
     if (is_blind(s->c)) return p->code == PROBLEM_MASTER_SUSPECT;
     return (cause != ALARM_AT_RISK && cause != ALARM_DEGRADED) || !has_server_taken_out(s->c->cluster);

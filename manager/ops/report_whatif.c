@@ -7,6 +7,7 @@
 #include "lib/json.h"
 #include "manager/group/upgrade.h"
 #include "plan/evidence.h"
+#include "plan/fork.h"
 #include "plan/whatif.h"
 #include "plan/zones.h"
 
@@ -125,22 +126,47 @@ static struct whatif_loss put_loss(json_t *out, const struct layout *l, struct d
     return loss;
 }
 
+/* False while the standby waits for its check, or for a rebuild (G5). */
+static bool can_follow(const struct layout *l, const struct fsm_cluster *standby)
+{
+    struct plan_input its = *l->input;
+    if (fsm_is_forked(standby)) return false;
+    its.others[its.cluster] = its.view;
+    its.cluster = fsm_cluster_index(its.state, standby);
+    its.view = its.others[its.cluster];
+    return its.view == NULL || fork_report_rebuild_cause(&its) == NULL;
+}
+
+static void add_takeover(const struct layout *l, struct domain d, bool keeps_majority, struct text *t)
+{
+    const char *stopped = NULL;
+    FOR_EACH_STANDBY(l->input->state, l->cluster, standby) {
+        if (has_master(d, standby)) continue;
+        if (can_follow(l, standby)) {
+            text_addf(t, "; the standby site %s can take over, by %sregent site failover", standby->name,
+                      keeps_majority ? "" : "regent recover and ");
+            return;
+        }
+        stopped = standby->name;
+    }
+    if (stopped != NULL) text_addf(t, "; the standby site %s does not follow: see regent status %s", stopped, stopped);
+}
+
 static void add_sites(const struct layout *l, struct domain d, bool keeps_majority, struct whatif *result,
                       struct text *t)
 {
     if (fsm_site_is_standby(l->cluster)) {
         const struct fsm_cluster *primary = fsm_site_primary(l->input->state, l->cluster);
+        if (!can_follow(l, l->cluster)) {
+            result->writes = WRITES_STOP;
+            text_addf(t, "%sthe site does not follow %s now", t->len > 0 ? "; " : "", primary->name);
+        }
         if (!has_master(d, primary)) return;
         if (result->writes != WRITES_STOP) result->writes = keeps_majority ? WRITES_UNKNOWN : WRITES_STOP;
         text_addf(t, "%sthe primary site loses its master: see regent whatif %s", t->len > 0 ? "; " : "",
                   primary->name);
     } else if (result->writes == WRITES_STOP) {
-        FOR_EACH_STANDBY(l->input->state, l->cluster, standby) {
-            if (has_master(d, standby)) continue;
-            text_addf(t, "; the standby site %s can take over, by %sregent site failover", standby->name,
-                      keeps_majority ? "" : "regent recover and ");
-            return;
-        }
+        add_takeover(l, d, keeps_majority, t);
     }
 }
 

@@ -1,4 +1,5 @@
 /* The state of a channel in one word, with what to do: channels.h. PURE. */
+#include "fsm/fork.h"
 #include "fsm/words.h"
 #include "model/advice.h"
 #include "model/position.h"
@@ -16,6 +17,7 @@ static void measure(const struct work *w, const struct fsm_channel *channel, str
     if (server != FSM_SERVER_NONE) report->source = state->clusters[from].servers[server].name;
     if (link != NULL) report->lag_ms = link->lag_ms;
     if (master == NULL || source == NULL) return;
+    if (fsm_has_other_history(w->cluster)) return; /* G5: the same numbers may stand for other transactions. */
     ring_executed(w->cluster, master, executed);
     uint64_t n = position_lacks(w->cluster->flavour, executed, source->binlog);
     report->behind = n <= INT64_MAX ? (int64_t)n : -1;

@@ -158,6 +158,7 @@ static void describe_gap(const struct work *w, const struct work *to, struct tex
                   (long long)gap.unreceived_n, gap.unreceived_n == 1 ? "" : "s", old, (long long)gap.seen_ms / 1000);
     }
     text_addf(dry, DRY_WARNING "writes of %s that reach no standby site are lost, acknowledged ones too\n", old);
+    if (fsm_is_forked(to->cluster)) return; /* A switchover would be refused. */
     if (work_reads(w, w->cluster->master) && !facts_of(w, w->cluster->master)->read_only) {
         text_addf(dry, DRY_WARNING "%s still takes writes: regent site switchover --to %s loses none\n", old, site);
     }

@@ -197,6 +197,11 @@ def test_a_site_that_an_undo_cannot_repair_is_rebuilt(sites: Sites, statements: 
     rows = lose_site(sites, *statements)
     sites.restart("east")
     assert "Start agents" in wait_problem(sites, "east", "site_diverged")["next"]
+    (only,) = json.loads(sites.regent("--json", "site", "status")[1])["sets"]
+    (east,) = [site for site in only["sites"] if site["name"] == "east"]
+    if len(statements) == 1:  # The unlogged table is found only by the comparison.
+        assert east["behind"] is None
+        assert " unknown\n" in sites.regent("site", "status")[1]
     assert_saved(sites, rows)
     start_agents(sites, "west")
     agents = start_agents(sites, "east")

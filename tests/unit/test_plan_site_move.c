@@ -1,6 +1,12 @@
 /* Site switchover and site failover (G3, G4), round by round, with the readings and outcomes that servers rarely give
  * on demand. tests/integ/test_site_moves.py has the ordinary runs. */
+#include "cmd/regent/render/render_agent.c"
+#include "cmd/regent/render/render_status.c"
+#include "cmd/regent/render/render_text.c"
 #include "fsm/site_move.h"
+#include "manager/alarms/causes.h"
+#include "manager/ops/report_whatif.h"
+#include "plan/channels.h"
 #include "plan/due/fork.h"
 #include "plan/jobs/jobs_private.h"
 #include "plan/rules/ring.h"
@@ -339,6 +345,72 @@ static void a_diverged_site_is_the_last_resort(void **arg)
     view.managers[0].servers[MASTER].outcome = VIEW_TIMED_OUT;
     assert_int_equal(plan_operator_site_failover(&in, WEST, false, &x->command, &dry), FSM_OK);
     assert_non_null(strstr(said, "WARNING: west has not followed east"));
+    assert_null(strstr(said, "switchover"));
+}
+
+static void a_diverged_site_is_behind_by_an_unknown_number(void **arg)
+{
+    struct channel_report report;
+    (void)arg;
+    (void)turn_to_west();
+    (void)TEXT_COPY(west->channels[0].source.cluster, "east");
+    channel_report(&in, &west->channels[0], &report);
+    assert_int_equal(report.behind, 0);
+    west->fork = (struct fsm_fork){.stage = FORK_DIVERGED, .at = "0-1-9"};
+    channel_report(&in, &west->channels[0], &report);
+    assert_int_equal(report.behind, -1);
+}
+
+static void keep_alarm(void *kept, const struct alarm *alarm)
+{
+    *(struct alarm *)kept = *alarm;
+}
+
+static void assert_is_reported(enum fsm_fork_stage stage, enum problem_code problem)
+{
+    struct diagnosis diagnosis;
+    struct alarm alarm = {0};
+    const struct report_cluster c = {x->state, west, in.view, &diagnosis, .input = &in};
+    west->fork = (struct fsm_fork){.stage = stage, .at = "0-1-9"};
+    diagnose_describe(west, in.view, &diagnosis);
+    (void)causes_of_cluster(&(struct causes){.found = keep_alarm, .arg = &alarm}, &c);
+    assert_int_equal(alarm.cause, ALARM_DEGRADED);
+    assert_int_equal(alarm.problem, problem);
+    json_t *status = report_status(&(struct report_node){.established = true}, &c, 1);
+    assert_string_equal(headline_of(json_array_get(field_array(status, "clusters"), 0)), "does not follow");
+    json_decref(status);
+}
+
+static void a_site_that_does_not_follow_raises_an_alarm(void **arg)
+{
+    (void)arg;
+    (void)turn_to_west();
+    assert_is_reported(FORK_UNCHECKED, PROBLEM_SITE_FORKED);
+    assert_is_reported(FORK_DIVERGED, PROBLEM_SITE_DIVERGED);
+}
+
+/* Without managers there is no failover, so the loss of the master stops the writes. */
+static void assert_whatif(uint8_t lost, const char *key, const char *part)
+{
+    json_t *report = report_whatif(&(struct report_node){0}, &in, NULL);
+    const char *value = field(json_array_get(field_array(report, "cases"), lost), key);
+    if (strstr(value, part) == NULL) fail_msg("%s", value);
+    json_decref(report);
+}
+
+static void whatif_does_not_count_on_a_site_that_does_not_follow(void **arg)
+{
+    (void)arg;
+    for (uint8_t i = 0; i < SERVERS_N; i++) TEXT_FORMAT(west->servers[i].address, "west%d:3306", i);
+    assert_whatif(MASTER, "text", "west can take over");
+    west->servers[MASTER].doubt.state = DOUBT_DIFFERS;
+    assert_whatif(MASTER, "text", "west does not follow");
+    west->servers[MASTER].doubt = east->servers[MASTER].doubt;
+    west->fork = (struct fsm_fork){.stage = FORK_UNCHECKED, .at = "0-1-9"};
+    assert_whatif(MASTER, "text", "west does not follow");
+    (void)turn_to_west();
+    assert_whatif(DB4, "writes", "stop");
+    assert_whatif(DB4, "text", "does not follow east");
 }
 
 static void a_forked_site_replaces_a_primary_that_was_lost_while_catching_up(void **arg)
@@ -442,6 +514,9 @@ int main(void)
         TEST(it_ends_any_plan_but_another_site_failover),
         TEST(a_site_with_other_filters_does_not_take_over),
         TEST(a_diverged_site_is_the_last_resort),
+        TEST(a_diverged_site_is_behind_by_an_unknown_number),
+        TEST(a_site_that_does_not_follow_raises_an_alarm),
+        TEST(whatif_does_not_count_on_a_site_that_does_not_follow),
         TEST(a_forked_site_replaces_a_primary_that_was_lost_while_catching_up),
         TEST(the_check_keeps_the_relay_log_while_the_primary_is_lost),
         TEST(a_site_with_data_of_its_own_is_rebuilt_only_on_command),

@@ -9,6 +9,12 @@ static const char *mode_of(json_t *site)
     return flag_at(site, "writable") ? "writable" : "read-only";
 }
 
+static const char *behind_of(json_t *site)
+{
+    bool is_unknown = text_equal(field(site, "role"), "standby") && field(site, "behind")[0] == '\0';
+    return is_unknown ? "unknown" : cell_of(site, "behind");
+}
+
 static void render_notes(const struct style *s, json_t *site)
 {
     const char *name = field(site, "name");
@@ -36,7 +42,7 @@ static void render_set(const struct style *s, json_t *set)
         if (json_is_integer(lag_ms)) TEXT_FORMAT(lag, "%lld s", json_integer_value(lag_ms) / 1000);
         (void)table_line(t, NULL, (const char *const[]){field(site, "name"), field(site, "role"),
                                                         cell_of(site, "master"), mode_of(site),
-                                                        cell_of(site, "channel"), lag, cell_of(site, "behind"), NULL});
+                                                        cell_of(site, "channel"), lag, behind_of(site), NULL});
     }
     table_print(s, t, 2);
     if (json_is_object(plan)) {

@@ -158,7 +158,7 @@ static enum hue hue_of(const char *word)
     static const char *const yellow[] = {"degraded", "paused", "stopped", "attention", "maintenance", "unknown", "new",
                                          "too-many-connections", "running", "aborted", "not lossless", "failing_over",
                                          "ends soon", "waiting", "detour", "catching-up", "cut", "leaving", "warning",
-                                         "needs attention"};
+                                         "needs attention", "does not follow"};
     static const char *const red[] = {"stalled", "unusable", "no_master", "quarantined", "down", "unreachable",
                                       "login-refused", "failing", "unsupported", "broken", "read-only", "writable",
                                       "failed", "expired", "promoted_by_hand", "blocked", "no-data-nodes", "critical",
