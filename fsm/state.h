@@ -640,9 +640,9 @@ struct fsm_cluster {
     struct fsm_fence_policy fence;
     struct fsm_lease lease;
     struct fsm_verify_spec verify_spec;
-    struct fsm_verify verify;
     uint64_t plan; /* Token of the running plan, or 0. */
     uint64_t version; /* Raft index of the last change of the declaration. */
+    struct fsm_verify verify; /* Last: it is large, and takes no memory while nothing in or behind it is written. */
 };
 
 /* An NDB cluster has no master and no epoch: its SQL nodes become members one by one. */
