@@ -93,7 +93,7 @@ def lose_in_failover(sites: Sites, *statements: str) -> Rows:
 
 def take_over(sites: Sites) -> None:
     wait_for("west takes over", 90, lambda: sites.regent("site", "failover", "--to", "west", "--primary-is-down",
-                                                          "--yes", check=False)[0] in (0, 4), 1)
+                                                         "--yes", check=False)[0] in (0, 4), 1)
     sites.writers["app"].is_paused = False
     sites.write(20)
 
