@@ -137,6 +137,14 @@ static void begin(struct work *w)
     }
 }
 
+/* True while the check of a forked site holds the other plans back. */
+static bool begin_fork_check(struct work *w)
+{
+    if (!fork_begin(w)) return false;
+    if (!w->update->propose) (void)close_begin(w);
+    return true;
+}
+
 static void begin_ndb(struct work *w)
 {
     if (w->cluster->paused) {
@@ -186,7 +194,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
         carry_on(&w);
     } else if (traits_of(cluster)->has_sql_nodes) {
         begin_ndb(&w);
-    } else if (!move_close_returned(&w) && !doubt_note_relaxed(&w) && !fork_begin(&w)) {
+    } else if (!move_close_returned(&w) && !doubt_note_relaxed(&w) && !begin_fork_check(&w)) {
         if (!promoted_holds(&w)) begin(&w);
         restarted_begin_anyway(&w);
         if (!update->propose) fork_begin_latecomer(&w);

@@ -153,7 +153,6 @@ bool fork_begin(struct work *w)
     if (!is_undoing && executes_last_copy(w)) return false;
     WORK_WHY(w, "%s is to be checked for transactions that the primary site lacks", work_name(w, c->master));
     if (work_reads(w, c->master)) begin(w, c->master);
-    if (!w->update->propose) (void)close_begin(w);
     return true;
 }
 

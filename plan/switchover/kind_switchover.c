@@ -28,13 +28,11 @@
 #include "plan/switchover/switchover.h"
 
 enum {
-    ANSWERS_MS = 400,    /* For transactions that the freeze has caught to get their errors. */
     ACKER_MS = 3000,     /* For the acker of the new master. */
     OPEN_MS = 30000,     /* For a new master that may be open already. */
     LOCKED_MS = 1000,    /* For the replicas to leave the old master, before its lock ends. */
     REPOINT_MS = 5000,
     HURRIED_MS = 500,    /* For the old master and the events, while commits wait for another acker. */
-    PATIENCE_MAX_MS = 2500, /* Within the deadlines of the verbs. */
 };
 
 static bool is_chained(const struct work *w)
@@ -46,140 +44,6 @@ static bool is_chained(const struct work *w)
 static fsm_set kept_ackers(const struct work *w)
 {
     return is_chained(w) ? 0 : fsm_plan_ackers(w->plan) & ~FSM_BIT(w->plan->from);
-}
-
-bool switchover_has_read(const struct work *w, uint8_t server)
-{
-    return work_reads(w, server) &&
-           evidence_is_after(evidence_self(w->in->view, server), work_step_ms(w));
-}
-
-uint32_t switchover_patience_ms(const struct work *w)
-{
-    uint32_t ms = w->cluster->timeout_ms / 10 * 7;
-    return ms < PATIENCE_MAX_MS ? ms : PATIENCE_MAX_MS;
-}
-
-enum diagnosis_row switchover_verdict(const struct work *w)
-{
-    enum diagnosis_row row = w->update->diagnosis.row;
-    return row == DIAGNOSIS_PAUSED ? choose_row(w, w->cluster->master, w->cluster->epoch) : row;
-}
-
-bool switchover_has_lost_master(const struct work *w)
-{
-    enum diagnosis_row row = switchover_verdict(w);
-    return row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT;
-}
-
-bool switchover_is_seen_closed(const struct work *w)
-{
-    enum diagnosis_row row = switchover_verdict(w);
-    return row == DIAGNOSIS_CLOSED || row == DIAGNOSIS_RESTARTED;
-}
-
-/* --- verbs --- */
-
-int64_t switchover_overdue_ms(const struct work *w)
-{
-    return work_step_ms(w) - (int64_t)w->plan->kill_after_s * 1000;
-}
-
-static bool may_end_sessions(const struct work *w, uint8_t server)
-{
-    if (w->plan->step == STEP_OPEN) return server == w->plan->to;
-    if (w->plan->step == STEP_FREEZE) return server == w->plan->from && switchover_is_second_try(w);
-    return w->plan->kill_after_s > 0 && switchover_overdue_ms(w) >= 0 && w->plan->step != STEP_UNDO;
-}
-
-static bool is_rehearsal(const struct work *w)
-{
-    return w->plan->step == STEP_VERIFY || w->plan->step == STEP_PREPARE;
-}
-
-static const char *find_target(const struct work *w)
-{
-    if (is_rehearsal(w)) return facts_of(w, w->plan->from)->binlog;
-    return w->plan->step == STEP_FREEZE ? work_reading(w, w->plan->from, VERB_FREEZE)->executed : w->plan->target;
-}
-
-static void fill(const struct work *w, struct verb *v)
-{
-    const struct fsm_plan *plan = w->plan;
-    v->ends_locks = may_end_sessions(w, v->server);
-    v->started_s = plan->from_started_s;
-    v->patience_ms = switchover_patience_ms(w);
-    if (v->kind == VERB_GRACE || v->kind == VERB_SETTLE) v->patience_ms = SWITCHOVER_CLIENTS_MS;
-    if (v->kind == VERB_EVICT) v->patience_ms = ANSWERS_MS;
-    v->has_proxy = v->kind == VERB_GRACE && switchover_has_proxy(w);
-    v->leaves_busy = plan->kind == PLAN_SWITCHOVER && plan->step == STEP_OPEN; /* Writes wait for it. */
-    v->is_async = w->cluster->durability == DURABILITY_ASYNC && v->kind != VERB_UNLINK;
-    v->may_refetch = v->kind == VERB_UNLINK && ring_is_whole(w->in->state, w->in->cluster) && !head_lacks_source(w);
-    v->k = failover_acks(w);
-    v->is_acker = fsm_set_has(fsm_plan_ackers(plan), v->server) && v->k > 0;
-    if (v->kind == VERB_DRAIN) switchover_fill_drain(w, v);
-    (void)TEXT_COPY(v->master_name, work_name(w, plan->to));
-    if (v->kind == VERB_DRAIN || v->kind == VERB_PROMOTE) work_target(v, find_target(w));
-    if (v->kind == VERB_FOLLOW) work_source(w, v, plan->to);
-}
-
-bool switchover_perform(struct work *w, uint8_t server, const enum verb_kind *verbs)
-{
-    return work_perform(w, server, verbs, fill);
-}
-
-static const struct verb_outcome *last_outcome(const struct work *w, uint8_t server)
-{
-    return work_outcome(w, server, w->in->outcomes[server].kind);
-}
-
-static bool has_failed(const struct verb_outcome *o)
-{
-    return o != NULL && (o->state == VERB_STATE_FAILED || o->state == VERB_STATE_UNKNOWN);
-}
-
-/* The server that holds the step up, one with a failed verb first; FSM_SERVER_NONE: none. */
-static uint8_t find_culprit(const struct work *w, bool only_failed)
-{
-    uint8_t slow = FSM_SERVER_NONE;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        const struct verb_outcome *o = last_outcome(w, i);
-        if (has_failed(o)) return i;
-        if (o != NULL && o->state == VERB_STATE_RUNNING && slow != w->plan->to && !only_failed) slow = i;
-    }
-    return slow;
-}
-
-bool switchover_has_failed_verb(const struct work *w)
-{
-    return find_culprit(w, true) != FSM_SERVER_NONE;
-}
-
-static void add_culprit(const struct work *w, struct text *t)
-{
-    uint8_t server = find_culprit(w, false), to = w->plan->to;
-    /* A commit that waits for a lost acker holds up the freeze as a lock does, and no session is to blame for it. */
-    if (w->plan->step == STEP_FREEZE && server == w->plan->from && repair_is_lost(w, to)) {
-        WORK_SAY(w, t, failed_on, work_name(w, to), "it does not answer: bring it back");
-        return;
-    }
-    if (server != FSM_SERVER_NONE) work_say_cause(w, server, t);
-    if (server == FSM_SERVER_NONE) WORK_SAY(w, t, lags, work_name(w, w->plan->to));
-    else if (has_failed(last_outcome(w, server)))
-        WORK_SAY(w, t, failed_on, work_name(w, server), repair_error(w, server, w->in->outcomes[server].kind));
-    else if (evidence_self(w->in->view, server)->far_ms > 0)
-        WORK_SAY(w, t, too_far, work_name(w, server), PHRASE_NUMBER(evidence_self(w->in->view, server)->far_ms),
-                 fsm_step_name(w->plan->step));
-    else
-        WORK_SAY(w, t, too_slow, work_name(w, server), fsm_step_name(w->plan->step));
-}
-
-void switchover_blame(struct work *w)
-{
-    const struct verb_outcome *inspected = work_outcome(w, w->plan->from, VERB_INSPECT);
-    struct text reason = switchover_give_up(w);
-    add_culprit(w, &reason);
-    if (inspected != NULL) (void)TEXT_COPY(w->update->command.u.plan_step.evidence, inspected->sessions);
 }
 
 /* --- while writes wait: nothing is retried --- */
@@ -198,7 +62,7 @@ static void freeze(struct work *w)
     bool is_frozen = SWITCHOVER_PERFORM(w, from, VERB_FREEZE);
     if (is_frozen && SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
         struct fsm_cmd_plan_step *step = work_advance(w, STEP_PROMOTE);
-        (void)TEXT_COPY(step->target, find_target(w));
+        (void)TEXT_COPY(step->target, work_reading(w, w->plan->from, VERB_FREEZE)->executed);
     } else if (switchover_has_failed_verb(w) || (is_frozen && is_drain_late(w))) {
         switchover_blame(w);
     }
@@ -235,7 +99,7 @@ static bool refuse_errant(struct work *w, const struct view_reading *candidate)
 static void pass_point_of_no_return(struct work *w, fsm_set stopped)
 {
     uint8_t to = w->plan->to;
-    const struct view_reading *candidate = work_reading(w, to, last_outcome(w, to)->kind);
+    const struct view_reading *candidate = work_reading(w, to, w->in->outcomes[to].kind);
     if (!is_at_target(w, stopped)) {
         struct text reason = switchover_give_up(w);
         WORK_SAY(w, &reason, written_to, work_name(w, w->plan->from));
@@ -248,7 +112,7 @@ static void pass_point_of_no_return(struct work *w, fsm_set stopped)
     step->started_s[to] = candidate->started_s;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(fsm_plan_ackers(w->plan), i)) continue;
-        step->started_s[i] = work_reading(w, i, last_outcome(w, i)->kind)->started_s;
+        step->started_s[i] = work_reading(w, i, w->in->outcomes[i].kind)->started_s;
     }
     step->no_tx = candidate->no_tx;
 }
@@ -258,10 +122,10 @@ static bool is_promotion_late(const struct work *w)
 {
     int64_t still_ms = work_step_ms(w);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        const struct verb_outcome *o = last_outcome(w, i);
+        const struct verb_outcome *o = work_outcome(w, i, w->in->outcomes[i].kind);
         if (o != NULL && o->age_ms < still_ms) still_ms = o->age_ms;
     }
-    return still_ms >= switchover_patience_ms(w) || work_step_ms(w) >= PATIENCE_MAX_MS;
+    return still_ms >= switchover_patience_ms(w) || work_step_ms(w) >= SWITCHOVER_PATIENCE_MAX_MS;
 }
 
 static void promote(struct work *w)
@@ -327,7 +191,7 @@ static void open_candidate(struct work *w)
         struct text reason = work_fail(w);
         WORK_SAY(w, &reason, stays_closed, work_name(w, to));
         const struct view_facts *acker = facts_of(w, w->plan->acker);
-        if (acker->channels_n == 0 || acker->channels[0].io_errno == 0) add_culprit(w, &reason);
+        if (acker->channels_n == 0 || acker->channels[0].io_errno == 0) switchover_add_culprit(w, &reason);
         else WORK_SAY(w, &reason, failed_on, work_name(w, w->plan->acker), acker->channels[0].error);
     }
 }
@@ -377,7 +241,7 @@ static void repoint(struct work *w)
 static void step(struct work *w)
 {
     /* The freeze parks all events, and after it those of other clusters cannot be told apart. */
-    if (is_rehearsal(w) && events_note_foreign(w)) return;
+    if (switchover_is_rehearsal(w) && events_note_foreign(w)) return;
     switch ((int)w->plan->step) {
     case STEP_VERIFY: switchover_verify(w); return;
     case STEP_PREPARE: switchover_prepare(w); return;

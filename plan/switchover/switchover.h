@@ -5,6 +5,7 @@
 #include "plan/rules/work.h"
 
 enum { SWITCHOVER_DRAIN_MAX_MS = 3000 }; /* Writes wait for so long at most for a candidate that makes progress. */
+enum { SWITCHOVER_PATIENCE_MAX_MS = 2500 }; /* Within the deadlines of the verbs. */
 
 /* --- switchover_begin.c --- */
 /* When the old master could not attach to its successor, which is still closed: proposes a switchover back. */
@@ -18,7 +19,7 @@ const char *switchover_problem(const struct work *w, uint8_t server, bool is_nam
 /* True when the master could acknowledge for its successor. */
 bool switchover_can_old_master_ack(const struct work *w);
 
-/* --- kind_switchover.c --- */
+/* --- switchover_verbs.c --- */
 /* How long one step may keep writes waiting without progress. */
 uint32_t switchover_patience_ms(const struct work *w);
 /* The verdict on the master, also in a paused cluster. */
@@ -34,8 +35,12 @@ bool switchover_perform(struct work *w, uint8_t server, const enum verb_kind *ve
 bool switchover_has_read(const struct work *w, uint8_t server);
 /* How long ago the wait of --kill-after has ended in this step; negative: it has not. */
 int64_t switchover_overdue_ms(const struct work *w);
+/* True in the steps in which the master still takes all writes. */
+bool switchover_is_rehearsal(const struct work *w);
 bool switchover_has_failed_verb(const struct work *w);
-/* Proposes step UNDO, and names the server that holds the step up. */
+/* Names the server that holds the step up. */
+void switchover_add_culprit(const struct work *w, struct text *t);
+/* Proposes step UNDO for that reason. */
 void switchover_blame(struct work *w);
 
 /* --- switchover_prepare.c --- */
