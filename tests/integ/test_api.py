@@ -22,7 +22,7 @@ OPENAPI_SCHEMA = "/usr/share/openapi-specification/schemas/v3.0/schema.*"  # JSO
 # The commands that the API does not have. They need files or servers beside `regent`, show secrets or rows, or repeat
 # another command.
 NOT_IN_API = ("topology|token |member (add|replace|set-address)|cluster (check|accounts|remove)|init|pki |api token|"
-              "log |(backup|cluster|server) list|(?!accept)\\w+-\\w+$|ring status|channel (check|show|seed)|"
+              "log |(backup|cluster|server) list|(?!accept)\\w+-\\w+$|ring status|channel (check|show|seed|replace)|"
               "salvage (show|export)|verification show|state |recover|demo|version|deploy|upgrade|help")
 
 

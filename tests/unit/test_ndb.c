@@ -487,7 +487,8 @@ static uint64_t begin_between(struct verb_run *run, const char *const *source, c
     run->ndb.begin = (struct ndb_place){"b.000001", 100};
     run->ndb.overlap_end = (struct ndb_place){"b.000001", 103};
     for (enum verb_next next = ndb_take_step(&s, ndb_check_statements); next != VERB_END && next != VERB_WAIT;) {
-        const char *const *log = next == VERB_SEND_TO_SOURCE ? source : sink, *cells[4 * ARRAY_LEN(ends)];
+        const char *const *log = next == VERB_SEND_TO_SOURCE ? source : sink;
+        const char *cells[4 * ARRAY_LEN(ends)];
         struct db_result result = {.sets_n = 2, .sets = {{1, 5, names, place, 0}, {0, 4, event, cells, 0}}};
         for (size_t i = 0; log != NULL && i < ARRAY_LEN(ends) && log[i] != NULL; i++, result.sets[1].rows_n++) {
             const char *row[] = {text_equal(log[i], "gap") ? "Incident" : "Query", "11", ends[i], log[i]};
