@@ -640,8 +640,19 @@ components:
       properties:
         primary: {type: string}
         epoch: {type: integer}
-        plan: {$ref: "#/components/schemas/plan"}
+        plan: {$ref: "#/components/schemas/site_plan"}
         sites: {type: array, items: {$ref: "#/components/schemas/site"}}
+    site_plan:
+      type: object
+      nullable: true
+      additionalProperties: true
+      required: [token, cluster, kind, state, step]
+      properties:
+        token: {type: integer}
+        cluster: {type: string}
+        kind: {type: string}
+        state: {type: string}
+        step: {type: string}
     site:
       type: object
       required: [name, role, stage, master, writable, channel, lag_ms, behind, primary_seen_ms, unfenced, problem]
@@ -2227,6 +2238,7 @@ paths:
             schema:
               type: object
               additionalProperties: false
+              required: [cluster]
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 channel: {type: string, minLength: 1, maxLength: 63, description: "instead of one cluster, the two that this channel connects"}
@@ -2255,6 +2267,7 @@ paths:
             schema:
               type: object
               additionalProperties: false
+              required: [cluster]
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 channel: {type: string, minLength: 1, maxLength: 63, description: "instead of one cluster, the two that this channel connects"}

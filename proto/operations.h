@@ -575,7 +575,7 @@ COMMAND(PLAIN, "verify", "[CLUSTER]", "compare the data of the replicas, or of t
         "Names the rows that differ, while the cluster works. Exit code 1 when differences remain, 4 when none was "
         "found but something was left out. The leader continues when the command is interrupted. See "
         "docs/operate/verify.md.",
-        .op = CLIENT_VERIFY, .role = USER_OPERATOR, .takes = {P_CLUSTER, P_OF_CHANNEL, P_TABLE, P_REPAIR},
+        .op = CLIENT_VERIFY, .role = USER_OPERATOR, .needs = {P_CLUSTER}, .takes = {P_OF_CHANNEL, P_TABLE, P_REPAIR},
         .end = END_OF_VERIFICATION, .example = "shop --table shop.orders")
 
 READ(VERIFY_SHOW, 46, OP_ANY_CLUSTER | OP_FRESH, answer_verification)
@@ -584,7 +584,8 @@ COMMAND(SHOW(render_verification), "verification show", "[CLUSTER]", "show the r
 
 CHANGE(VERIFY_CANCEL, 47, OP_ANY_CLUSTER | OP_LEADS_OUT, answer_verify, say_verify_cancelled)
 COMMAND(PLAIN, "verification cancel", "[CLUSTER]", "end the running verification", "",
-        .op = CLIENT_VERIFY_CANCEL, .role = USER_OPERATOR, .takes = {P_CLUSTER, P_OF_CHANNEL}, .example = "shop")
+        .op = CLIENT_VERIFY_CANCEL, .role = USER_OPERATOR, .needs = {P_CLUSTER}, .takes = {P_OF_CHANNEL},
+        .example = "shop")
 
 READ(SALVAGE_LIST, 27, 0, answer_salvages)
 COMMAND(SHOW(render_salvages), "salvage list", "[CLUSTER]", "list the saved unreplicated transactions of old masters",

@@ -114,7 +114,8 @@ enum client_code take_request(const struct cli *cli, struct client_request *r)
     for (enum param p = 0; p < PARAMS_N && code == CLIENT_OK; p++) {
         if (!command_has(c, p)) continue;
         const char *text = cli->given[params[p].option];
-        if (params[p].is_argument && (command_needs(c, p) || spare_n-- > 0)) text = cli->args[next++];
+        bool is_left = next < cli->args_n; /* --channel may stand for the cluster. */
+        if (params[p].is_argument && is_left && (command_needs(c, p) || spare_n-- > 0)) text = cli->args[next++];
         if (text != NULL) code = take_value(p, text, r);
     }
     return code;

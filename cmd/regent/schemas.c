@@ -89,7 +89,8 @@ static const struct schema {
     {"job", "id:integer working:boolean kind step state retries:boolean peer backup text changed? done_bytes:integer "
             "total_bytes:integer left_s:integer | server warning"},
     {"sites", "sets:site_set[] stale:boolean"},
-    {"site_set", "primary epoch:integer plan:plan? sites:site[]"},
+    {"site_set", "primary epoch:integer plan:site_plan sites:site[]"},
+    {"site_plan?", "token:integer cluster kind state step | ..."},
     {"site", "name role stage? master? writable:boolean? channel? lag_ms:integer? behind:integer? "
              "primary_seen_ms:integer? unfenced[] problem"},
     {"ring", "clusters:ring_cluster[] channels:channel[] stale:boolean"},

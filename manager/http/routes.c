@@ -63,9 +63,6 @@ int route_read(const struct command *route, json_t *given, struct route_order *o
     command_begin_request(route, &order->request);
     order->waits = true;
     if (check_names(route, given, e) != 0) return -EINVAL;
-    bool has_cluster = json_object_get(given, params[P_CLUSTER].key) != NULL;
-    if (route_has(route, P_OF_CHANNEL) && has_cluster == (json_object_get(given, params[P_OF_CHANNEL].key) != NULL))
-        return err_set(e, -EINVAL, "`%s` wants the parameter \"cluster\", or else \"channel\"", route->words);
     for (enum param p = 0; p < PARAMS_N; p++) {
         if (!route_has(route, p)) continue;
         json_t *json = json_object_get(given, params[p].key);

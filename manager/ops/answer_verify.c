@@ -3,16 +3,17 @@
 #include "fsm/verify.h"
 #include "manager/ops/answer_private.h"
 
-/* The cluster that the request names, or else the one that its channel leads to. NULL: '*a' says what is missing. */
+/* The cluster that the request's channel leads to, or else the one it names. NULL: '*a' says what is missing. */
 static const struct fsm_cluster *find_subject(const struct answer_world *w, const struct client_request *r,
                                               const struct fsm_channel **channel, struct client_answer *a)
 {
     const struct fsm_cluster *to = NULL;
     *channel = NULL;
-    if (r->cluster[0] != '\0' || r->server[0] == '\0') return answer_find_cluster(w, r, a);
+    if (r->server[0] == '\0') return answer_find_cluster(w, r, a);
     *channel = fsm_channel_find(w->state, r->server, &to);
-    if (*channel != NULL) return to;
-    say(a, CLIENT_FAILED, "there is no channel \"%s\": regent channel list", r->server);
+    if (*channel != NULL && (r->cluster[0] == '\0' || text_equal(r->cluster, to->name))) return to;
+    if (*channel != NULL) say(a, CLIENT_FAILED, "channel %s leads to %s, not to %s", r->server, to->name, r->cluster);
+    else say(a, CLIENT_FAILED, "there is no channel \"%s\": regent channel list", r->server);
     a->refusal = REFUSAL_NOT_FOUND;
     return NULL;
 }

@@ -71,6 +71,8 @@ def test_switchover_and_failover_back(scene: Scene) -> None:
     assert sites.regent("site", "switchover", "--yes", check=False)[0] == 2
     assert "primary site already" in try_switchover(sites, "east")[2]
 
+    status, answer = api.ask(manager, "/v1/verify", {"cluster": "east", "channel": "site-west"})[:2]
+    assert status == 404 and "leads to west" in answer["error"]
     assert api.ask(manager, "/v1/site/switchover", {"to": "west", "dry_run": True})[1]["epoch"] == 1
     switch_over(sites, "west")
     assert api.ask(manager, "/v1/site/status")[1]["sets"][0]["primary"] == "west"
