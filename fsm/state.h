@@ -630,9 +630,7 @@ struct fsm_cluster {
     struct fsm_reign reigns[FSM_REIGNS_MAX];
     uint64_t removals; /* Servers ever deleted; each time the places change (fsm/renumber.c). Since version 2. */
     uint8_t channels_n;
-    struct fsm_channel channels[FSM_CHANNELS_MAX]; /* From other clusters. */
     struct fsm_ring ring;
-    char foreign_events[FSM_EVENT_KEYS_SIZE]; /* Scheduled events that belong to other clusters. Since version 3. */
     struct fsm_site site;
     struct fsm_fork fork;
     char last_fork[FSM_GTID_SIZE]; /* Where the primary's master began after its last failover, */
@@ -642,7 +640,10 @@ struct fsm_cluster {
     struct fsm_verify_spec verify_spec;
     uint64_t plan; /* Token of the running plan, or 0. */
     uint64_t version; /* Raft index of the last change of the declaration. */
-    struct fsm_verify verify; /* Last: it is large, and takes no memory while nothing in or behind it is written. */
+    /* Large and mostly empty. They stand together, because pages that are never written take no memory. */
+    struct fsm_channel channels[FSM_CHANNELS_MAX]; /* From other clusters. */
+    char foreign_events[FSM_EVENT_KEYS_SIZE]; /* Scheduled events that belong to other clusters. Since version 3. */
+    struct fsm_verify verify;
 };
 
 /* An NDB cluster has no master and no epoch: its SQL nodes become members one by one. */
