@@ -144,8 +144,6 @@ class SqlNode(Server):
 class NdbCluster:
     """The SQL nodes of cluster 'number' 2 called west are west1 and west2, with the ids 21 and 22."""
 
-    more_keys = ""  # Lines of its cluster file.
-
     def __init__(self, scene, name, number, secrets_of=None, epoch_ms=20):
         self.scene = scene
         self.name = name
@@ -225,7 +223,7 @@ class NdbCluster:
 cluster: {self.name}
 flavour: ndb
 credentials: {{defaults_file: {self.defaults_file}}}
-{self.more_keys}servers:
+servers:
 {"".join(f"  - {{name: {s.name}, address: '{s.address}'}}{chr(10)}" for s in self.servers)}nodes:
   - {{name: {self.name}-mgm, role: management, id: 1, address: '{self.management}'}}
   - {{name: {self.name}-data, role: data, id: 2}}

@@ -10,7 +10,6 @@ import subprocess
 
 import pytest
 
-from jepsen.stage.ndb import NdbCluster
 from jepsen.stage.ndb_ring import TRIANGLE, NdbRing
 from jepsen.stage.outside import Api
 from jepsen.stage.ring import MESH, RING, TABLE
@@ -31,12 +30,6 @@ def no_manager_crashes(scene):
     yield
     assert [child.name for child in scene.children if re.fullmatch(r"m\d", child.name)
             and child.poll() not in (None, -9)] == []
-
-
-@pytest.fixture(autouse=True)
-def slow_nodes_are_not_down(monkeypatch):
-    """Fifteen servers and managers share the processors."""
-    monkeypatch.setattr(NdbCluster, "more_keys", "detect: {timeout: 4s}\n")
 
 
 def running(scene, arrows=RING, options="", **keys):
