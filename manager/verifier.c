@@ -471,8 +471,7 @@ static bool is_scheduled_now(struct verifier *v, uint8_t cluster, const struct f
     const struct fsm_cluster *c = &state_of(v)->clusters[cluster];
     struct wall now = v->ports->clock.wall(v->ports->ctx);
     struct plan_input input;
-    bool is_due = channel != NULL ? verify_channel_is_due(c, channel, now) : verify_is_due(c, now);
-    if (!is_due || fsm_cluster_invariant(state_of(v), c) != NULL) return false;
+    if (!verify_is_due(c, channel, now) || fsm_cluster_invariant(state_of(v), c) != NULL) return false;
     if (channel == NULL) return true;
     return driver_input(v->driver, cluster, &input) && verify_source_problem(&input, channel) == NULL;
 }

@@ -5,10 +5,8 @@
 
 #include "plan/plan.h"
 
-/* True when the schedule of the cluster asks for a run now. */
-bool verify_is_due(const struct fsm_cluster *cluster, struct wall now);
-/* The same for a channel that leads to it. */
-bool verify_channel_is_due(const struct fsm_cluster *cluster, const struct fsm_channel *channel, struct wall now);
+/* True when the schedule of the cluster, or of a 'channel' to it (may be NULL), asks for a run now. */
+bool verify_is_due(const struct fsm_cluster *cluster, const struct fsm_channel *channel, struct wall now);
 /* True while a plan moves the master: no session of a verification may exist then. */
 bool verify_is_in_the_way(const struct fsm_state *state, const struct fsm_cluster *cluster);
 /* True when no plan runs, and the leader reads the master. */

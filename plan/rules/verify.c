@@ -8,7 +8,7 @@
 #include "plan/rules/filter.h"
 #include "plan/rules/ring.h"
 
-bool verify_channel_is_due(const struct fsm_cluster *cluster, const struct fsm_channel *channel, struct wall now)
+bool verify_is_due(const struct fsm_cluster *cluster, const struct fsm_channel *channel, struct wall now)
 {
     const struct fsm_verify *v = fsm_verify_of(cluster, channel);
     int64_t every_ms = fsm_verify_every_ms(cluster, channel);
@@ -17,11 +17,6 @@ bool verify_channel_is_due(const struct fsm_cluster *cluster, const struct fsm_c
     /* Also backwards: one run under a clock that was far ahead must not end the schedule. */
     int64_t apart_ms = now.us / 1000 - v->all_ended.us / 1000;
     return apart_ms >= every_ms || -apart_ms >= every_ms;
-}
-
-bool verify_is_due(const struct fsm_cluster *cluster, struct wall now)
-{
-    return verify_channel_is_due(cluster, NULL, now);
 }
 
 bool verify_is_in_the_way(const struct fsm_state *state, const struct fsm_cluster *cluster)

@@ -100,7 +100,7 @@ static void version_one_has_no_verifications(void **state)
 
 static bool is_due_in(int64_t ms)
 {
-    return verify_is_due(shop, (struct wall){(w->now + ms) * 1000});
+    return verify_is_due(shop, NULL, (struct wall){(w->now + ms) * 1000});
 }
 
 static void the_schedule_counts_from_the_last_run_over_all_tables(void **state)
