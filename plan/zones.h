@@ -1,4 +1,4 @@
-/* The rules of a cluster file on who becomes master and who acknowledges: `zone`, `promote`, `ackers_in` and
+/* The rules of a cluster file for masters and semi-sync replicas: `zone`, `promote`, `ackers_in` and
  * `failover_to`. PURE.
  *
  * They only choose among servers that are fit, so no proof rests on them. `promote: never` and `failover_to` rule

@@ -111,7 +111,7 @@ OPTION(CREATE_INDEX, FLAG, create_index, "create-index", NULL,
 OPTION(DUMP, FLAG, dump, "dump", NULL, "copy by a dump, although the files would fit",
        .key = "dump", INTO(job.flags), .bit = JOB_BY_DUMP)
 OPTION(NAME, TEXT, name, "name", "NAME", "the name of the backup; by default the time in UTC")
-OPTION(OF_CHANNEL, NAME, channel, "channel", "NAME", "instead of one cluster, the two that this channel connects",
+OPTION(OF_CHANNEL, NAME, channel, "channel", "NAME", "the channel whose two clusters are compared",
        .key = "channel", INTO(server))
 OPTION(TABLE, TEXT, table, "table", "TABLE", "only this table: DATABASE.TABLE, or TABLE for that of each database",
        .key = "table", INTO(text))

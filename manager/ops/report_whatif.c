@@ -34,7 +34,7 @@ struct domain {
     bool is_zone;
 };
 
-/* --- who is where --- */
+/* --- the host and zone of each process --- */
 
 /* A trial on one machine stands for several hosts. */
 static void find_host(const char *address, char host[FSM_ADDRESS_SIZE])

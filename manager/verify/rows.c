@@ -115,8 +115,8 @@ static void record(struct search *x, const char *key)
     d.kind = ours == NULL ? DIFFERENCE_EXTRA : theirs == NULL ? DIFFERENCE_MISSING : DIFFERENCE_CHANGED;
     if (x->t->index == NULL && ours != NULL && theirs != NULL) {
         if (x->run->reader == READER_ONE_WAY && atoll(theirs) > atoll(ours)) {
-            result_leave_table(x->run, x->replica, x->t->label, "it has more rows, and no key by which its own could "
-                               "be told from the others: give it a primary key", true);
+            result_leave_table(x->run, x->replica, x->t->label, "it has more rows, and no key to identify the extra "
+                               "ones: give it a primary key", true);
             return;
         }
         d.kind = DIFFERENCE_CONTENT;

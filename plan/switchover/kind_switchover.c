@@ -240,7 +240,7 @@ static void repoint(struct work *w)
 
 static void step(struct work *w)
 {
-    /* The freeze parks all events, and after it those of other clusters cannot be told apart. */
+    /* Before the freeze: it parks this cluster's events too, which then look like those of other clusters. */
     if (switchover_is_rehearsal(w) && events_note_foreign(w)) return;
     switch ((int)w->plan->step) {
     case STEP_VERIFY: switchover_verify(w); return;

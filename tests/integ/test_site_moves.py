@@ -80,8 +80,8 @@ def test_switchover_and_failover_back(scene: Scene) -> None:
     wait_for("proxies follow", 20,
              lambda: [api.plain(manager, f"/primary?server={s.name}")[0] for s in (east, west)] == [503, 200])
     assert hooks.runs("pre-switchover")[0]["candidate"] == west.name
-    told = hooks.wait("post-switchover", lambda message: message["result"] == "done")
-    assert (told["cluster"], told["master"], told["old_master"]) == ("west", west.name, east.name)
+    event = hooks.wait("post-switchover", lambda message: message["result"] == "done")
+    assert (event["cluster"], event["master"], event["old_master"]) == ("west", west.name, east.name)
     sites.write(3)
     sites.wait_flowing()
     sites.check()

@@ -17,7 +17,7 @@
 
 enum { STATE_FORMAT = 1, EXPORT_SIZE_MAX = 16 << 20, POLL_MS = 200, VERSION_MS = 10000, REGISTER_MS = 60000 };
 
-/* The files of sites stay as they are when the sites change roles. A new group has to learn who is primary now. */
+/* `standby_of` does not change with the roles of the sites, but a new group needs the current primary. */
 static void name_present_primary(json_t *declaration)
 {
     json_t *primary = json_object_get(declaration, "primary_site");
