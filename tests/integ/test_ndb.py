@@ -3,6 +3,7 @@
 `make test` runs the tests that are marked ndb; `make test-ndb` runs all.
 """
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -350,6 +351,35 @@ def test_a_catch_up_that_would_repeat_a_statement_waits_for_an_operator(scene):
     assert ring.master("north").value("COUNT(*) FROM shop.more") == 1 and not ring.has("north", rows)
     ring.begin("channel", "heal", "east", "--anyway")
     wait_for("north has the rows", 60, lambda: ring.has("north", rows), 0.2)
+
+
+def test_a_cluster_that_returns_during_its_replacement_keeps_its_tables(scene, tmp_path, monkeypatch):
+    ring = running(scene, PAIR)
+    ring.stop_writers()
+    rows = spread(ring, ["east"], ["west"])
+    lose_east(ring)
+    ring.restart("east")
+    wait_for("its link is dropped", 90, lambda: not any(server.slave() for server in ring["east"].servers), 0.2)
+    wait_for("east could return", 90, lambda: ring.regent(
+        "channel", "return", "east", "--policy", "merge", "--dry-run", check=False)[0] == 0, 0.2)
+
+    # Another operator takes it back while the backups run.
+    regent = f"'{binary('regent')}' --connect {ring.group.managers[0].address}"
+    real, tools = pathlib.Path(os.environ["NDB_HOME"], "bin"), tmp_path / "bin"
+    tools.mkdir()
+    (tools / "ndb_restore").symlink_to(real / "ndb_restore")
+    (tools / "ndb_mgm").write_text(f"""#!/bin/sh
+case "$*" in *BACKUP*) {regent} channel return east --policy merge >/dev/null 2>&1 ;; esac
+exec '{real}/ndb_mgm' "$@"
+""")
+    (tools / "ndb_mgm").chmod(0o755)
+    with monkeypatch.context() as patch:
+        patch.setenv("NDB_HOME", str(tmp_path))
+        code, _, err = ring.regent("channel", "replace", "east", "--from", "west", "--dir", ring["west"].directory,
+                                   "--credentials", ring["west"].admin_file, "--accept-loss", check=False)
+    assert code == 5 and "is not lost to its ring" in err, err
+    ring.wait_whole()
+    assert rows | spread(ring, ["west"], ["east"]) <= ring.check()
 
 
 def test_a_seeded_ring_closes_and_a_cluster_is_replaced(scene):

@@ -111,6 +111,7 @@ static int check_donor(struct replacing *r)
 static int read_ring(struct replacing *r)
 {
     struct client_answer a;
+    json_decref(r->ring);
     r->ring = ask_once_about(r->s.cli, CLIENT_CHANNEL_LIST, "", &a);
     if (r->ring == NULL || a.code != CLIENT_OK) return err_set(&r->s.e, -EIO, "%s", a.text);
     if (!read_ids(r, r->name, r->ids) || !read_ids(r, r->from, r->source_ids)) {
@@ -201,6 +202,9 @@ static int empty(struct replacing *r)
 {
     struct sql_nodes *target = &r->s.target;
     int rv = r->s.found.tables_n > 0 ? save(r) : 0;
+    /* The question and the backups may have taken hours, and another operator may have returned the cluster. */
+    if (rv == 0) rv = read_ring(r);
+    if (rv == 0) rv = check_states(r);
     if (rv == 0) rv = tell_all(r, target, replace_forget_positions);
     while (rv == 0) {
         struct text drop = TEXT_ON(r->sql);
