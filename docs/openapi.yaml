@@ -2241,7 +2241,7 @@ paths:
               required: [cluster]
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                channel: {type: string, minLength: 1, maxLength: 63, description: "instead of one cluster, the two that this channel connects"}
+                channel: {type: string, minLength: 1, maxLength: 63, description: "the channel whose two clusters are compared"}
                 table: {type: string, minLength: 1, description: "only this table: DATABASE.TABLE, or TABLE for that of each database"}
                 repair: {type: boolean, description: "give the replicas the master's rows where theirs differ, whatever the policy"}
       responses:
@@ -2270,7 +2270,7 @@ paths:
               required: [cluster]
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
-                channel: {type: string, minLength: 1, maxLength: 63, description: "instead of one cluster, the two that this channel connects"}
+                channel: {type: string, minLength: 1, maxLength: 63, description: "the channel whose two clusters are compared"}
       responses:
         "200":
           description: Done.
