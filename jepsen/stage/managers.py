@@ -192,18 +192,22 @@ class Group:
 
     def repeat_slow_switchover(self, attempt, name="shop"):
         """Regent undoes a switchover when a server gets no processor for a step; after the point of no return a second
-        one leads back. Returns what the last attempt() did."""
+        one leads back, or the new master is opened late. Returns what the last attempt() did."""
         def is_settled(cluster):
             master = next(s for s in cluster["servers"] if s["name"] == cluster["master"])
             return cluster["state"] == "ok" and not cluster["plan"] and not master["read_only"]
 
+        former = self.wait_cluster(lambda cluster: True, f"the status of {name}", name=name)["master"]
         outcome = attempt()
         for _ in range(SWITCHOVER_TRIES - 1):
             if TOO_SLOW not in str(outcome):
                 break
             repeated.append("switchover")
             if NOT_OPENED in str(outcome):
-                self.wait_cluster(is_settled, f"a master is open again after {outcome}", 60, name)
+                now = self.wait_cluster(is_settled, f"a master is open again after {outcome}", 60, name)
+                if now["master"] != former:  # The repetition has to make the same move.
+                    self.switch_over(name, "--to", former)
+                    self.wait_ok(former, 60, name)
             outcome = attempt()
         return outcome
 
