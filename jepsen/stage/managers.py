@@ -190,14 +190,14 @@ class Group:
                           f"{done.stdout}{done.stderr}")
         return done.returncode, done.stdout, done.stderr
 
-    def repeat_slow_switchover(self, attempt, name="shop"):
+    def repeat_slow_switchover(self, attempt, name="shop", former=None):
         """Regent undoes a switchover when a server gets no processor for a step; after the point of no return a second
-        one leads back, or the new master is opened late. Returns what the last attempt() did."""
+        one leads back, or the new master is opened late. Then 'former', if given, is made master again, so that the
+        repetition makes the same move. Returns what the last attempt() did."""
         def is_settled(cluster):
             master = next(s for s in cluster["servers"] if s["name"] == cluster["master"])
             return cluster["state"] == "ok" and not cluster["plan"] and not master["read_only"]
 
-        former = self.wait_cluster(lambda cluster: True, f"the status of {name}", name=name)["master"]
         outcome = attempt()
         for _ in range(SWITCHOVER_TRIES - 1):
             if TOO_SLOW not in str(outcome):
@@ -205,15 +205,16 @@ class Group:
             repeated.append("switchover")
             if NOT_OPENED in str(outcome):
                 now = self.wait_cluster(is_settled, f"a master is open again after {outcome}", 60, name)
-                if now["master"] != former:  # The repetition has to make the same move.
-                    self.switch_over(name, "--to", former)
+                if former and now["master"] != former:
+                    self.regent("switchover", name, "--yes", "--to", former, seconds=90)
                     self.wait_ok(former, 60, name)
             outcome = attempt()
         return outcome
 
     def switch_over(self, name="shop", *options):
+        former = self.wait_cluster(lambda cluster: True, f"the status of {name}", name=name)["master"]
         code, out, err = self.repeat_slow_switchover(
-            lambda: self.regent("switchover", name, "--yes", *options, seconds=90, check=False), name)
+            lambda: self.regent("switchover", name, "--yes", *options, seconds=90, check=False), name, former)
         if code != 0:
             raise Failure(f"regent switchover {name}: exit {code}\n{out}{err}")
 
