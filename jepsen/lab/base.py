@@ -48,12 +48,15 @@ class Host(abc.ABC):
     def _on_network(self, *argv: str) -> None:
         run_tool(["nsenter", f"--net={self.netns}", *argv])
 
+    def nft_command(self) -> list[str]:
+        return ["nsenter", f"--net={self.netns}", "nft"]
+
     @contextlib.contextmanager
     def filtering(self, table: str, chains: str) -> Iterator[None]:
         """Meanwhile it has these chains of nftables."""
-        self._on_network("nft", f"table inet {table} {{ {chains} }}")
+        run_tool([*self.nft_command(), f"table inet {table} {{ {chains} }}"])
         yield
-        self._on_network("nft", f"delete table inet {table}")
+        run_tool([*self.nft_command(), f"delete table inet {table}"])
 
     @contextlib.contextmanager
     def sending_slowly(self, rate_kbit: int) -> Iterator[None]:

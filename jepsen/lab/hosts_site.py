@@ -122,6 +122,10 @@ class WholeHost(base.Host):
     def run(self, *argv: str) -> str:
         return self._site.call("run", self.name, *argv)
 
+    def nft_command(self) -> list[str]:
+        """The host's own, also while it is off: the nft of Debian 12 crashes on sets that Debian 13's has made."""
+        return ["nsenter", f"--net={self.netns}", "chroot", self.path("/"), "/usr/sbin/nft"]
+
     def signal(self, number: int) -> None:
         self._signal(self.service.unit, self.service.program, number)
 

@@ -111,7 +111,7 @@ class Site:
         wait_for("the writer works", 60, lambda: self.writer.acknowledged_n() > before_n + 10)
 
     def nft(self, name, script):
-        return subprocess.check_output(["nsenter", f"--net={self.hosts[name].netns}", "nft", script], text=True)
+        return subprocess.check_output([*self.hosts[name].nft_command(), script], text=True)
 
     @contextlib.contextmanager
     def dropping(self, name, others, condition=""):
@@ -361,10 +361,9 @@ def test_lease_follows_the_operator(scene):
 def test_agent_may_be_stopped_when_the_command_has_returned(scene, words):
     site = Site(scene, "async", lease_s=300)
     site.wait_held()
-    agent = site.hosts["db1"].agent
-    loop = site.pids("db1", "regent-agent")[:1] if ON_HOSTS else [agent.process.pid]
-    scene.at_close(lambda: send(loop, signal.SIGCONT))
     if not ON_HOSTS:
+        loop = [site.hosts["db1"].agent.process.pid]
+        scene.at_close(lambda: send(loop, signal.SIGCONT))
         send(loop, signal.SIGSTOP)  # So it gets no order that tells it.
     site.regent(*words.split())
     if ON_HOSTS:
