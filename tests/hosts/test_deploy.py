@@ -159,7 +159,7 @@ class TestMariadb:
         assert hosts.shell("db3", "cd /etc/regent/pki; ls *.key").split() == ["ca.key", "operator.key"]
         assert hosts.shell("db3", "systemctl is-active regent-pki-refresh.timer") == "active"
         secrets = hosts.shell("db3", "sed -n 's/^password = //p' /etc/regent/my.cnf; cat /etc/regent/admin.token")
-        logged = hosts.shell("db1", f"mariadb-binlog {DATA_DIR}/binlog.0*")
+        logged = hosts.shell("db1", f"mariadb-binlog {DATA_DIR}/binlog.*[0-9]")  # 11.8 also has binlog.N.idx.
         assert "CREATE USER" in logged and not any(secret in logged for secret in secrets.split())
         for name in hosts.addresses:
             open_to_all = "find /etc /var/lib/regent-deploy /var/log /run -type f -perm -o=r -size -9M"
