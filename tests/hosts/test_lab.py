@@ -18,20 +18,21 @@ from jepsen.lab.hosts_disk import Disk  # noqa: E402
 from jepsen.stage.scene import ROOT, Failure, Scene, wait_for  # noqa: E402
 
 RUN = [os.path.join(ROOT, "jepsen/run"), "--hosts", "--nemesis", "power", "--time", "20s", "--seed", "1"]
+PREFIX = f"regent-lab{os.getpid()}"  # Other runs may have hosts on this machine.
 
 
-def traces():
+def traces(scene):
     listed = subprocess.run("findmnt -rno TARGET; losetup -nO BACK-FILE; find /run/netns /run/systemd/nspawn "
                             "/sys/fs/cgroup -name 'regent-*' -prune", shell=True, capture_output=True, text=True)
-    return {line for line in listed.stdout.splitlines() if "regent-" in line}
+    return {line for line in listed.stdout.splitlines() if scene.dir in line or f"{PREFIX}-" in line}
 
 
 @pytest.fixture
-def scene():
-    before = traces()
+def scene(monkeypatch):
+    monkeypatch.setenv("REGENT_HOSTS_PREFIX", PREFIX)
     with Scene("lab") as scene:
         yield scene
-    wait_for(lambda: f"nothing is left of {traces() - before}", 30, lambda: traces() <= before, 0.2)
+    wait_for(lambda: f"nothing is left of {traces(scene)}", 30, lambda: not traces(scene), 0.2)
     assert not os.path.exists(scene.dir)
 
 
@@ -101,6 +102,8 @@ def said(scene):
 def test_end_during_a_boot_leaves_nothing(scene, number):
     run = start_run(scene)
     wait_for(lambda: f"db2 boots\n{said(scene)}", 120, lambda: glob.glob(scene.path("*/hosts/db2/nspawn")))
+    for place in scene.dir, "/run/netns", "/sys/fs/cgroup":
+        assert any(trace.startswith(place) for trace in traces(scene))
     assert scene.end(run, number, 60) != 0
     wait_for("the hosts are gone", 60, lambda: not glob.glob(scene.path("*/hosts/*")))
     assert "Traceback" not in said(scene)
