@@ -10,19 +10,40 @@
 #include "lib/net/address.h"
 #include "mysql/cascades.h"
 
-enum { CHANGE_S = 120, CONNECT_MS = 20000, POLL_US = 20000, SQL_SIZE = 2048 };
+enum { ASK_S = 5, CHANGE_S = 120, CONNECT_MS = 20000, POLL_US = 20000, SQL_SIZE = 2048 };
 
 static const char *replica_word(const struct site *site)
 {
     return site_has_new_words(site) ? "REPLICA" : "SLAVE";
 }
 
-/* As for a former master: TLS when the server itself offers it. */
-static int add_transport(const struct site *site, const char *source, struct text *t, struct err *e)
+/* Only when it says so itself. The login is in the clear only after one with TLS has failed. */
+static bool master_lacks_tls(const struct host_order *o)
 {
+    const struct local_request request = {.sql = "SELECT @@have_ssl = 'YES' AS tls", .timeout_s = ASK_S};
+    struct db_endpoint master = {.tls_is_demanded = true};
+    MUST(address_split(o->peer_address, master.host, sizeof master.host, &master.port) == 0);
+    (void)TEXT_COPY(master.user, o->user);
+    (void)TEXT_COPY(master.password, o->password);
+    int rv = local_run(&master, &request, NULL);
+    master.tls_is_demanded = false;
+    if (rv != 0) rv = local_run(&master, &request, NULL);
+    explicit_bzero(&master, sizeof master);
+    return rv == 0 && text_equal(local_cell("tls"), "0");
+}
+
+/* As for a former master: TLS when the server itself offers it. But since 11.4 MariaDB offers it without any option,
+ * which says nothing about the rest of the cluster. */
+static int add_transport(const struct task *task, const char *source, struct text *t, struct err *e)
+{
+    const struct site *site = task->site;
     const char *sql = site->is_mariadb ? "SELECT @@have_ssl = 'YES' AS tls" : "SELECT @@ssl_cert != '' AS tls";
     int rv = site_sql(site, sql, e);
-    text_addf(t, ", %s_SSL = %d", source, text_equal(local_cell("tls"), "1"));
+    bool uses_tls = text_equal(local_cell("tls"), "1");
+    if (uses_tls && site->is_mariadb && site_option(site, "ssl_cert") == NULL) {
+        uses_tls = !master_lacks_tls(task->order);
+    }
+    text_addf(t, ", %s_SSL = %d", source, uses_tls);
     if (site->is_mariadb) text_add(t, ", MASTER_USE_GTID = slave_pos");
     else text_addf(t, ", %s_AUTO_POSITION = 1, %s_RETRY_COUNT = 86400, GET_%s_PUBLIC_KEY = 1", source, source, source);
     return rv;
@@ -47,7 +68,7 @@ int task_change_source(const struct task *task, const struct db_endpoint *mysqld
     text_add_sql(&t, o->password);
     text_addf(&t, ", %s_HEARTBEAT_PERIOD = 0.25, %s_CONNECT_RETRY = 1, %s_DELAY = %u", source, source, source,
               o->delay_s);
-    int rv = add_transport(task->site, source, &t, e);
+    int rv = add_transport(task, source, &t, e);
     MUST(!t.cut);
     if (rv == 0) rv = local_run(mysqld, &(struct local_request){.sql = sql, .timeout_s = CHANGE_S}, e);
     explicit_bzero(sql, sizeof sql);

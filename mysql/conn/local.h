@@ -1,4 +1,4 @@
-/* Blocking requests to a server of this host, through its Unix socket, each in a session of its own. For the agent. */
+/* Blocking requests of the agent, each in a session of its own: mostly to its own server, by the Unix socket. */
 #ifndef REGENT_MYSQL_CONN_LOCAL_H
 #define REGENT_MYSQL_CONN_LOCAL_H
 
