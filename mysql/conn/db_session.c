@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "lib/base/text.h"
+#include "mysql/conn/db_handle.h"
 
 enum {
     PACKET_BYTES_MAX = 16 << 20, /* Largest packet accepted from a server. */
@@ -179,8 +180,7 @@ static MYSQL *log_in(struct db_conn *conn, bool is_stranger, struct db_greeting 
     const char *user = is_stranger ? "regent-is-there" : endpoint->user;
     const char *password = is_stranger ? "" : endpoint->password;
     unsigned long flags = CLIENT_MULTI_STATEMENTS | CLIENT_MULTI_RESULTS;
-    MYSQL *mysql = mysql_init(NULL);
-    MUST(mysql != NULL);
+    MYSQL *mysql = db_handle_new();
     set_options(mysql, endpoint, is_stranger);
     db_greeting_begin(greeting, conn, mysql);
     greeting->needs_tls = asks_for_tls(endpoint) && !is_stranger;
@@ -278,8 +278,7 @@ bool db_session_connect(struct db_session *session, struct db_conn *conn, struct
 MYSQL *db_session_second(const struct db_session *session, const char *user, const char *password, unsigned timeout_s)
 {
     const struct db_endpoint *endpoint = session->endpoint;
-    MYSQL *mysql = mysql_init(NULL);
-    MUST(mysql != NULL);
+    MYSQL *mysql = db_handle_new();
     set_options(mysql, endpoint, false);
     set(mysql, MYSQL_OPT_READ_TIMEOUT, &timeout_s);
     if (asks_for_tls(endpoint)) db_greeting_demand_tls(mysql);

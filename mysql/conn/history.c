@@ -16,6 +16,7 @@
 #include "lib/net/address.h"
 #include "mysql/binlog/tail.h"
 #include "mysql/conn/db_dump.h"
+#include "mysql/conn/db_handle.h"
 
 enum {
     CONNECT_S = 5,
@@ -56,8 +57,7 @@ static bool log_in_by(struct asking *a, const char *host, uint16_t port, my_bool
     const unsigned connect_s = CONNECT_S, read_s = READ_S, protocol = MYSQL_PROTOCOL_TCP, local_infile = 0;
     const my_bool verifies = 0;
     mysql_close(a->mysql);
-    a->mysql = mysql_init(NULL);
-    MUST(a->mysql != NULL);
+    a->mysql = db_handle_new();
     MUST(mysql_optionsv(a->mysql, MYSQL_OPT_CONNECT_TIMEOUT, &connect_s) == 0);
     MUST(mysql_optionsv(a->mysql, MYSQL_OPT_READ_TIMEOUT, &read_s) == 0);
     MUST(mysql_optionsv(a->mysql, MYSQL_OPT_PROTOCOL, &protocol) == 0);
@@ -206,8 +206,7 @@ int history_ask(const struct history_question *q, struct history_answer *answer,
     a->q = q;
     a->answer = answer;
     a->e = e;
-    a->mysql = mysql_init(NULL);
-    MUST(a->mysql != NULL);
+    a->mysql = db_handle_new();
     int rv = q->is_mariadb ? ask_mariadb(a) : ask_mysql(a);
     mysql_free_result(a->rows);
     mysql_close(a->mysql);

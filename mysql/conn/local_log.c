@@ -13,6 +13,7 @@
 #include "mysql/binlog/walk.h"
 #include "mysql/conn/db_dump.h"
 #include "mysql/conn/db_events.h"
+#include "mysql/conn/db_handle.h"
 
 enum {
     TIMEOUT_S = 10,
@@ -71,8 +72,7 @@ static bool log_in(struct local_log *log, const struct db_endpoint *login)
 {
     const unsigned timeout_s = TIMEOUT_S, protocol = MYSQL_PROTOCOL_SOCKET, local_infile = 0;
     const my_bool no = 0;
-    log->mysql = mysql_init(NULL);
-    MUST(log->mysql != NULL);
+    log->mysql = db_handle_new();
     MUST(mysql_optionsv(log->mysql, MYSQL_OPT_CONNECT_TIMEOUT, &timeout_s) == 0);
     MUST(mysql_optionsv(log->mysql, MYSQL_OPT_READ_TIMEOUT, &timeout_s) == 0);
     MUST(mysql_optionsv(log->mysql, MYSQL_OPT_PROTOCOL, &protocol) == 0);
