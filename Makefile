@@ -6,6 +6,7 @@
 #   make V=1        print the commands, not one short line a file
 #   make B=DIR      build into DIR
 #   make install    PREFIX=/usr/local DESTDIR=; make uninstall (docs/start/install.md)
+#   make dist       tarballs, .deb and .rpm in build/dist; make test-dist tries them (deploy/dist.mk)
 #   make docs       write the generated pages again (docs/docs.mk)
 #   make check      all tests that need no server, and the linters: for use after each small step
 #   make test       also the tests on real servers; `make test-full` also their variants, other builds, a benchmark
@@ -228,6 +229,7 @@ test-full: deps
 	@$(MAKE) --no-print-directory sim-compilers
 	@$(MAKE) --no-print-directory sim-marks
 	@$(MAKE) --no-print-directory test-hosts
+	@$(MAKE) --no-print-directory test-dist
 	@$(MAKE) --no-print-directory jepsen-mutant SEED=1
 	@$(TEST_ENV) REGENT_BUILD=$(abspath build) RUNS=3 ALARM_SECONDS=10 $(PYTHON) tests/bench/failover.py
 

@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
 from pathlib import Path
@@ -13,7 +14,7 @@ from jepsen.lab.hosts_site import AGENT_UNIT, MARIADB, REGENTD, SWITCHES, Site, 
 from jepsen.nemesis.namespaces import run_tool
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.pki import Pki
-from jepsen.stage.scene import ROOT, Failure, Scene, binary, wait_for
+from jepsen.stage.scene import ROOT, Failure, Scene, binary, bundled_libraries, wait_for
 from jepsen.stage import mariadb
 from jepsen.stage.servers import Server
 
@@ -35,10 +36,11 @@ NOTE_END = f"ExecStopPost=+/bin/sh -c 'echo $$EXIT_CODE $$EXIT_STATUS, $$SERVICE
 
 
 def packages_for(program: str) -> list[str]:
-    """The packages from which this machine has the libraries of a program."""
+    """The packages from which this machine has the libraries of a program, except for those that came with Regent."""
     listed = subprocess.run(["ldd", program], capture_output=True, text=True).stdout
     # Without the start of the path: dpkg knows some files under /lib, others under /usr/lib.
-    patterns = ["*/" + "/".join(Path(path).parts[-2:]) for path in re.findall(r"=> (/\S+)", listed)]
+    patterns = ["*/" + "/".join(Path(path).parts[-2:]) for path in re.findall(r"=> (/\S+)", listed)
+                if str(Path(path).resolve().parent) != bundled_libraries()]
     done = subprocess.run(["dpkg-query", "--search", *patterns], capture_output=True, text=True)
     if done.returncode != 0:
         raise Failure(f"the hosts cannot get the libraries of {program} from packages: {done.stderr.strip()}")
@@ -84,6 +86,8 @@ class HostsLab(base.Lab):
         for number, name in enumerate(base.SERVERS + base.MANAGERS, 1):
             self._hosts[name] = WholeHost(site, name, number, MARIADB if name in base.SERVERS else REGENTD)
             self._write_drop_in(self._hosts[name])
+            if libraries := bundled_libraries():
+                shutil.copytree(libraries, self._hosts[name].path("/usr/lib/regent"))
         self.hosts = dict(self._hosts)
         self._addresses = {name: f"{self.hosts[name].address}:{REGENTD.port}" for name in base.MANAGERS}
         site.enter()

@@ -8,7 +8,7 @@ import signal
 import pymysql
 
 from jepsen.stage import accounts
-from jepsen.stage.scene import Failure, binary, tail, wait_for
+from jepsen.stage.scene import Failure, binary, bundled_libraries, tail, wait_for
 from jepsen.stage.servers import Server
 
 TABLE = "shop.writes"
@@ -208,10 +208,12 @@ class Writer:
         self.scene = cluster.scene
         self.record = self.scene.path(name + ".record")
         servers = ",".join(s.address for s in ([only] if only else cluster.servers))
+        libraries = bundled_libraries()
+        env = {"MARIADB_PLUGIN_DIR": f"{libraries}/libmariadb3/plugin"} if libraries else None
         self.process = self.scene.spawn(name, [
             binary(WRITER), "--servers", servers, "--defaults-file", cluster.defaults_file,
             "--group", "writer", "--record", self.record, "--table", table, "--period-ms", str(period_ms),
-            "--retry-ms", str(retry_ms), *patience, *calm])
+            "--retry-ms", str(retry_ms), *patience, *calm], env=env)
 
     def acknowledged_n(self):
         if self.process.poll() is not None:

@@ -64,6 +64,12 @@ def binary(name):
     return path
 
 
+def bundled_libraries():
+    """The folder of the libraries that an installation of `make dist` has brought, or None."""
+    path = os.path.realpath(os.path.join(ROOT, "../../lib/regent"))
+    return path if ROOT.endswith("/libexec/regent") and os.path.isdir(path) else None
+
+
 def installed(name):
     """The path of a program of the system, or None. An ordinary user's PATH has no sbin."""
     return shutil.which(name, path="/usr/sbin:/usr/bin:/usr/local/sbin:/usr/local/bin:/usr/local/mysql/bin")

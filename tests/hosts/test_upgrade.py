@@ -20,7 +20,7 @@ import pytest
 sys.path[:0] = [os.path.abspath(os.path.join(__file__, "../../..", folder)) for folder in ("", "tests/lib")]
 
 import released  # noqa: E402
-from jepsen.lab.hosts import LEFT_TO_AGENT, PackagedServer  # noqa: E402
+from jepsen.lab.hosts import LEFT_TO_AGENT, PackagedServer, packages_for  # noqa: E402
 from jepsen.lab.hosts_site import MARIADB, Site, WholeHost  # noqa: E402
 from jepsen.stage import accounts, outage  # noqa: E402
 from jepsen.stage.cluster import TABLE, Cluster, Writer  # noqa: E402
@@ -65,6 +65,7 @@ class Fleet:
         self.first = self.pack("0.0.1", make_first_release)
         self.site = Site(scene)
         needed = [item.split()[0] for item in output("dpkg-deb", "-f", self.package, "Depends").split(",")]
+        needed += packages_for(released.FIRST.program("regentd")) + packages_for(released.FIRST.program("regent"))
         self.site.call("base", self.site.suite, "mariadb-server", "mariadb-backup", "nftables", "openssh-server",
                        "sudo", *needed, seconds=1800)
         self.hosts = {name: WholeHost(self.site, name, n, MARIADB) for n, name in enumerate(SERVERS, 1)}

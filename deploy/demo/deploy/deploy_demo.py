@@ -66,7 +66,7 @@ def show(scene: Scene, options: argparse.Namespace) -> bool:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--deb", required=True, help="the package of Regent for that release")
+    parser.add_argument("--deb", required=True, help="the package of Regent")
     parser.add_argument("--suite", default="", choices=("", "bookworm", "trixie"), help="by default this machine's")
     parser.add_argument("--flavour", default="mariadb", choices=("mariadb", "mysql"))
     parser.add_argument("--tree", default="", help="an unpacked MySQL; by default Debian's is fetched")
