@@ -10,6 +10,7 @@ Run as a program it builds them all, so that no test has to wait for that.
 """
 import dataclasses
 import functools
+import glob
 import hashlib
 import os
 import shutil
@@ -56,6 +57,30 @@ class Release:
     def built(self) -> str:
         """The directory with the programs and the source; makes it when it is not there."""
         return str(cache.kept(f"release-{self.name}-{_system()}", self._build))
+
+    def package(self) -> str:
+        """Its .deb, made by its own debian/rules. The first release has none."""
+        return glob.glob(cache.kept(f"release-{self.name}-{_system()}-deb", self._pack) + "/regent_*.deb")[0]
+
+    def _pack(self, path: str) -> None:
+        """Of the programs that are built already. Four other files would need all objects again, and stay empty."""
+        source = path + ".new/source"
+        shutil.rmtree(path + ".new", ignore_errors=True)
+        shutil.copytree(self.file(), source)
+        os.mkdir(f"{source}/build")
+        for name in self.programs:
+            shutil.copy(self.program(name), f"{source}/build")
+        for name in "regent-host-add", "regentd.yaml.5", "regent-cluster.yaml.5", "regent-agent.yaml.5":
+            open(f"{source}/build/{name}", "w").close()
+        made = " ".join(f"--old-file=build/{name}" for name in os.listdir(f"{source}/build"))
+        with open(f"{source}/GNUmakefile", "w") as f:
+            f.write(f".PHONY: build\nbuild install: ; $(MAKE) -f Makefile {made} $@\n")
+        done = subprocess.run(["debian/rules", "binary"], cwd=source, capture_output=True, text=True,
+                              env={"PATH": os.environ["PATH"], "DEB_BUILD_OPTIONS": "nostrip"})
+        if done.returncode != 0:
+            raise Failure(f"release {self.name} is not packed ({source}):\n" + (done.stdout + done.stderr)[-3000:])
+        shutil.rmtree(source)
+        os.rename(path + ".new", path)
 
     def _build(self, path: str) -> None:
         new = path + ".new"
