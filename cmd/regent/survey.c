@@ -5,6 +5,7 @@
  * connection at its deadline, and after PATIENCE_MS nothing more is asked. */
 #include "cmd/regent/survey.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -265,4 +266,14 @@ struct looked *look_at_cluster(const struct fsm_cluster_spec *spec, const struct
     looked_read(l, 0, reader, has_accounts);
     looked_finish(l);
     return l;
+}
+
+int look_read_account(struct db_endpoint *reader, const char *path, const char *group, struct err *e)
+{
+    struct err first = {0};
+    int rv = db_endpoint_read(reader, path, group, &first);
+
+    if (rv == -ENOENT) rv = db_endpoint_read_client(reader, path, e);
+    else if (rv != 0) *e = first;
+    return rv;
 }

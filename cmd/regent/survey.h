@@ -27,6 +27,9 @@ struct looked *look_at_cluster(const struct fsm_cluster_spec *spec, const struct
 struct looked *look_around(struct fsm_cluster_spec *spec, const char *address, const struct db_endpoint *reader,
                            struct err *e);
 
+/* The account of group 'group', else of [client]. */
+int look_read_account(struct db_endpoint *reader, const char *path, const char *group, struct err *e) MUST_CHECK;
+
 /* Harmless for NULL. */
 void looked_free(struct looked *looked);
 

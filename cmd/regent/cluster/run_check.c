@@ -5,7 +5,6 @@
  * Failure modes: the file with the credentials is not on this host, or no server answers: then the cluster file
  * alone is checked, and a line says so. */
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -15,7 +14,6 @@
 #include "config/config.h"
 #include "config/types.h"
 #include "lib/base/text.h"
-#include "manager/ops/report.h"
 #include "model/traits.h"
 #include "plan/zones.h"
 
@@ -52,20 +50,6 @@ static int check_accounts(const struct fsm_cluster_spec *spec, json_t *list, str
     return 0;
 }
 
-/* The keys of `cluster show --json`, without those that only a group knows. */
-static json_t *spec_json(const struct fsm_cluster_spec *spec)
-{
-    static struct fsm_cluster cluster;
-    json_t *json;
-
-    declaration_apply(spec, &cluster);
-    json = report_declaration(&cluster);
-    (void)json_object_del(json, "epoch");
-    (void)json_object_del(json, "master");
-    (void)json_object_del(json, "version");
-    return json;
-}
-
 /* ---- the servers ---- */
 
 struct report {
@@ -77,33 +61,6 @@ struct report {
     json_t *findings; /* NULL: none. */
 };
 
-/* The account of group 'group', else of [client]. */
-static int read_credentials(struct db_endpoint *reader, const char *path, const char *group, struct err *e)
-{
-    struct err first = {0};
-    int rv = db_endpoint_read(reader, path, group, &first);
-
-    if (rv == -ENOENT) rv = db_endpoint_read_client(reader, path, e);
-    else if (rv != 0) *e = first;
-    return rv;
-}
-
-/* What a cluster file has when nothing else is given. */
-static void set_defaults(struct fsm_cluster_spec *spec, const char *path)
-{
-    const char *slash = path != NULL ? strrchr(path, '/') : NULL, *name = slash != NULL ? slash + 1 : path;
-    size_t n = name != NULL ? strcspn(name, ".") : 0;
-
-    memset(spec, 0, sizeof *spec);
-    if (n > 0 && n < sizeof spec->name) (void)text_copy(spec->name, n + 1, name);
-    if (!config_type_name.check(spec->name)) (void)TEXT_COPY(spec->name, "cluster1");
-    spec->durability = DURABILITY_PREFER_LOSSLESS;
-    spec->probe_ms = 500;
-    spec->timeout_ms = 1000;
-    (void)TEXT_COPY(spec->defaults_file, "/etc/regent/my.cnf");
-    (void)TEXT_COPY(spec->group, "regent");
-}
-
 /* '*looked' stays NULL, and r->why says so, when this host has no account for the servers. */
 static int look_at_file(const struct cli *cli, struct report *r, struct looked **looked, struct err *e)
 {
@@ -113,7 +70,7 @@ static int look_at_file(const struct cli *cli, struct report *r, struct looked *
     if (r->spec.flavour == FLAVOUR_NDB) r->why = "for NDB that is done by regent status and regent channel check";
     else if (cli->credentials == NULL && access(path, F_OK) != 0) r->why = "their credentials are not on this host";
     if (r->why != NULL) return 0;
-    int rv = read_credentials(&reader, path, r->spec.group, e);
+    int rv = look_read_account(&reader, path, r->spec.group, e);
     if (rv == 0) *looked = look_at_cluster(&r->spec, &reader, access(own, R_OK) == 0);
     explicit_bzero(&reader, sizeof reader);
     return rv;
@@ -122,27 +79,15 @@ static int look_at_file(const struct cli *cli, struct report *r, struct looked *
 static int look_from_address(const struct cli *cli, struct report *r, struct looked **looked, struct err *e)
 {
     static struct db_endpoint reader; /* Holds a secret. */
-    int rv = read_credentials(&reader, cli->credentials, "regent", e);
+    int rv = look_read_account(&reader, cli->credentials, "regent", e);
 
-    set_defaults(&r->spec, cli->write);
+    declaration_begin(&r->spec, cli->write);
     if (rv == 0) *looked = look_around(&r->spec, r->address, &reader, e);
     explicit_bzero(&reader, sizeof reader);
     return *looked != NULL ? 0 : e->code;
 }
 
 /* ---- output ---- */
-
-/* Never replaces a file: an operator may have edited it. */
-static int write_file(const struct fsm_cluster_spec *spec, const char *path, struct err *e)
-{
-    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-    FILE *out = fd >= 0 ? fdopen(fd, "w") : NULL;
-
-    if (out != NULL) config_print_cluster(spec, out);
-    if (out != NULL && fclose(out) == 0) return 0;
-    if (errno != EEXIST) return err_errno(e, -errno, "--write %s", path);
-    return err_set(e, -EEXIST, "--write %s: it exists, and is not replaced: remove it, or choose another name", path);
-}
 
 static void print_accounts(const struct report *r)
 {
@@ -165,17 +110,6 @@ static void print_accounts(const struct report *r)
     }
 }
 
-static void print_written(const struct fsm_cluster_spec *spec, const char *path)
-{
-    printf("%s is written", path);
-    for (uint8_t i = 0; i < spec->servers_n; i++) {
-        const struct fsm_server_spec *s = &spec->servers[i];
-
-        printf("%s%s is %s%s", i > 0 ? ", " : ": ", s->name, s->address, s->role == ROLE_MASTER ? " (master)" : "");
-    }
-    puts(".");
-}
-
 /* Redirected, it is a cluster file with the list in comments. A person is not shown the file that they have named. */
 static void print_text(const struct cli *cli, const struct report *r)
 {
@@ -184,7 +118,7 @@ static void print_text(const struct cli *cli, const struct report *r)
     const char *prefix = cli->write == NULL && is_redirected ? "# " : "";
 
     if (cli->write != NULL) {
-        print_written(&r->spec, cli->write);
+        declaration_print_written(&r->spec, cli->write);
     } else if (is_redirected || r->is_found || r->findings == NULL) {
         config_print_cluster(&r->spec, stdout);
         print_accounts(r);
@@ -208,7 +142,7 @@ static void warn_of_rules(const struct fsm_cluster_spec *spec)
 
 static void print_as_json(const struct report *r)
 {
-    json_t *json = spec_json(&r->spec);
+    json_t *json = declaration_json(&r->spec);
 
     MUST(json_object_set(json, "accounts", r->accounts) == 0);
     MUST(json_object_set_new(json, "not_looked_at", r->why != NULL ? json_string(r->why) : json_null()) == 0);
@@ -253,7 +187,7 @@ enum client_code run_cluster_check(const struct cli *cli)
                       "[client]");
     }
     int rv = look(cli, &r, &e);
-    if (rv == 0 && cli->write != NULL) rv = write_file(&r.spec, cli->write, &e);
+    if (rv == 0 && cli->write != NULL) rv = declaration_write(&r.spec, cli->write, &e);
     if (rv == 0 && cli->json) print_as_json(&r);
     else if (rv == 0) print_text(cli, &r);
     if (rv == 0 && r.findings == NULL) warn_of_rules(&r.spec);
