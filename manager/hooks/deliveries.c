@@ -165,6 +165,15 @@ static struct wall site_opened_at(const struct fsm_state *state, const struct fs
     return plan->ended;
 }
 
+static const struct view *view_of(const struct deliveries *d, uint8_t cluster)
+{
+    struct answer_world w = {0};
+    struct plan_input input;
+    const char *next = NULL;
+    d->serve.world(d->serve.arg, &w);
+    return w.plan_input(w.ctx, cluster, &input, &next) ? input.view : NULL;
+}
+
 /* The new master is open when the step REPOINT begins, which may take seconds. */
 static void find_plans(struct deliveries *d, const struct fsm_state *state)
 {
@@ -181,7 +190,7 @@ static void find_plans(struct deliveries *d, const struct fsm_state *state)
         bool is_of_head = plan->fence == FENCE_NOT_NEEDED || fsm_site_stays_closed(&state->clusters[plan->cluster]);
         if (is_of_head && fsm_plan_moves_master(plan)) continue;
         offer(d, fsm_plan_switches_over(plan) ? POINT_POST_SWITCHOVER : POINT_POST_FAILOVER, plan->token, time,
-              message_after(state, plan));
+              message_after(state, plan, view_of(d, plan->cluster)));
     }
 }
 

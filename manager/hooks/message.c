@@ -20,6 +20,39 @@ static void put_server(json_t *message, const char *key, const struct fsm_cluste
     set_at(message, name, exists ? json_integer(port) : json_null());
 }
 
+/* As HOST:PORT with commas, which a shell can read from a variable. */
+static void put_addresses(json_t *message, const char *key, const struct fsm_cluster *c, fsm_set servers)
+{
+    char list[FSM_SERVERS_MAX * FSM_ADDRESS_SIZE];
+    struct text t = TEXT_ON(list);
+    for (uint8_t i = 0; i < c->servers_n; i++)
+        if (fsm_set_has(servers, i)) text_addf(&t, "%s%s", t.len > 0 ? "," : "", c->servers[i].address);
+    set_at(message, key, report_string(list));
+}
+
+static void put_replicas(json_t *message, const struct fsm_cluster *c, uint8_t old_master)
+{
+    fsm_set replicas = 0;
+    for (uint8_t i = 0; i < c->servers_n; i++)
+        if (i != old_master && c->servers[i].state == SERVER_MEMBER) replicas |= FSM_BIT(i);
+    put_addresses(message, "replicas", c, replicas);
+}
+
+/* The replicas are still being repointed, so this says only which of them cannot be. */
+static void put_losses(json_t *message, const struct fsm_cluster *c, uint8_t old_master, const struct view *view)
+{
+    fsm_set lost = 0;
+    bool has_answer = false;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        enum view_outcome last = view != NULL ? evidence_self(view, i)->outcome : VIEW_NONE;
+        bool is_away = last != VIEW_NONE && last != VIEW_OK && evidence_best(c, view, i) == NULL;
+        if (i == old_master) has_answer = last != VIEW_TIMED_OUT && last != VIEW_UNREACHABLE;
+        else if (i != c->master && (is_away || c->servers[i].state != SERVER_MEMBER)) lost |= FSM_BIT(i);
+    }
+    put_addresses(message, "lost_replicas", c, lost);
+    set_at(message, "old_host_answers", json_boolean(has_answer));
+}
+
 static json_t *begin_move(const struct fsm_cluster *c, enum fsm_plan_kind kind, const char *verdict, bool by_operator,
                           struct wall time)
 {
@@ -37,6 +70,8 @@ json_t *message_before(const struct fsm_cluster *c, const struct fsm_cmd_plan_be
     json_t *message = begin_move(c, b->kind, b->verdict, b->by_operator, clock_wall());
     put_server(message, "old_master", c, b->from);
     put_server(message, "candidate", c, b->to);
+    put_replicas(message, c, b->from);
+    set_at(message, "new_epoch", json_integer((json_int_t)c->epoch_used + 1));
     text_addf(&t, "%s: %s is about to replace %s as master (%s)", fsm_plan_kind_name(b->kind), c->servers[b->to].name,
               c->servers[b->from].name, b->verdict);
     set_at(message, "text", report_string(buffer));
@@ -97,7 +132,7 @@ static json_t *message_after_restore(const struct fsm_cluster *c, const struct f
     return message;
 }
 
-json_t *message_after(const struct fsm_state *state, const struct fsm_plan *plan)
+json_t *message_after(const struct fsm_state *state, const struct fsm_plan *plan, const struct view *view)
 {
     if (fsm_plan_moves_site(plan)) return message_after_site(state, plan);
     const struct fsm_cluster *c = &state->clusters[plan->cluster];
@@ -112,6 +147,9 @@ json_t *message_after(const struct fsm_state *state, const struct fsm_plan *plan
     set_at(message, "result", json_string(is_done ? "done" : "failed"));
     put_server(message, "old_master", c, plan->from);
     put_server(message, "candidate", c, plan->to);
+    put_replicas(message, c, plan->from);
+    put_losses(message, c, plan->from, view);
+    set_at(message, "new_epoch", json_integer((json_int_t)plan->epoch));
     if (is_done) text_addf(&t, "%s: %s has replaced %s as master (%s)", kind, name_of(c, plan->to),
                            name_of(c, plan->from), plan->verdict);
     else text_addf(&t, "%s to %s has failed: %s", kind, name_of(c, plan->to), PHRASE_SHOWN(plan->reason));

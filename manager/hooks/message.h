@@ -8,8 +8,8 @@
 json_t *message_before(const struct fsm_cluster *cluster, const struct fsm_cmd_plan_begin *begin);
 json_t *message_before_site(const struct fsm_cluster *from, const struct fsm_cluster *to,
                             const struct fsm_cmd_plan_begin *b);
-/* When a plan has opened the new master, or has ended without that. */
-json_t *message_after(const struct fsm_state *state, const struct fsm_plan *plan);
+/* When a plan has opened the new master, or has ended without that. 'view' is that of its cluster, or NULL. */
+json_t *message_after(const struct fsm_state *state, const struct fsm_plan *plan, const struct view *view);
 /* 'is_raised': else it is resolved. */
 json_t *message_alarm(const struct alarm *alarm, bool is_raised);
 

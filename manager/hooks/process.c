@@ -12,7 +12,7 @@
 #include "lib/base/text.h"
 #include "lib/yaml/schema.h"
 
-enum { VARIABLES_MAX = 48, VARIABLES_SIZE = 8192 };
+enum { VARIABLES_MAX = 48, VARIABLES_SIZE = 16384, INHERITED_SIZE = 512 };
 
 struct words {
     char text[CONFIG_RUN_SIZE];
@@ -83,7 +83,7 @@ static void fill_variables(struct variables *v, json_t *message)
     json_t *value;
     for (unsigned i = 0; i < ARRAY_LEN(kept); i++) {
         const char *own = getenv(kept[i]);
-        if (own != NULL && strlen(own) < VARIABLES_SIZE / 16) add_variable(v, "", kept[i], own);
+        if (own != NULL && strlen(own) < INHERITED_SIZE) add_variable(v, "", kept[i], own);
     }
     json_object_foreach(message, key, value)
     {
