@@ -17,6 +17,7 @@
  *     the log                 proto/command: command, command_text; fsm: apply; proto/snapshot: snapshot
  *     a data directory        raft/log_*: log_files; raft/storage, raft/seal: node_files
  *     files of operators      config/: config, cluster_file; mysql/endpoint: option_file
+ *     of orchestrator, MHA    config/foreign/: foreign_file, placeholders
  *     servers                 model/gtid/: gtid_pos, gtid_set; mysql/probe: probe; mysql/conn/db_packets: packets
  *
  * With libFuzzer (REGENT_LIBFUZZER) a target is a program of its own; else all are linked into one and list
