@@ -1,10 +1,10 @@
 /* regent-notify, a ready hook: sends the message on its stdin as a mail, or to a webhook. It tries once; exit code 75
- * asks the manager for a retry. */
+ * asks the manager for a retry. Or it gives the message to the scripts of orchestrator or MHA: adapter.h. */
 #include <getopt.h>
 #include <stdarg.h>
 #include <unistd.h>
 
-#include "cmd/regent-notify/notify.h"
+#include "cmd/regent-notify/adapter.h"
 #include "lib/text_file.h"
 
 enum { TIMEOUT_MS = 8000, FILE_MAX = 16 << 10 }; /* Within the default timeout of a hook. */
@@ -13,6 +13,7 @@ enum { TEXT_MAX = 4096 };
 static const char HELP[] =
     "Usage: regent-notify mail --to ADDRESS[,ADDRESS...] --from ADDRESS [OPTION...]\n"
     "       regent-notify webhook --url URL | --url-file FILE [OPTION...]\n"
+    "       regent-notify orchestrator | mha --config FILE [OPTION...]\n"
     "Sends the message that a manager of Regent gives to a hook. See docs/operate/hooks.md.\n\n"
     "mail:\n"
     "  --server URL        smtp://HOST[:PORT] or smtps://HOST[:PORT]; default smtp://localhost\n"
@@ -23,11 +24,18 @@ static const char HELP[] =
     "  --url-file FILE     for a URL that is a secret\n"
     "  --header-file FILE  headers, one a line, such as Authorization: Bearer ...\n"
     "  --slack             send only {\"text\": ...}, as Slack and Mattermost want it\n"
-    "both:\n"
+    "mail and webhook:\n"
     "  --ca-file FILE      trust this CA instead of those of the system\n"
     "  --critical          pass over alarms that are warnings\n"
-    "  --test              send a test message, and read none\n\n"
-    "Exit codes: 0 sent, 1 refused for good, 2 wrong command line, 75 try again later.\n";
+    "  --test              send a test message, and read none\n"
+    "orchestrator and mha run the scripts of that program (docs/start/migrate.md):\n"
+    "  --config FILE       its configuration; for MHA also a directory with a CLUSTER.cnf for each cluster\n"
+    "  --cluster NAMES     only for these clusters, with commas\n"
+    "  --global FILE       the global file of MHA; default /etc/masterha_default.cnf\n"
+    "  --domain NAME       orchestrator's {failureClusterDomain}\n"
+    "  --test              read the configuration, and run nothing\n\n"
+    "Exit codes: 0 sent, 1 refused for good or a script failed, 2 wrong command line or configuration,\n"
+    "75 try again later.\n";
 
 static char transfer_error[CURL_ERROR_SIZE];
 
@@ -127,7 +135,9 @@ static bool read_options(int argc, char **argv, struct notify_options *o)
         {"ca-file", &o->ca_file, NULL}, {"header-file", &o->header_file, NULL},
         {"slack", NULL, &o->slack},     {"starttls", NULL, &o->starttls},
         {"test", NULL, &o->test},       {"critical", NULL, &o->critical},
-        {"attach", &o->attach, NULL},
+        {"attach", &o->attach, NULL},   {"config", &o->config, NULL},
+        {"global", &o->global, NULL},   {"cluster", &o->cluster, NULL},
+        {"domain", &o->domain, NULL},
     };
     struct option table[ARRAY_LEN(known) + 1] = {0};
     int at = 0, c;
@@ -166,21 +176,34 @@ static enum notify_exit send_message(bool is_mail, const struct notify_options *
     return code;
 }
 
+static bool has_wrong_option(const struct notify_options *o, const char *way, bool sends)
+{
+    bool has_mail_option = o->to || o->from || o->server || o->login_file || o->starttls || o->attach;
+    if (has_mail_option && !text_equal(way, "mail")) return true;
+    if ((o->url || o->url_file || o->header_file || o->slack) && !text_equal(way, "webhook")) return true;
+    if ((o->global && !text_equal(way, "mha")) || (o->domain && !text_equal(way, "orchestrator"))) return true;
+    return sends ? o->config || o->cluster : o->ca_file || o->critical;
+}
+
 int main(int argc, char **argv)
 {
     struct notify_options o = {0};
     for (int i = 1; i < argc; i++)
         if (text_equal(argv[i], "--help")) return fputs(HELP, stdout) < 0;
     if (!read_options(argc, argv, &o)) return NOTIFY_USAGE;
-    if (optind != argc - 1 || (!text_equal(argv[optind], "mail") && !text_equal(argv[optind], "webhook")))
-        return (int)notify_fail(NOTIFY_USAGE, "give one of mail and webhook, and options: see regent-notify --help");
-    bool is_mail = text_equal(argv[optind], "mail");
-    bool has_mail_option = o.to || o.from || o.server || o.login_file || o.starttls || o.attach;
-    if (is_mail ? o.url || o.url_file || o.header_file || o.slack : has_mail_option)
-        return (int)notify_fail(NOTIFY_USAGE, "an option is not for %s: see regent-notify --help", argv[optind]);
+    const char *way = optind == argc - 1 ? argv[optind] : "";
+    bool is_mail = text_equal(way, "mail"), is_mha = text_equal(way, "mha");
+    bool sends = is_mail || text_equal(way, "webhook");
+    if (!sends && !is_mha && !text_equal(way, "orchestrator")) {
+        return (int)notify_fail(NOTIFY_USAGE, "give one of mail and webhook, or of orchestrator and mha, and options: "
+                                "see regent-notify --help");
+    }
+    if (has_wrong_option(&o, way, sends))
+        return (int)notify_fail(NOTIFY_USAGE, "an option is not for %s: see regent-notify --help", way);
     json_t *message = read_message(&o);
     if (message == NULL) return (int)notify_fail(NOTIFY_USAGE, "stdin has no message of a manager: try --test");
-    enum notify_exit code = send_message(is_mail, &o, message);
+    enum foreign_tool tool = is_mha ? FOREIGN_MHA : FOREIGN_ORCHESTRATOR;
+    enum notify_exit code = sends ? send_message(is_mail, &o, message) : notify_adapt(tool, &o, message);
     json_decref(message);
     return (int)code;
 }

@@ -15,6 +15,7 @@ struct notify_options {
     const char *to, *from, *server, *login_file, *attach;
     const char *url, *url_file, *header_file;
     const char *ca_file;
+    const char *config, *global, *cluster, *domain;
     bool starttls, slack, critical, test;
 };
 

@@ -66,7 +66,7 @@ MAY_INCLUDE = {
     "cmd/regentd": ["lib/", "fsm/", "proto/", "proto/client/", "raft/", "config/", "manager/",
                     "manager/hooks/device.h", "manager/verify/worker.h"],
     "cmd/regent-host-add": ["lib/", "proto/client.h", "manager/http/host_request.h"],
-    "cmd/regent-notify": ["lib/"],
+    "cmd/regent-notify": ["lib/", "config/foreign/file.h", "config/foreign/placeholders.h"],
     "cmd/regent-agent": ["lib/", "config/", "agent/"],
     "cmd/regent-sim": ["lib/", "tests/sim/"],
     "tests/sim": [*GROUP, "model/gtid/", "mysql/", "manager/", "manager/ops/"],

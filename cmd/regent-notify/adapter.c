@@ -1,0 +1,84 @@
+/* Whether a message is one for the scripts of another program, and how the hook ends: adapter.h. */
+#include "cmd/regent-notify/adapter.h"
+
+#include <limits.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+bool adapter_is_listed(const char *list, const char *name)
+{
+    for (const char *p = list; *p != '\0'; p += strspn(p, ",")) {
+        size_t n = strcspn(p, ",");
+        if (n == strlen(name) && strncmp(p, name, n) == 0) return true;
+        p += n;
+    }
+    return false;
+}
+
+static enum notify_exit pass_over(const char *why)
+{
+    printf("nothing is run: %s\n", why);
+    return NOTIFY_SENT;
+}
+
+static enum notify_exit list_scripts(const struct foreign *f)
+{
+    for (const char *const *name = foreign_script_keys(f->tool); *name != NULL; name++) {
+        bool is_set = false;
+        for (const struct foreign_key *key = f->keys; key < f->keys + f->keys_n; key++)
+            is_set |= strcasecmp(key->name, *name) == 0 && json_array_size(key->value) + json_string_length(key->value);
+        printf("%s: %s\n", *name, is_set ? "set" : "not set");
+    }
+    return pass_over("this is a test");
+}
+
+static enum notify_exit run_scripts(struct adapter *a)
+{
+    const char *at = text_at(a->message, "at"), *old_host = text_at(a->message, "old_master_host");
+    const char *host = text_at(a->message, "master_host");
+    a->is_before = text_equal(at, "pre-failover") || text_equal(at, "pre-switchover");
+    a->is_switchover = text_equal(at, "pre-switchover") || text_equal(at, "post-switchover");
+    a->is_done = text_equal(text_at(a->message, "result"), "done");
+    bool is_after = text_equal(at, "post-failover") || text_equal(at, "post-switchover");
+    if (!is_after && (!a->is_before || a->file.tool == FOREIGN_MHA)) {
+        return notify_fail(NOTIFY_USAGE, "%s has no scripts at \"%s\": regent cluster import prints the right hooks",
+                           foreign_tool_name(a->file.tool), at);
+    }
+    if (old_host[0] == '\0' || (a->is_done && host[0] == '\0'))
+        return notify_fail(NOTIFY_USAGE, "the old or the new master is not known: move the clients yourself");
+    /* A late run: the scripts would take the present master out of service. */
+    bool has_same_port = number_at(a->message, "old_master_port") == number_at(a->message, "master_port");
+    if (a->is_done && text_equal(old_host, host) && has_same_port) return pass_over("the old master is master again");
+    if (a->file.tool == FOREIGN_MHA) adapt_mha(a);
+    else adapt_orchestrator(a);
+    if (a->failure.code != 0) return notify_fail(NOTIFY_FAILED, "%s", a->failure.text);
+    printf("commands run: %u\n", a->started_n);
+    return NOTIFY_SENT;
+}
+
+/* A file that cannot be read ends with NOTIFY_USAGE, because NOTIFY_FAILED would veto every failover. */
+enum notify_exit notify_adapt(enum foreign_tool tool, const struct notify_options *o, json_t *message)
+{
+    static struct adapter a;
+    static char in_folder[PATH_MAX];
+    const char *cluster = !o->test ? text_at(message, "cluster") : o->cluster != NULL ? o->cluster : "CLUSTER";
+    struct err e = {0};
+    struct stat st;
+    if (o->config == NULL) return notify_fail(NOTIFY_USAGE, "--config FILE is missing");
+    bool is_folder = tool == FOREIGN_MHA && stat(o->config, &st) == 0 && S_ISDIR(st.st_mode);
+    if (tool == FOREIGN_MHA && !is_folder && !o->test && o->cluster == NULL)
+        return notify_fail(NOTIFY_USAGE, "--cluster NAME is missing: a file of MHA is for one cluster");
+    if (!o->test && o->cluster != NULL && !adapter_is_listed(o->cluster, cluster))
+        return pass_over("it is another cluster");
+    TEXT_FORMAT(in_folder, "%s/%s.cnf", o->config, cluster);
+    a.path = is_folder ? in_folder : o->config;
+    a.domain = o->domain != NULL ? o->domain : "";
+    a.message = message;
+    enum notify_exit code;
+    if (foreign_read(&a.file, a.path, o->global, &e) != 0) code = notify_fail(NOTIFY_USAGE, "%s", e.text);
+    else if (a.file.tool == tool) code = o->test ? list_scripts(&a.file) : run_scripts(&a);
+    else code = notify_fail(NOTIFY_USAGE, "%s is for regent-notify %s", a.path, foreign_tool_name(a.file.tool));
+    foreign_free(&a.file);
+    return code;
+}
