@@ -268,6 +268,13 @@ COMMAND(PLAIN, "member transfer", "[NAME]", "hand the leadership over, to NAME o
 COMMAND(SHOW(render_cluster_list), "cluster list", "", "list the clusters, one a line", "With --json as status.",
         .op = CLIENT_STATUS)
 
+COMMAND(RUN(run_cluster_import), "cluster import", "FILE [ADDRESS]", "make a cluster file from orchestrator's or MHA's",
+        "Needs no manager and changes nothing. FILE is MHA's file of an application; or orchestrator's JSON, with the "
+        "ADDRESS of any server of the cluster. Also prints the hooks that run their scripts, and each key that was "
+        "not taken. See docs/start/migrate.md.",
+        .takes = {P_CREDENTIALS, P_WRITE, P_GLOBAL, P_IN_CLUSTER},
+        .example = "app1.cnf --credentials admin.cnf --write shop.yaml",
+        .texts = {{P_IN_CLUSTER, "the name of the cluster; by default orchestrator's alias, else that of the file"}})
 COMMAND(RUN(run_cluster_check), "cluster check", "FILE|ADDRESS", "list what blocks a failover, and what to do",
         "Needs no manager and changes nothing. FILE is a cluster file. ADDRESS (HOST:PORT) is any server of a "
         "cluster: the others are found from it. A point that needs you comes with its statement, or the line for the "

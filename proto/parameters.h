@@ -111,6 +111,7 @@ OPTION(CONFIG, TEXT, config, "config", "PATTERN",
 OPTION(APPLY, FLAG, apply, "apply", NULL,
        "run the statements on the master, as an administrator whose login is asked for")
 OPTION(WRITE, TEXT, write, "write", "FILE", "write the cluster file there, unless it exists")
+OPTION(GLOBAL, TEXT, global, "global", "FILE", "the global file of MHA; by default /etc/masterha_default.cnf")
 OPTION(FROM, NAME, from, "from", "NAME", "the server to copy from, instead of Regent's choice",
        .key = "from", INTO(job.peer))
 OPTION(ZONE, NAME, zone, "zone", "NAME", "the zone of the new server", .key = "zone", INTO(zone))

@@ -35,7 +35,7 @@ struct cli {
     uint64_t last; /* 0: all */
     const char *dir;       /* NULL: not given, as with the next ones. */
     const char *data_dir;
-    const char *credentials, *write, *config;
+    const char *credentials, *write, *config, *global;
     bool rotate;
     const char *hosts[16]; /* Each perhaps several, with commas. */
     unsigned hosts_n;

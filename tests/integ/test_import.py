@@ -1,0 +1,268 @@
+"""`regent cluster import`, and the scripts of orchestrator and MHA behind regent-notify."""
+import contextlib
+import json
+import os
+import signal
+import subprocess
+
+import pytest
+from fixtures import variant
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import binary, wait_for
+
+SECRET = "s3cret!$(x) #'y"
+MOVE = {"at": "post-failover", "result": "done", "cluster": "shop", "verdict": "gone", "text": "it's `done`",
+        "old_master": "db1", "old_master_host": "127.0.0.1", "old_master_port": 3306, "old_host_answers": True,
+        "master": "db2", "master_host": "127.0.0.2", "master_port": 3306,
+        "candidate": "db3", "candidate_host": "127.0.0.3", "candidate_port": 3306,
+        "replicas": "127.0.0.2:3306,127.0.0.3:3306,127.0.0.4:3306", "lost_replicas": "127.0.0.4:3306"}
+LISTS = ["PreGracefulTakeover", "OnFailureDetection", "PreFailover", "PostMasterFailover", "PostFailover",
+         "PostGracefulTakeover", "PostUnsuccessfulFailover"]
+
+
+def run(program, *arguments, message=None):
+    """As a manager runs a hook: its process group ends with it."""
+    child = subprocess.Popen([binary(program), *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT, text=True, start_new_session=True)
+    said = child.communicate(json.dumps(message), timeout=60)[0]
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(child.pid, signal.SIGKILL)
+    assert "s3cret" not in said
+    return child.returncode, said
+
+
+def imported(*arguments):
+    code, said = run("regent", "--json", "cluster", "import", *arguments)
+    assert code == 0, said
+    report = json.loads(said)
+    return report, {item["key"]: item["why"] for item in report["not_taken"]}
+
+
+class Script:
+    """Notes its arguments. With a command that begins with stop, it repeats them and ends with $STOP."""
+
+    def __init__(self, scene, name="script"):
+        self.log = scene.write(name + ".log", "")
+        self.path = scene.write(name, f"#!/bin/sh\nprintf '%s\\0' \"$@\" END >>{self.log}\n"
+                                      'case "$*" in *--command=stop*) echo "$*"; exit ${STOP:-0};; esac\n', 0o755)
+
+    def calls(self):
+        with open(self.log) as f:
+            return [call.split("\0") for call in f.read().split("\0END\0")[:-1]]
+
+    def take(self, n=0):
+        wait_for(lambda: f"{n} calls; there are {self.calls()}", 40, lambda: len(self.calls()) >= n)
+        calls = self.calls()
+        os.truncate(self.log, 0)
+        return calls
+
+
+def as_orchestrator(scene, config, **message):
+    return run("regent-notify", "orchestrator", "--config", scene.write("orc.json", json.dumps(config)),
+               message={**MOVE, **message})
+
+
+def test_files_of_mha(scene):
+    defaults = scene.write("global.cnf", f"[server default]\npassword={SECRET}\nport=1\nno_master=1\nreport_script=/r\n"
+                                         "shutdown_script=/off s3cret\n[server2]\nno_master=1\n")
+    app = scene.write("shop.my app", "\ufeff[server default]\r\nport = '3307' ; ours\r\n[server10]\nhostname=c\n"
+                                     "candidate_master=1\nno_master=1\n[server1]\nhostname=a\nip=::1\n[server2]\n"
+                                     "hostname=b\n[server3]\nhostname=d\nport=5\ncandidate_master=1\n[binlog1]\nip=e\n")
+    report, left = imported(app, "--global", defaults)
+    assert [(s["name"], s["address"], s["role"], s.get("promote") or "") for s in report["servers"]] == [
+        ("a", "[::1]:3307", "master", ""), ("b", "b:3307", "replica", ""), ("d", "d:5", "backup", "prefer"),
+        ("c", "c:3307", "replica", "never")]
+    assert set(left) == {"global.port", "global.no_master", "global.shutdown_script", "global.server2.no_master",
+                         "binlog1.ip"}
+    assert "guesses" in report["warnings"][0] and "copy it to /etc/regent/shop.cnf" in report["warnings"][1]
+    printed = scene.write("shop.yaml", run("regent", "cluster", "import", app, "--global", defaults)[1])
+    assert "promote: never" in run("regent", "cluster", "check", printed)[1]
+    assert "not replaced" in run("regent", "cluster", "import", app, "--write", printed)[1]
+
+
+def test_wrong_files(scene):
+    one = "[server1]\nhostname=a\n"
+    for text, words, *more in [
+        (" \n", "is empty"), ("cluster: s3cret\n", ":1: expected the {"), ("[mysqld]\n", "a section of MHA"),
+        ("[server default]\nuser=a\n", "with --global"), ("[server1]\n", "[server1] has no hostname"),
+        (one + "password: s3cret=1\n", ":3: expected KEY=VALUE"), (one + "port=65536\n", "from 1 to 65535"),
+        (one + "no_master=1 # old\n", "a line of its own"), (one + "ip=a b\n", "IP address"),
+        (one + "password=\u201cs3cret\u201d\n", "type it again"), (one + "ip=a:3306\n", "the key port"),
+        (one + "[server2]\nhostname=a\n", "are both a:3306"), (one + "a=1\n" * 1024, "more than 1024 keys"),
+        ("".join(f"[server{i}]\nhostname=h{i}\n" for i in range(17)), "at most 16"),
+        ("".join(f"[server{i}]\n" for i in range(65)), "more than 64 servers"),
+        (one, "give no address", "a:1"), (one, "--cluster must be", "--cluster", "a b"),
+        (one, "No such file", "--global", scene.path("none")), ("{}", "only for MHA", "--global", "x"),
+        ('{\n"MySQLTopologyPassword" "s3cret"}', ":2: wrong JSON"), ("{}", "names no servers"),
+        ('{"PreFailoverProcesses": "s3cret"}', "a list of strings"), ('{"RegionPattern": 1}', "a string"),
+        ('{"PreventCrossRegionMasterFailover": "true"}', "without quotes"), ('{"ClusterNameToAlias": 1}', "an object"),
+        ("{}", "is no address", "a b", "--credentials", "x"),
+    ]:
+        code, said = run("regent", "cluster", "import", scene.write("wrong", text), *more)
+        assert code in (1, 2) and words in said and said.count("\n") == 1, (text, said)
+
+
+def test_values_stay_text(scene):
+    script, trap = Script(scene), scene.path("trap")
+    value = f"a  * 'b' \"c\" \\ $(touch {trap}) `touch {trap}`; touch {trap}\n{{failedHost}} $HOME &"
+    forms = ["@", "'@'", '"@"', "\"$(printf %s '@')\"", '"`printf %s @`"', "\"$( (:); printf %s @)\"",
+             '"$ORC_SUCCESSOR_ALIAS"']
+    for shell, own in ("sh", []), ("bash", ["$'@'", '"$(cat <<<@)"']):
+        commands = [f"# it's\n{script.path} {' '.join(forms + own)} \"'@'\" '\"@\"' \\'@ {{command}} '{{command}}'",
+                    f"xargs -0 {script.path} <<END\nit's @\nEND"]
+        code, said = as_orchestrator(scene, {"ProcessesShellCommand": shell, "PostFailoverProcesses": [
+            command.replace("@", "{successorAlias}") for command in commands]}, master=value)
+        assert code == 0 and not os.path.exists(trap), said
+        assert script.take() == [[value] * len(forms + own) + [f"'{value}'", f'"{value}"', f"'{value}", ""],
+                                 [f"it's {value}\n"]]
+
+
+def test_failures_of_orchestrators_commands(scene):
+    script, gate = Script(scene), scene.path("gate")
+    config = {name.lower() + "Processes": ["echo no; exit 75", f"{script.path} {name}"] for name in LISTS}
+    for at, first in ("pre-failover", "OnFailureDetection"), ("pre-switchover", "PreGracefulTakeover"):
+        code, said = as_orchestrator(scene, config, at=at)
+        assert code == 1 and said.endswith(f"{first}Processes 1 of 2 ended with 75: no\n") and not script.take()
+    assert as_orchestrator(scene, config)[0] == 1 and script.take() == [["PostMasterFailover"], ["PostFailover"]]
+    assert as_orchestrator(scene, config, result="failed")[0] == 1 and script.take() == [["PostUnsuccessfulFailover"]]
+    assert "master again" in as_orchestrator(scene, config, master_host="127.0.0.1")[1] and not script.take()
+    assert "cannot run /none" in as_orchestrator(scene, {**config, "ProcessesShellCommand": "/none"})[1]
+    for command in "(" * 40, "x" * 70000:
+        assert "put it into a script" in as_orchestrator(scene, {"PostFailoverProcesses": [command]})[1]
+
+    late = f"until [ -e {gate} ]; do sleep 0.05; done; echo a; {script.path} late; false & "
+    assert as_orchestrator(scene, {"PreFailoverProcesses": [late]}, at="pre-failover")[0] == 0
+    scene.write("gate", "")
+    assert script.take(1) == [["late"]]
+
+
+def test_a_wrong_hook_is_no_veto(scene):
+    path = scene.write("orc.json", '{"PostFailoverProcesses": ["false"]}')
+    for line, message, code, words in [
+        ("orchestrator", {}, 2, "--config FILE"), ("orchestrator --config @.none", {}, 2, "No such file"),
+        ("mha --config @", {}, 2, "--cluster NAME"), ("mha --config @ --cluster shop", {}, 2, "notify orchestrator"),
+        ("mha --domain a", {}, 2, "not for mha"), ("orchestrator --config @", {"at": "alarm"}, 2, "no scripts at"),
+        ("orchestrator --config @", {"old_master_host": None}, 2, "is not known"),
+        ("orchestrator --config @ --cluster sho,shops", {}, 0, "another cluster"),
+        ("orchestrator --config @ --cluster a,shop", {}, 1, "ended with 1"),
+        ("orchestrator --config @ --test", {}, 0, "PostFailoverProcesses: set"),
+    ]:
+        got, said = run("regent-notify", *line.replace("@", path).split(), message={**MOVE, **message})
+        assert got == code and words in said, (line, said)
+
+
+def test_arguments_of_mha(scene):
+    script, login = Script(scene), scene.write("login", f"password={SECRET}\n")
+
+    def call(stop=0, more="", **message):
+        path = scene.write("shop.cnf", f"[server default]\nuser=mha\ninit_conf_load_script=cat {login}\n" + "".join(
+            f"{key}_script=STOP={stop} {script.path}\n" for key in ("master_ip_failover", "master_ip_online_change",
+                                                                    "report")
+        ) + f"[server1]\nhostname=one\nip=127.0.0.1\n{more}\n[server2]\nhostname=two\nip=127.0.0.2\nssh_user=dba\n")
+        code, _ = run("regent-notify", "mha", "--config", os.path.dirname(path), message={**MOVE, **message})
+        return code, script.take()
+
+    old = ["--orig_master_host=one", "--orig_master_ip=127.0.0.1", "--orig_master_port=3306"]
+    new = ["--new_master_host=two", "--new_master_ip=127.0.0.2", "--new_master_port=3306", "--new_master_user=mha"]
+    assert call() == (0, [
+        [*old, "--command=stopssh", "--ssh_user=root"],
+        ["--command=start", "--ssh_user=dba", *old, *new, f"--new_master_password={SECRET}"],
+        [old[0], new[0], "--new_slave_hosts=127.0.0.3", f"--conf={scene.path('shop.cnf')}",
+         "--subject=shop: MySQL Master failover one(127.0.0.1:3306) to two(127.0.0.2:3306) succeeded",
+         "--body=it's `done`\n"]])
+    _, (stop, _, _) = call(10, "ssh_port=2\nssh_host=127.0.0.9\nssh_options=-i key", old_host_answers=False)
+    assert stop[3:] == ["--command=stop", "--orig_master_ssh_host=127.0.0.9", "--orig_master_ssh_ip=127.0.0.9",
+                        "--orig_master_ssh_port=2", "--ssh_options=-i key"]
+    code, (_, report) = call(1)
+    assert code == 1 and new[0] not in report and "(stopssh) ended with 1" in report[-1]
+    assert call(1, at="post-switchover") == (1, [
+        [f"--command={step}", *old, "--orig_master_user=mha", *new, "--orig_master_ssh_user=root",
+         "--new_master_ssh_user=dba", "--orig_master_is_new_slave", f"--orig_master_password={SECRET}",
+         f"--new_master_password={SECRET}"] for step in ("stop", "start")])
+    assert len(call(result="failed")[1]) == 1 and call(at="post-switchover", result="failed") == (0, [])
+    assert call(at="pre-failover") == (2, [])
+    scene.write("login", SECRET)
+    assert call() == (1, [])
+
+
+def check_rules_that_fail(scene, cluster, login):
+    wrong = {"DetectPromotionRuleQuery": ("SELECT 'yes'", "expected prefer"), "RegionPattern": ("^$(x)", "no zone"),
+             "DetectRegionQuery": ("DELETE FROM shop.writes", "READ ONLY"), "DataCenterPattern": ("(.)", "one level"),
+             "PromotionIgnoreHostnameFilters": (["["], "failed on"), "ClusterNameToAlias": ({".": "a b"}, "a name"),
+             "DetectClusterAliasQuery": ("SELECT 1, 2", "shape"), "DetectInstanceAliasQuery": ("SELECT 1", "its own"),
+             "DetectClusterDomainQuery": ("SELECT 'a;b'", "in DNS")}
+    config = {"old: s3cret": 1, "PreventCrossRegionMasterFailover": True,
+              "PostFailoverProcesses": ["{successorBinlogCoordinates}"], **{k: v for k, (v, _) in wrong.items()}}
+    report, left = imported(scene.write("wrong.json", json.dumps(config)), cluster.master.address, *login)
+    assert not [(key, left[key]) for key, (_, words) in wrong.items() if words not in left[key]]
+    assert all(words in str(report["warnings"]) for words in ("has no zone", "not filled in", "Scripts will get"))
+
+
+@pytest.mark.both_in_full
+@pytest.mark.parametrize("command", ["stopssh", variant("stop")])
+def test_the_move(scene, command):
+    stage = Stage(scene, servers_n=4)
+    cluster, group, (db1, db2, db3, db4) = stage.cluster, stage.group, stage.cluster.servers
+    orc, mha = Script(scene, "orc"), Script(scene, "mha")
+    cluster.start()
+    db1.sql("CREATE USER mover@'%' IDENTIFIED BY 's3cret'", "GRANT ALL ON *.* TO mover@'%'")
+    cluster.wait_caught_up(db1, cluster.servers[1:])
+    login = "--credentials", scene.write("admin.cnf", "[client]\nuser=mover\npassword=s3cret\n", 0o600)
+    check_rules_that_fail(scene, cluster, login)
+
+    facts = "'{command}' {failedPort} {successorPort} {countSlaves} '{lostReplicas}' {failureClusterDomain}"
+    config = {"MySQLTopologyPassword": SECRET, "MySQLHostnameResolveMethod": "none",
+              "DetectClusterAliasQuery": "SELECT 'shop';", "DetectClusterDomainQuery": "SELECT 'shop.example'",
+              "DetectInstanceAliasQuery": "SELECT CONCAT('db', @@server_id)",
+              "DetectPromotionRuleQuery": "SELECT ELT(@@server_id, 'neutral', 'prefer_not', 'prefer', NULL)",
+              "PromotionIgnoreHostnameFilters": [rf"\d:{db4.port}$", "27.0.0.1"], "DataCenterPattern": r"(\d.*?)\.",
+              "DetectDataCenterQuery": "SELECT 'far' FROM DUAL WHERE @@server_id = 4",
+              "PreventCrossDataCenterMasterFailover": True,
+              **{name + "Processes": [f"{orc.path} {name} {facts} {{recoveryUID}}"] for name in LISTS}}
+    path = scene.path("found.yaml")
+    report, left = imported(scene.write("orc.json", json.dumps(config)), db2.address, *login, "--write", path)
+    assert list(left) == ["MySQLTopologyPassword"] and report["failover_to"] == "same-zone"
+    assert sorted((s["name"], s["role"], s["zone"], s.get("promote") or "") for s in report["servers"]) == [
+        ("db1", "master", "127", ""), ("db2", "replica", "127", "last"), ("db3", "backup", "127", "prefer"),
+        ("db4", "replica", "far", "never")]
+    sections = "".join(f"[server{i}]\nhostname={s.host}\nport={s.port}\n" for i, s in enumerate([db4, db3, db1]))
+    app = scene.write("shop.cnf", f"[server default]\nmaster_ip_failover_script={mha.path}\n"
+                                  f"master_ip_online_change_script={mha.path}\n{sections}")
+    second, _ = imported(app, *login)
+    assert second["servers"][2]["role"] == "master" and second["flavour"] == scene.flavour
+    assert f":{db2.port} is part of the replication" in second["warnings"][0]
+    assert "no server of" in run("regent", "cluster", "import", app, "--credentials",
+                                 cluster.wrong_defaults_file("probe"))[1]
+    db1.sql("DROP USER mover@'%'")
+
+    hooks = report["hooks"] + [{**hook, "name": "mha-" + hook["at"]} for hook in second["hooks"]]
+    for manager in group.managers:
+        manager.write_config(hooks=json.dumps(hooks))
+    group.start()
+    with open(path) as f:
+        text = f.read().replace("/etc/regent/my.cnf", cluster.defaults_file).replace("timeout: 1s", "timeout: 3s")
+    group.add_cluster(scene.write("shop.yaml", text))
+    group.wait_ok("db1", 60)
+    stage.write(10)
+
+    def expected(names, command, old, new, lost, epoch):
+        return [[name, command, str(old.port), "{successorPort}" if name in LISTS[1:3] else str(new.port), "3",
+                 lost if name.startswith("Post") else "", "shop.example", f"{epoch}:shop"] for name in names]
+
+    group.switch_over()
+    epoch = group.wait_ok("db3", 60)["epoch"]
+    wait_for("the last list has run", 40, lambda: orc.calls()[-1][0] == LISTS[5])
+    assert orc.take()[-6:] == expected(LISTS[:6], "graceful-master-takeover", db1, db3, "", epoch)
+    assert [call[0] for call in mha.take(2)[-2:]] == ["--command=stop", "--command=start"]
+
+    stage.wait_whole(db3, db1)
+    db4.kill()
+    group.wait_cluster(lambda c: c["state"] != "ok", "db4 is missed")
+    unread, hidden = imported(app, "--credentials", cluster.defaults_file)[0]["warnings"]
+    assert f"{db4.address} cannot be read" in unread and "lists no replicas" in hidden
+    {"stopssh": db3.kill, "stop": db3.freeze}[command]()
+    assert orc.take(4) == expected(LISTS[1:5], "", db3, db1, db4.address, epoch + 1)
+    stop, start = mha.take(2)
+    assert f"--command={command}" in stop and f"--new_master_port={db1.port}" in start
+    stage.write(10)
+    group.stop()
