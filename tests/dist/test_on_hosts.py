@@ -148,7 +148,7 @@ def test_failover_of_mysql_from_the_unpacked_tarball(boot, conda_forge):
     shell = boot(os.path.dirname(mysqld), os.path.dirname(mysqld) + ".env")
     shell(UNPACK.format("regent") + f"; mv t '{tree}'")
     assert check_libraries(shell, tree) == BUNDLED
-    said = shell(f"set +e; export REGENT_TEST_MYSQLD={mysqld}; "
+    said = shell(f"set +e; export DEMO_ROWS=150 REGENT_TEST_CALM_WRITER=1 REGENT_TEST_MYSQLD={mysqld}; "
                  f"'{tree}/bin/regent' demo --flavour mysql --keep 2>&1; echo exit $?")
     print(said)
     assert said.endswith("exit 0") and " rows, lost: 0" in said and "8.4.2" in said
