@@ -4,12 +4,14 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "agent/agent_private.h"
+#include "agent/confined.h"
 #include "lib/base/text.h"
 #include "lib/file.h"
 #include "lib/log.h"
@@ -65,6 +67,12 @@ int agent_check(const struct agent_config *config, FILE *out, struct err *e)
             config->runs_mysqld ? "the agent" : site.unit, runs ? "runs" : "does not run", site.datadir,
             site.option_file);
     if (gauges.problem[0] != '\0') fprintf(out, "advice: %s\n", gauges.problem);
+    if (site.lacks_include[0] != '\0') {
+        fprintf(out, "advice: mysqld must read that option file: create its directory, and end %s with the line "
+                     "!includedir %.*s\n", site.lacks_include, (int)(strrchr(site.option_file, '/') - site.option_file),
+                site.option_file);
+    }
+    confined_check(&site, mysqld, out);
     if (site.is_mariadb && mysqld > 0) reject_check(config, mysqld, out);
     if (config->vip_address[0] != '\0' && vip_init(&vip, config, e) != 0) return e->code;
     if (config->vip_address[0] != '\0') fprintf(out, "virtual IP: %s on %s\n", vip.text, vip.interface);

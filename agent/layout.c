@@ -58,6 +58,11 @@ static bool has_mount_inside(const struct site *site, struct err *e)
 
 bool layout_has_problem(const struct site *site, struct err *e)
 {
+    if (strstr(site->service.options, "--datadir") != NULL) { /* No option file could block its start on half a copy. */
+        (void)err_set(e, -ENOTSUP, "the command of %s has --datadir: move that into an option file, or rebuild the "
+                                   "server by hand", site->unit);
+        return true;
+    }
     return has_data_outside(site, e) || has_mount_inside(site, e);
 }
 

@@ -11,7 +11,10 @@ bool package_has_problem(const struct site *site, bool runs, char why[FSM_TEXT_S
 /* A value that changes whenever dpkg records a state of any package. Cheap: it starts no process. */
 int64_t package_changed_at_ns(void);
 
-/* Waits until there is no such problem; with 'is_start' also until something else has started mysqld. */
+/* True while rpm changes any package. Cheap after the first call. */
+bool package_is_locked(void);
+
+/* Waits until there is no such problem or lock; with 'is_start' also until something else has started mysqld. */
 void package_await(const struct site *site, bool is_start);
 
 #endif

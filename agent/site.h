@@ -3,21 +3,27 @@
 #ifndef REGENT_AGENT_SITE_H
 #define REGENT_AGENT_SITE_H
 
+#include "agent/built_in.h"
 #include "agent/tree.h"
+#include "agent/unit.h"
 #include "config/agent.h"
 #include "mysql/conn/local.h"
 #include "plan/host.h"
 
-/* In place of the data directory, while that must not be started. */
-#define SITE_NO_DATADIR "/nonexistent/regent-agent-is-replacing-the-data"
+/* In place of the data directory, while that must not be started. Not even root can create it: a unit may
+ * initialise a data directory that is missing. */
+#define SITE_NO_DATADIR "/proc/nonexistent/regent-agent-is-replacing-the-data"
 
 enum { SITE_OPTIONS_SIZE = 64 << 10 };
 
 struct site {
     const struct agent_config *config;
+    struct unit service;
+    struct built_in built_in; /* Read only when it is needed. */
     char program[FSM_PATH_SIZE];
     char unit[FSM_NAME_SIZE];
     char option_file[FSM_PATH_SIZE];
+    char lacks_include[FSM_PATH_SIZE]; /* The file that should include its directory, when none includes any. */
     char version[VIEW_VERSION_SIZE];
     unsigned release; /* 80033 for 8.0.33. */
     bool is_mariadb;
@@ -30,8 +36,8 @@ struct site {
 };
 
 /* The path of mysqld, which may not exist. */
-const char *site_find_program(const struct agent_config *config);
-/* Finds the server and reads its options. Call it again to see changes. */
+const char *site_find_program(const struct site *site);
+/* Finds the server and reads its options. 'site' begins as zeros; call it again to see changes. */
 int site_read(struct site *site, const struct agent_config *config, struct err *e) MUST_CHECK;
 
 /* The value that counts; "" for an option without a value; NULL: no file has it. 'key' has underscores. */
@@ -48,7 +54,7 @@ bool site_has_new_words(const struct site *site);
 
 /* Adds a program of the server's packages: the one beside mysqld or in ../bin, else that in PATH. */
 void site_add_program(const struct site *site, struct tool *t, const char *name);
-/* Adds --defaults-file, if there is one. It must be the first option. */
+/* Adds --defaults-file and its like, as far as the server has them. They must be the first options. */
 void site_add_defaults(const struct site *site, struct tool *t);
 /* Adds what a client needs to log in. */
 void site_add_login(const struct site *site, const struct db_endpoint *login, struct tool *t);

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "agent/backups/replay.h"
+#include "agent/confined.h"
 #include "agent/copy.h"
 #include "agent/layout.h"
 #include "agent/restore.h"
@@ -96,6 +97,7 @@ static int prepare_host(struct task *task, struct err *e)
     if (layout_has_problem(site, e)) return task_refuse(task, e, "%s", PATH("%s", e->text));
     int rv = tree_make(site->datadir, &site->owner, e);
     if (rv == 0) rv = tree_make(site->work, &site->owner, e);
+    if (rv == 0) confined_label(site, site->work);
     if (rv == 0) rv = tree_remove(PATH("%s/manifest", site->work), e);
     if (rv == 0) rv = tree_remove(PATH("%s/new", site->work), e);
     if (rv == 0 && role_has_problem(site, false, e)) rv = task_refuse(task, e, "%s", PATH("%s", e->text));

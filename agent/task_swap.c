@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "agent/backups/stored.h"
+#include "agent/confined.h"
 #include "agent/events.h"
 #include "agent/gauges.h"
 #include "agent/layout.h"
@@ -71,6 +72,7 @@ static int move_in(const struct site *site, struct err *e)
     const char *dirs[] = {PATH("%s/new", site->work), PATH("%s/kept", site->work)};
     int rv = 0;
     for (unsigned i = 0; rv == 0 && i < ARRAY_LEN(dirs); i++) {
+        confined_label(site, dirs[i]);
         if (tree_exists(dirs[i])) rv = tree_move(dirs[i], "*", site->datadir, e);
         if (rv == 0) rv = tree_remove(dirs[i], e);
     }

@@ -31,8 +31,8 @@ static void watch_process(struct agent *a)
     if (a->report.is_running == (a->mysqld.pid != 0)) return;
     a->report.is_running = a->mysqld.pid != 0;
     a->has_news = true;
-    /* The failover of a master goes first, unless dpkg may have stopped it: the leader would order a start. */
-    bool can_wait = a->order.is_master && package_changed_at_ns() == a->package_changed_at_ns;
+    /* The failover of a master goes first, unless its package may have stopped it: the leader would order a start. */
+    bool can_wait = a->order.is_master && package_changed_at_ns() == a->package_changed_at_ns && !package_is_locked();
     a->package_at = can_wait ? mono_add_ms(clock_mono(), FIND_MS) : MONO_NEVER;
     log_info("agent.mysqld", "text=\"mysqld %s\"", a->report.is_running ? "runs" : "has ended");
 }

@@ -69,14 +69,16 @@ static const struct schema_key agent_keys[] = {
     SCHEMA_KEY(agent_config, "tls", "key", config_type_path, tls.key, NULL, "Its private key."),
     SCHEMA_KEY(agent_config, "tls", "crl", config_type_path, tls.crl, "", "The revoked certificates."),
     SCHEMA_KEY(agent_config, "mysqld", "run_by", type_runner, runs_mysqld, "systemd", "What starts mysqld."),
-    SCHEMA_KEY(agent_config, "mysqld", "unit", type_unit, unit, "", "Its unit, if not Debian's."),
+    SCHEMA_KEY(agent_config, "mysqld", "unit", type_unit, unit, "",
+               "Its unit, if not `mariadb`, `mysql` or `mysqld`."),
     SCHEMA_KEY(agent_config, "mysqld", "program", config_type_path, program, "",
-               "If not `/usr/sbin/mariadbd` or `/usr/sbin/mysqld`. Tools are sought beside it, then in `PATH`."),
+               "If not [that of the unit](systems.md#what-the-agent-finds). Tools are sought beside it, then in "
+               "`PATH`."),
     SCHEMA_KEY(agent_config, "mysqld", "defaults_file", config_type_path, defaults_file, "",
-               "The option file that it starts with, if not the usual ones."),
+               "The option file that it starts with, if its unit does not say so."),
     SCHEMA_KEY(agent_config, "mysqld", "option_file", config_type_path, option_file, "",
-               "The file that the agent writes, if not `zz-regent.cnf` in Debian's directory. mysqld must read it "
-               "last."),
+               "The file that the agent writes, if not `zz-regent.cnf` in the last `!includedir`. mysqld must read "
+               "it last."),
     SCHEMA_KEY(agent_config, "mysqld", "templates", config_type_path, templates, "/etc/regent",
                "Has `my.cnf.master` and `my.cnf.slave`."),
     SCHEMA_KEY(agent_config, "mysqld", "login", config_type_path, login, "",

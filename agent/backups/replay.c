@@ -8,6 +8,7 @@
 #include "agent/backups/keyring.h"
 #include "agent/backups/relay.h"
 #include "agent/backups/stored.h"
+#include "agent/confined.h"
 #include "archive/target.h"
 #include "lib/clock.h"
 #include "mysql/cascades.h"
@@ -231,6 +232,7 @@ static int make_data(struct run *x, struct err *e)
 {
     const struct scratch *s = &x->result->scratch;
     int rv = tree_make(s->site->work, &s->site->owner, e);
+    if (rv == 0) confined_label(s->site, s->site->work);
     if (rv == 0) rv = tree_make(s->dir.text, &s->site->owner, e);
     if (rv == 0) rv = fetch(x, s->data.text, e);
     x->result->faults.in_backup = rv == -EBADMSG;

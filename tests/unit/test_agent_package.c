@@ -32,9 +32,9 @@ bool mysqld_is_masked(const struct site *site)
     abort();
 }
 
-const char *site_find_program(const struct agent_config *config)
+const char *site_find_program(const struct site *site)
 {
-    (void)config;
+    (void)site;
     abort();
 }
 
