@@ -28,6 +28,7 @@ from jepsen.record import Op, Run
 from jepsen.report import render
 from jepsen.runner import Runner
 from jepsen.stage.scene import Failure, Interrupted, Scene, install_signal_handlers
+from jepsen.stage.system import install_command
 
 EXIT_CODES = {"passed": 0, "failed": 1, "unknown": 2, "slow": 3}
 ENDINGS = (Failure, Interrupted, OSError, subprocess.SubprocessError, pymysql.MySQLError)
@@ -98,7 +99,8 @@ def _own_lab(o: argparse.Namespace, scene: Scene) -> base.Lab:
 def _remote_lab(o: argparse.Namespace, scene: Scene) -> base.Lab:
     file = remote_file.read(o.cluster)
     if not shutil.which(file.ssh[0]):
-        raise Failure(f"there is no program {file.ssh[0]}: apt install openssh-client, or change 'ssh' in {file.path}")
+        raise Failure(f"there is no program {file.ssh[0]}: {install_command('openssh-client')}, "
+                      f"or change 'ssh' in {file.path}")
     lab = RemoteLab(scene, file)
     say(f"seed {o.seed}: all hosts of {file.cluster} are marked; servers {', '.join(lab.servers)}; managers "
         f"{', '.join(lab.managers)}\nNOT tested over SSH: {', '.join(schedule.NOT_OVER_SSH)}")

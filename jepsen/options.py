@@ -15,6 +15,7 @@ from jepsen.lab.layouts import LAYOUTS
 from jepsen.nemesis import namespaces
 from jepsen.nemesis.schedule import ALL, NEMESES, NOT_OVER_SSH, OF_AGENTS, OF_CLUSTERS, OF_SITES, SOAK
 from jepsen.stage.scene import FLAVOURS, Failure, binary
+from jepsen.stage.system import install_command
 
 TIME_MAX_S, CYCLES_MAX = 6 * 3600, 2000  # Binary logs and the history are kept in memory.
 PACKAGES = {"ip": "iproute2", "tc": "iproute2", "nft": "nftables", "mount": "mount"}
@@ -148,7 +149,7 @@ def check_machine(o: argparse.Namespace) -> None:
     if o.local == "mysql" and importlib.util.find_spec("cryptography") is None:
         missing.add("python3-cryptography")
     if missing:
-        raise Failure(f"programs are missing: apt install {' '.join(sorted(missing))}")
+        raise Failure(f"programs are missing: {install_command(*sorted(missing))}")
     if reason := namespaces.missing():
         raise Failure(reason)
     regentd = binary("regentd")

@@ -22,6 +22,7 @@ from jepsen.lab.remote_ssh import Machine
 from jepsen.output import say
 from jepsen.stage.scene import Failure, Scene
 from jepsen.stage.servers import DIALECTS
+from jepsen.stage.system import install_command
 
 OWN = "regent_jepsen"  # The database of the clients, and their account.
 REMOVAL = (f"DROP USER IF EXISTS {OWN}@'%'", f"DROP DATABASE IF EXISTS {OWN}")
@@ -89,7 +90,7 @@ class RemoteLab(base.Lab):
 
     def _check_clients(self) -> None:
         if self.scene.flavour == "mysql" and importlib.util.find_spec("cryptography") is None:
-            raise Failure("the clients cannot log in to MySQL: apt install python3-cryptography")
+            raise Failure("the clients cannot log in to MySQL: " + install_command("python3-cryptography"))
         for host in self._servers.values():
             try:
                 socket.create_connection((host.address, host.port), 5).close()

@@ -5,6 +5,7 @@ import shlex
 from typing import Any, NamedTuple
 
 from jepsen.stage.scene import Failure
+from jepsen.stage.system import install_command
 
 KEYS = ("cluster", "hosts", "ssh")
 BYTES_MAX, HOSTS_MAX = 65536, 32
@@ -23,7 +24,7 @@ def _load(path: str) -> Any:
     try:
         yaml = importlib.import_module("yaml")  # The other labs work without it.
     except ImportError:
-        raise Failure("PyYAML is missing: apt install python3-yaml") from None
+        raise Failure("PyYAML is missing: " + install_command("python3-yaml")) from None
     try:
         with open(path, "rb") as f:
             text = f.read(BYTES_MAX + 1)

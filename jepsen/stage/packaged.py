@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 
 from jepsen.stage.scene import Failure
+from jepsen.stage.system import has_apt
 
 PATH = "/usr/sbin:/usr/bin:/usr/local/sbin:/usr/local/bin"
 
@@ -37,6 +38,8 @@ def command(name: str, *packages: str) -> list[str]:
     """The words that start the program."""
     if installed := shutil.which(name, path=PATH):
         return [installed]
+    if not has_apt():
+        raise Failure(f"{name} is not installed: install its package")
     cache = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "regent-tests")
     root = os.path.join(cache, name)
     os.makedirs(cache, exist_ok=True)

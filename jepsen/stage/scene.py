@@ -20,6 +20,8 @@ import tempfile
 import threading
 import time
 
+from jepsen.stage.system import PROGRAM_PATH
+
 _libc = ctypes.CDLL(None, use_errno=True)
 _PR_SET_PDEATHSIG = 1
 _CLONE_NEWNET = 0x40000000
@@ -72,7 +74,7 @@ def bundled_libraries():
 
 def installed(name):
     """The path of a program of the system, or None. An ordinary user's PATH has no sbin."""
-    return shutil.which(name, path="/usr/sbin:/usr/bin:/usr/local/sbin:/usr/local/bin:/usr/local/mysql/bin")
+    return shutil.which(name, path=PROGRAM_PATH + ":/usr/local/mysql/bin")
 
 
 @functools.lru_cache(maxsize=None)

@@ -11,7 +11,7 @@
 #include "cmd/regent/run.h"
 #include "lib/base/text.h"
 
-#define PYTHON "/usr/bin/python3" /* Debian's, for which python3-pymysql is installed. */
+#define PYTHON "/usr/bin/python3" /* The system's, for which its PyMySQL is installed. */
 
 /* When there is none, 'path' says where an installation has it. */
 static bool find_script(char path[PATH_MAX])
@@ -43,8 +43,12 @@ enum client_code run_demo(const struct cli *cli)
         return CLIENT_FAILED;
     }
     /* A server that is installed is not named: apt would upgrade it, and restart the one that runs on this host. */
-    bool has_server = strcmp(flavour, "mariadb") != 0 || access("/usr/sbin/mariadbd", X_OK) == 0;
-    return refuse(CLIENT_FAILED, "the demo needs Python%s. As root:\n    apt install python3 python3-pymysql%s",
+    bool has_server = strcmp(flavour, "mariadb") != 0 || access("/usr/sbin/mariadbd", X_OK) == 0 ||
+                      access("/usr/libexec/mariadbd", X_OK) == 0;
+    bool has_apt = access("/etc/debian_version", F_OK) == 0;
+    const char *server = has_apt ? " mariadb-server-core mariadb-client-core" : " mariadb-server";
+    return refuse(CLIENT_FAILED, "the demo needs Python%s. As root:\n    %s%s",
                   has_server ? "" : " and a MariaDB server",
-                  has_server ? "" : " mariadb-server-core mariadb-client-core");
+                  has_apt ? "apt install python3 python3-pymysql" : "dnf install python3 python3-PyMySQL",
+                  has_server ? "" : server);
 }
