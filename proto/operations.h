@@ -697,7 +697,7 @@ COMMAND(RUN(run_configure), "configure", "[ANSWERS]", "write the deployment pack
 COMMAND(RUN(run_deploy), "deploy", "PACKAGE", "make a verified cluster of bare hosts, over SSH",
         "PACKAGE is the directory that configure wrote. Repeat the command after any interruption: it continues, and "
         "never initialises a host that has data (exit code 5). --dry-run only checks the hosts.",
-        .takes = {P_DRY_RUN, P_DEB, P_SSH}, .example = "shop-deployment --deb regent.deb")
+        .takes = {P_DRY_RUN, P_PACKAGE, P_DEB, P_SSH}, .example = "shop-deployment --package regent.deb")
 COMMAND(RUN(run_verify_deployment), "verify-deployment", "CLUSTER", "test that a cluster is set up properly",
         "Roles, replication, a written row, semi-sync, refused writes on replicas, ids, versions, and the dry run of "
         "a failover. Run it as root on the host of a manager. Exit code 1 when a test fails.",
@@ -706,17 +706,19 @@ COMMAND(RUN(run_verify_deployment), "verify-deployment", "CLUSTER", "test that a
 COMMAND(RUN(run_host_add), "host add", "[NAME=]HOST", "install the server and the agent on a new host",
         "Over SSH, like on the hosts that the cluster has. server add then makes a replica of it. See "
         "docs/start/deploy.md.",
-        .role = USER_ADMIN, .needs = {P_CLUSTER, P_NEW_HOST}, .takes = {P_DRY_RUN, P_DIR, P_IN_CLUSTER, P_DEB, P_SSH},
-        .end = END_OF_ADDITION, .schema = "host", .example = "db5=10.0.0.15 --cluster shop --deb regent.deb",
+        .role = USER_ADMIN, .needs = {P_CLUSTER, P_NEW_HOST},
+        .takes = {P_DRY_RUN, P_DIR, P_IN_CLUSTER, P_PACKAGE, P_DEB, P_SSH},
+        .end = END_OF_ADDITION, .schema = "host", .example = "db5=10.0.0.15 --cluster shop --package regent.deb",
         .texts = {{P_DIR, "the directory of the CA, if it is on no manager's host"},
                   {P_IN_CLUSTER, "the cluster that the host is for"}})
 COMMAND(PLAIN, "host progress", NULL, "show what the last `host add` of this manager has printed", "",
         .role = USER_ADMIN, .is_get = true, .schema = "host")
 
-COMMAND(RUN(run_upgrade), "upgrade", "FILE", "take all managers and agents to a new package, over SSH",
+COMMAND(RUN(run_upgrade), "upgrade", "FILE...", "take all managers and agents to a new package, over SSH",
         "One host after the other, the leader last of the managers. It checks the group and the clusters after each, "
-        "and stops at the first doubt; repeat the command to continue. See docs/operate/upgrade.md.",
-        .takes = {P_DRY_RUN, P_SSH}, .example = "regent.deb --dry-run")
+        "and stops at the first doubt; repeat the command to continue. Each host takes the FILE of the package that "
+        "it has: regent or regent-agent, .deb or .rpm. See docs/operate/upgrade.md.",
+        .takes = {P_DRY_RUN, P_SSH}, .args_max = 8, .example = "regent.deb --dry-run")
 
 COMMAND(RUN(run_demo), "demo", "[FAULT | stop DIR]", "show a failover, live",
         "Starts three managers, four database servers and a writer in a new directory, lets the master fail and "

@@ -153,7 +153,8 @@ OPTION(MAIL, TEXT, mail, "mail", "ADDRESS", "also send the package there, as an 
 OPTION(MAIL_FROM, TEXT, mail_from, "mail-from", "ADDRESS", "the sender of that mail; by default its first receiver")
 OPTION(MAIL_SERVER, TEXT, mail_server, "mail-server", "URL",
        "smtp://HOST[:PORT] or smtps://HOST[:PORT]; by default smtp://localhost")
-OPTION(DEB, TEXT, deb, "deb", "FILE", "the Debian package of Regent to install on the hosts")
+OPTION(PACKAGE, TEXT, package, "package", "FILE", "the .deb or .rpm of Regent to install on the hosts")
+OPTION(DEB, TEXT, package, "deb", "FILE", "the same as --package")
 OPTION(SSH, TEXT, ssh, "ssh", "COMMAND",
        "how to log in to a host, like 'ssh -l admin -i KEY'; a user other than root needs sudo")
 OPTION(CONNECT, TEXT, connect, "connect", "ADDR",

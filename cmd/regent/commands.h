@@ -51,7 +51,7 @@ struct cli {
     bool remove;
     const char *since, *until;
     bool ddl;
-    const char *mail, *mail_from, *mail_server, *deb, *ssh;
+    const char *mail, *mail_from, *mail_server, *package, *ssh;
     enum fsm_policy policy;
     bool verbose;
     bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, one_series, untested, drop_schema;

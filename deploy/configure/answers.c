@@ -82,7 +82,7 @@ static bool version_is_right(const char *s)
     return major_n >= 1 && major_n <= 2 && minor_n >= 1 && minor_n <= 2 && s[major_n + 1 + minor_n] == '\0';
 }
 
-/* "10.11.6-MariaDB" is of the series 10.11. The release within it is that of apt, or of server_tree. */
+/* "10.11.6-MariaDB" is of the series 10.11. The release within it is that of the hosts, or of server_tree. */
 static void keep_series(const struct schema_type *type, const char *typed, struct text *to)
 {
     const char *first = strchr(typed, '.'), *second = first != NULL ? strchr(first + 1, '.') : NULL;
@@ -217,14 +217,14 @@ static int check_product(const struct answers *a, const struct yaml_file *file, 
 {
     if (!answers_has_known_version(a)) {
         return REFUSE("version", "version is %s, expected %s", a->version,
-                      a->is_mysql ? "8.0, 8.4 or 9.x for mysql" : "10.11 (Debian 12) or 11.8 (Debian 13) for mariadb");
+                      a->is_mysql ? "8.0, 8.4 or 9.x for mysql" : "10.11 or 11.8 for mariadb");
     }
     if (a->is_mysql && a->server_tree[0] == '\0') {
         return REFUSE("flavour", "server_tree is missing, expected the directory of an unpacked MySQL on the machine "
-                                 "that deploys: Debian has no package of it");
+                                 "that deploys: not each system has a package of it");
     }
     if (a->is_mysql || a->server_tree[0] == '\0') return 0;
-    return REFUSE("server_tree", "server_tree is for mysql, expected none: mariadb is installed by apt");
+    return REFUSE("server_tree", "server_tree is for mysql, expected none: mariadb is installed by apt or dnf");
 }
 
 static bool is_same_address(const char *a, const char *b)

@@ -17,9 +17,10 @@ static void print_readme(const struct answers *a, FILE *out)
         fprintf(out, "    %-12s %-20s %s%s\n", h->name, h->address, answers_role_name(h->role),
                 h->has_manager && h->role != HOST_MANAGER ? ", manager" : "");
     }
-    fputs("\nThe hosts need Debian 12 or 13 with sshd, and your key for root, or for a user with sudo. Then:\n\n"
-          "    bash deploy.sh --deb FILE [--ssh 'ssh -l USER -i KEY'] [--dry-run]\n\n"
-          "FILE is Regent's Debian package for their release. `regent deploy DIRECTORY` does the same. After an\n"
+    fputs("\nThe hosts need Debian, Ubuntu or RHEL with sshd, and your key for root, or for a user with sudo. "
+          "Then:\n\n"
+          "    bash deploy.sh --package FILE [--ssh 'ssh -l USER -i KEY'] [--dry-run]\n\n"
+          "FILE is Regent's .deb or .rpm. `regent deploy DIRECTORY` does the same. After an\n"
           "interruption, repeat the command. A host that has data is refused, and nothing is changed.\n\n"
           "    answers.yaml         what this was made of; `regent configure answers.yaml` makes it again\n"
           "    cluster.yaml         the declaration of the cluster\n"

@@ -9,12 +9,12 @@ extern const char shared_sh[], tail_sh[];
 
 EMBED(head_sh, TEXT_OF(head));
 EMBED(ssh_sh, PART(ssh));
-EMBED(shared_sh,
-      PART(remote) PART(steps) PART(host) PART(host_check) PART(host_install) PART(host_server) PART(host_regent));
+EMBED(shared_sh, PART(remote) PART(steps) PART(packages) PART(host) PART(host_check) PART(host_install)
+                     PART(host_server) PART(host_regent));
 EMBED(deploy_sh, PART(enrolment) PART(profile) PART(added_hosts) PART(deploy));
 EMBED(add_host_sh, PART(add_host));
 EMBED(tail_sh, PART(tail));
-EMBED(upgrade_sh, PART(upgrade));
+EMBED(upgrade_sh, PART(packages) PART(upgrade));
 
 static void print_quoted(FILE *out, const char *value)
 {

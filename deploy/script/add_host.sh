@@ -23,12 +23,6 @@ check_new_ports() {
     check_port 7402
 }
 
-server_option() {
-    local defaults
-    defaults=$(sed -n 's/.*defaults_file: *\([^ ,}#]*\).*/--defaults-file=\1/p' $ETC/agent.yaml)
-    "$(server_program)" ${defaults:+"$defaults"} --print-defaults | tr ' ' '\n' | sed -n "s/^--$1=//p" | tail -n 1
-}
-
 host_describe() {
     local dir pool
     dir=$(server_option datadir) pool=$(server_option innodb_buffer_pool_size)
@@ -38,7 +32,7 @@ host_describe() {
     echo "disk-mb $({ du -sm "$dir/" 2>/dev/null || true; } | awk '{ print int($1 * 1.1) + 128 }')"
     echo "memory-mb $(($(numfmt --from=iec "${pool:-0}" 2>/dev/null || echo 0) / 1048576 + 512))"
     [ ! -e "$OPTION_FILE" ] || echo option-file
-    [ ! -e $KEPT_DEB ] || echo kept-deb
+    [ ! -e "$KEPT" ] || echo "kept $KEPT"
     [ ! -d $TREE ] || echo tree
     [ ! -e $STATE/placed/server.cnf ] || echo deployed
 }
@@ -90,9 +84,10 @@ find_ca() {
 check_fit() {
     [ "$(fact "$1" identity)" != "$(fact "$MODEL" identity)" ] || fail "its address leads to the host of $MODEL"
     compare_clocks "$1" "$MODEL"
-    ! has "$1" regent && ! has "$1" regent-in-apt && [ -z "$DEB" ] || return 0
-    has "$MODEL" kept-deb && [ "$(fact "$1" system)" = "$(fact "$MODEL" system)" ] ||
-        fail "it needs Regent's package for $(fact "$1" system): name the file with --deb"
+    check_format "$1"
+    ! has "$1" regent && ! has "$1" regent-offered && [ -z "$REGENT_FILE" ] || return 0
+    has "$MODEL" kept && [ "$(fact "$1" system)" = "$(fact "$MODEL" system)" ] ||
+        fail "it needs Regent's package for $(fact "$1" system): name the file with --package"
 }
 
 # The rest of a rotation would not know the new host's account.
@@ -117,9 +112,10 @@ step_preflight() {
 }
 
 install_host() {
-    send_deb "$1"
-    if ! has "$1" regent && [ -z "$DEB" ] && has "$MODEL" kept-deb; then
-        on "$MODEL" cat $KEPT_DEB | send "$1" regent.deb
+    send_regent "$1"
+    if ! has "$1" regent && [ -z "$REGENT_FILE" ] && has "$MODEL" kept &&
+        [ "$(fact "$1" format)" = "$(fact "$MODEL" format)" ]; then
+        on "$MODEL" cat "$(fact "$MODEL" kept)" | send "$1" regent.package
     fi
     if ! has "$1" initialised && has "$MODEL" tree; then
         on "$MODEL" tar -c -f - -C $TREE . | send "$1" tree.tar
@@ -136,7 +132,7 @@ render() {
     if has "$MODEL" option-file; then
         on "$MODEL" host_print_option_file "$NEW" | send "$1" server.cnf
     else
-        note "$MODEL has no $OPTION_FILE to copy: put your sizes into an option file there"
+        note "$MODEL has no $(on "$MODEL" host_name_option_file) to copy: put your sizes into an option file there"
     fi
     on "$MODEL" host_print_templates | send "$1" templates.tar
     on "$MODEL" host_print_programs | send "$1" programs.tar

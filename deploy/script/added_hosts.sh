@@ -114,14 +114,15 @@ may_copy() { # MODEL NAME PATH
 }
 
 update_added() {
-    local model
+    local model file
     on "$1" host_describe_added >"$WORK/$1.facts"
     has "$1" added || { note "is not of this package, nor did it come by host add: it stays as it is" && return; }
     model=$(model_of "$1")
     note "came by host add, and follows the files of $model"
     on "$1" host_install
     send_programs "$1"
-    if may_copy "$model" server.cnf "$OPTION_FILE"; then
+    file=$(on "$model" host_name_option_file) || fail "its model $model cannot be read"
+    if may_copy "$model" server.cnf "$file"; then
         on "$model" host_print_option_file "$1" | send "$1" server.cnf
         on "$1" host_render
     fi

@@ -41,7 +41,9 @@ check_package() {
     for file in "${files[@]}"; do
         [ -r "$PACKAGE/$file" ] || stop 2 "the package lacks $PACKAGE/$file: make it again from its answers.yaml"
     done
-    for file in "$PACKAGE"/regent_*.deb; do [ -n "$DEB" ] || [ ! -e "$file" ] || DEB=$file; done
+    for file in "$PACKAGE"/regent_*.deb "$PACKAGE"/regent-[0-9]*.rpm; do
+        [ -n "$REGENT_FILE" ] || [ ! -e "$file" ] || REGENT_FILE=$file
+    done
 }
 
 check_tree() { # HOST
@@ -67,8 +69,9 @@ check_fit() {
     compare_hosts "$1"
     check_history "$1"
     ! is_among "$1" "${SERVERS[@]}" || check_tree "$1"
-    has "$1" regent || has "$1" regent-in-apt || [ -n "$DEB" ] ||
-        fail "it needs the Debian package of Regent: name the file with --deb (\`make deb\` builds it)"
+    check_format "$1"
+    has "$1" regent || has "$1" regent-offered || [ -n "$REGENT_FILE" ] ||
+        fail "it needs the .$(fact "$1" format) of Regent: name the file with --package (\`make dist\` builds it)"
 }
 
 # A machine answers ARP even when its firewall drops the connection.
@@ -119,7 +122,7 @@ step_preflight() {
 }
 
 install_host() {
-    send_deb "$1"
+    send_regent "$1"
     if [ "$FLAVOUR" = mysql ] && is_among "$1" "${SERVERS[@]}" && ! has "$1" initialised; then
         tar -c -f - -C "$SERVER_TREE" . | send "$1" tree.tar
     fi

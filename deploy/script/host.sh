@@ -16,13 +16,19 @@ LOG=/var/log/regent-deploy.log
 ETC=/etc/regent
 PROGRAMS=$ETC/programs
 TREE=/opt/regent-mysql
-KEPT_DEB=/var/cache/regent/regent.deb
+CLIENT=$FLAVOUR
 
-if [ "$FLAVOUR" = mysql ]; then
-    UNIT=mysql.service CLIENT=mysql OPTION_FILE=/etc/mysql/mysql.conf.d/90-regent.cnf
-else
-    UNIT=mariadb.service CLIENT=mariadb OPTION_FILE=/etc/mysql/mariadb.conf.d/90-regent.cnf
-fi
+choose_layout() {
+    UNIT=$FLAVOUR.service OPTION_FILE=/etc/mysql/$FLAVOUR.conf.d/90-regent.cnf
+    NEEDED=(nftables iproute2) MARIADB_PACKAGES=(mariadb-server mariadb-client mariadb-backup)
+    [ "$FORMAT" = rpm ] || return 0
+    NEEDED=(nftables iproute tar diffutils) MARIADB_PACKAGES=(mariadb-server mariadb mariadb-backup)
+    if [ "$FLAVOUR" = mariadb ]; then
+        OPTION_FILE=/etc/my.cnf.d/z90-regent.cnf # After mariadb-server.cnf, which sets datadir.
+    elif [ ! -d $TREE ] && [ ! -e $INBOX/tree.tar ] && systemctl cat mysqld.service >/dev/null 2>&1; then
+        UNIT=mysqld.service # `host add` beside servers from a package.
+    fi
+}
 
 note() {
     echo "note: $*" >&2
@@ -47,7 +53,7 @@ logged() {
     [ $code != 0 ] || return 0
     # The server's tools print pages of advice after their error.
     { tail -c +$from "$LOG" | grep -m 6 '\[ERROR\]' || tail -c +$from "$LOG" | tail -n 12; } >&2
-    echo "$1 has failed; $LOG has its output" >&2
+    echo "${1/#pkg/$PACKAGER} has failed; $LOG has its output" >&2
     return 1
 }
 
@@ -130,7 +136,7 @@ has_manager() {
 
 host_main() { # HOST FUNCTION WORD...
     HOST=$1
-    export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+    export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/usr/libexec
     unset REGENT_CONNECT REGENT_TLS_DIR
     export REGENT_PROFILE=
     umask 022
@@ -138,5 +144,7 @@ host_main() { # HOST FUNCTION WORD...
     # A function of an interrupted run may still work.
     exec 9>/run/regent-deploy.lock
     flock -w 900 9 || fail "another deployment has worked there for 15 minutes: see fuser /run/regent-deploy.lock"
+    choose_packager
+    choose_layout
     "${@:2}"
 }

@@ -12,26 +12,24 @@ danger() {
     WORST=$REFUSED
 }
 
-is_installed() {
-    [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]
-}
-
 is_listening() {
     awk -v port="$(printf ':%04X$' "$1")" '$4 == "0A" && $2 ~ port { found = 1 } END { exit !found }' /proc/net/tcp*
 }
 
 check_system() {
-    local ID='' VERSION_ID='' PRETTY_NAME=unknown mark
+    local ID='' ID_LIKE='' VERSION_ID='' PRETTY_NAME=unknown mark
     # shellcheck disable=SC1091
     . /etc/os-release
+    case " $ID $ID_LIKE " in *' rhel '*) ID=RHEL VERSION_ID=${VERSION_ID%%.*} ;; esac
     case "$ID $VERSION_ID" in
-    'debian 12' | 'debian 13') ;;
-    *) fail "its system is $PRETTY_NAME, expected Debian 12 or 13" ;;
+    'debian 12' | 'debian 13' | 'ubuntu 2'[246].04 | 'RHEL 9' | 'RHEL 10') ;;
+    *) fail "its system is $PRETTY_NAME, expected Debian 12 or 13, Ubuntu 22.04, 24.04 or 26.04, or RHEL 9 or 10" ;;
     esac
     [ -d /run/systemd/system ] || fail "it does not run systemd"
-    echo "system Debian $VERSION_ID on $(dpkg --print-architecture)"
+    echo "system ${ID^} $VERSION_ID on $(pkg architecture)"
+    echo "format $FORMAT"
     echo "identity $(cat /proc/sys/kernel/random/boot_id) $(readlink /proc/self/ns/net)"
-    if is_installed regent; then echo regent; elif [ -n "$(candidate_of regent)" ]; then echo regent-in-apt; fi
+    if pkg has "$(own_package)"; then echo regent; elif [ -n "$(pkg candidate regent)" ]; then echo regent-offered; fi
     [ ! -e $ETC/tls/"$HOST".crt ] || echo manager-certificate
     [ ! -e "$ETC/agent-tls/$CLUSTER.$HOST.crt" ] || echo agent-certificate
     [ ! -e $ETC/agent.yaml ] || echo agent-file
@@ -67,7 +65,8 @@ databases_in() {
 # Installing the package would start a server on the usual directories, and upgrade what is in them.
 data_directories() {
     { echo "$DATA_DIR" && echo /var/lib/mysql && echo /var/lib/mariadb &&
-        { grep -rhs '^ *datadir *=' /etc/mysql /etc/my.cnf || true; } | sed 's/.*= *//; s/ *#.*//'; } | sort -u
+        { grep -rhs '^ *datadir *=' /etc/mysql /etc/my.cnf /etc/my.cnf.d || true; } |
+        sed 's/.*= *//; s/ *#.*//'; } | sort -u
 }
 
 check_no_databases() {
@@ -124,6 +123,14 @@ check_store() {
     esac
 }
 
+# The agent's check comes too late for the first start.
+check_selinux() {
+    [ "$FLAVOUR" = mariadb ] && grep -qsx 1 /sys/fs/selinux/enforce || return 0
+    [ "$DATA_DIR" = /var/lib/mysql ] ||
+        note "under SELinux the server needs: semanage fcontext -a -t mysqld_db_t '$DATA_DIR(/.*)?'"
+    [ "$PORT" = 3306 ] || note "under SELinux the server needs: semanage port -a -t mysqld_port_t -p tcp $PORT"
+}
+
 own_ports() {
     ! has_server || echo "$PORT" 7402 "${LEASE_PORT:-}"
     ! has_manager || echo 7401 7403
@@ -156,7 +163,10 @@ host_check() {
         check_data
         check_room
         check_store
+        check_selinux
     fi
+    ! has_manager || [ "$(own_package)" = regent ] ||
+        problem "it has the package regent-agent, and a manager needs regent: install that in its place"
     [ $WORST = "$REFUSED" ] || is_marked owner || check_new_ports
     check_names
     return $WORST

@@ -1,30 +1,9 @@
 # --- On a host: packages, units, names. ---
 
-export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 # No question, and no restart of other services.
-
-apt_get() {
-    logged apt-get -q -y -o DPkg::Lock::Timeout=600 -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef \
-        -o Dpkg::Options::=--force-confold --no-install-recommends --no-remove "$@"
-}
-
-candidate_of() {
-    apt-cache policy "$1" | awk '$1 == "Candidate:" && $2 != "(none)" { print $2 }'
-}
-
-# With a source that does not answer, the others may still have all that is needed.
-update_lists() {
-    apt_get update 2>/dev/null || true
-    if ! grep -qx 'VERSION_ID="12"' /etc/os-release || [ -n "$(candidate_of libraft0)" ]; then return 0; fi
-    note "Debian 12 has libraft in its backports only: /etc/apt/sources.list.d/regent-backports.list adds them"
-    write_file /etc/apt/sources.list.d/regent-backports.list 644 \
-        <<<'deb http://deb.debian.org/debian bookworm-backports main'
-    apt_get update 2>/dev/null || true
-}
-
 missing_packages() {
-    local package packages=(regent nftables iproute2)
-    ! has_server || [ "$FLAVOUR" = mysql ] || packages+=(mariadb-server mariadb-client mariadb-backup)
-    for package in "${packages[@]}"; do is_installed "$package" || echo "$package"; done
+    local package packages=("$(own_package)" "${NEEDED[@]}")
+    ! has_server || [ "$FLAVOUR" = mysql ] || packages+=("${MARIADB_PACKAGES[@]}")
+    for package in "${packages[@]}"; do pkg has "$package" || echo "$package"; done
 }
 
 check_series() { # VERSION WHERE
@@ -36,29 +15,31 @@ check_series() { # VERSION WHERE
     fail "$2 has version ${1:-none} of the server, and the cluster is to have $SERIES"
 }
 
-take_deb() {
-    [ "$(dpkg-deb -f "$INBOX/regent.deb" Package 2>/dev/null)" = regent ] ||
-        fail "the file of --deb is not the package regent, or is damaged"
-    write_file $KEPT_DEB 644 <"$INBOX/regent.deb" # `regent host add` takes it from there.
-    rm "$INBOX/regent.deb"
+take_regent() {
+    case $(pkg field "$INBOX/regent.package" Package 2>/dev/null) in
+    regent) ;;
+    regent-agent) ! has_manager || fail "the file of --package is regent-agent, and a manager needs regent" ;;
+    *) fail "the file of --package is not the package regent, or is damaged" ;;
+    esac
+    write_file "$KEPT" 644 <"$INBOX/regent.package" # `regent host add` takes it from there.
+    rm "$INBOX/regent.package"
 }
 
 install_packages() {
-    local packages
+    local packages series=''
     mapfile -t packages < <(missing_packages)
     [ ${#packages[@]} -gt 0 ] || return 0
-    [ -z "$(dpkg --audit)" ] || logged dpkg --configure -a 2>/dev/null || true # After an interruption.
-    update_lists
-    [ -z "$(dpkg --audit)" ] || apt_get --fix-broken install
-    ! is_among mariadb-server "${packages[@]}" || check_series "$(candidate_of mariadb-server)" apt
-    if [ "${packages[0]}" = regent ] && [ -e "$INBOX/regent.deb" ]; then
-        take_deb
-        packages[0]=$KEPT_DEB
-    elif [ "${packages[0]}" = regent ] && [ -z "$(candidate_of regent)" ]; then
-        fail "apt has no package regent: name its file with --deb"
+    ! is_among mariadb-server "${packages[@]}" || series=$SERIES
+    logged pkg prepare "$series"
+    [ -z "$series" ] || check_series "$(pkg candidate mariadb-server)" "$PACKAGER"
+    if [[ ${packages[0]} = regent* ]] && [ -e "$INBOX/regent.package" ]; then
+        take_regent
+        packages[0]=$KEPT
+    elif [ "${packages[0]}" = regent ] && [ -z "$(pkg candidate regent)" ]; then
+        fail "$PACKAGER has no package regent: name its file with --package"
     fi
-    apt_get install "${packages[@]}" ||
-        fail "the host must reach a mirror of Debian, and Regent's package must be made for its release"
+    logged pkg install "${packages[@]}" ||
+        fail "the host must reach the repositories of its system, and Regent's package must be for its architecture"
 }
 
 # docs/reference/servers.md says why.
@@ -116,7 +97,7 @@ server_version() {
     "$(server_program)" --no-defaults --version | sed -n 's/.* Ver \([0-9.]*\).*/\1/p'
 }
 
-# --- MySQL from a tree: Oracle's archive, or Debian's packages unpacked with their libraries. ---
+# --- MySQL from a tree: Oracle's archive, or packages unpacked with their libraries. ---
 
 write_starter() { # PATH BASE [OPTION]
     local name=${1##*/} program loader
@@ -155,7 +136,7 @@ install_tree() {
 user = mysql
 !includedir ${OPTION_FILE%/*}/
 END
-    [ -e /etc/systemd/system/$UNIT ] || write_file /etc/systemd/system/$UNIT 644 <<END
+    [ -e "/etc/systemd/system/$UNIT" ] || write_file "/etc/systemd/system/$UNIT" 644 <<END
 [Unit]
 Description=MySQL server
 After=network.target

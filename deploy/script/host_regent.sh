@@ -173,4 +173,6 @@ host_start_agent() {
         place agent.yaml $ETC/agent.yaml
     fi
     start_service regent-agent
+    [[ $(regent-agent --check 2>&1) != *confined:* ]] ||
+        note "its server is confined: regent-agent --check there prints what rebuilds and backups need"
 }

@@ -6,10 +6,17 @@ is_enrolled() {
     is_marked managed || { [ -d "${DATA_DIR:-/var/lib/mysql}/regent" ] && [ "${ENROLMENT:-}" != paused ]; }
 }
 
+server_option() {
+    local defaults
+    defaults=$(sed -n 's/.*defaults_file: *\([^ ,}#]*\).*/--defaults-file=\1/p' $ETC/agent.yaml 2>/dev/null || true)
+    "$(server_program)" ${defaults:+"$defaults"} --print-defaults | tr ' ' '\n' | sed -n "s/^--$1=//p" | tail -n 1
+}
+
 # The statements are its input.
 sql() { # [OPTION...]
-    "$CLIENT" --no-defaults --protocol=socket --socket=/run/mysqld/mysqld.sock --user=root --batch --connect-timeout=5 \
-        "$@"
+    local socket=/run/mysqld/mysqld.sock
+    [ "$FLAVOUR" = mysql ] || socket=$(server_option socket)
+    "$CLIENT" --no-defaults --protocol=socket ${socket:+"--socket=$socket"} --user=root --batch --connect-timeout=5 "$@"
 }
 
 value() {
@@ -45,6 +52,8 @@ host_render() {
     check_file server.cnf try_options
     place server.cnf "$OPTION_FILE"
 }
+
+host_name_option_file() { echo "$OPTION_FILE"; }
 
 # For another host. Its agent chooses a free server_id, and writes report_host.
 host_print_option_file() { # NAME
@@ -88,6 +97,8 @@ host_initialise() {
 }
 
 release_server() {
+    is_marked managed && [ -n "$(entries_of "$DATA_DIR")" ] || [ ! -e /sys/fs/selinux/enforce ] ||
+        logged restorecon -R "$DATA_DIR"
     rm -f "/etc/systemd/system/$UNIT.d/regent-wait.conf"
     systemctl daemon-reload
     logged systemctl enable "$UNIT"

@@ -2,7 +2,7 @@
 
 STEPS=()
 STEP_AT=-1 # The one that runs.
-DEB=
+REGENT_FILE=
 DRY_RUN=
 KEEPER=${MANAGERS[0]} # The manager that has the CA, and draws the passwords.
 
@@ -46,17 +46,17 @@ take_options() {
     while [ $# -gt 0 ]; do
         case $1,$# in
         --dry-run,*) DRY_RUN=1 ;;
-        --deb=*) DEB=${1#*=} ;;
+        --package=* | --deb=*) REGENT_FILE=${1#*=} ;;
         --ssh=*) ssh=${1#*=} ;;
-        --deb,1 | --ssh,1) stop 2 "$1 wants a value" ;;
-        --deb,*) DEB=$2 && shift ;;
+        --package,1 | --deb,1 | --ssh,1) stop 2 "$1 wants a value" ;;
+        --package,* | --deb,*) REGENT_FILE=$2 && shift ;;
         --ssh,*) ssh=$2 && shift ;;
-        *) stop 2 "there is no option $1. Usage: bash deploy.sh [--deb FILE] [--ssh COMMAND] [--dry-run]" ;;
+        *) stop 2 "there is no option $1. Usage: bash deploy.sh [--package FILE] [--ssh COMMAND] [--dry-run]" ;;
         esac
         shift
     done
-    [ -z "$DEB" ] || [ "$(head -c 7 "$DEB" 2>/dev/null)" = '!<arch>' ] ||
-        stop 2 "$DEB cannot be read, or is no Debian package: --deb wants regent_VERSION_ARCHITECTURE.deb"
+    [ -z "$REGENT_FILE" ] || [ -n "$(format_of "$REGENT_FILE")" ] ||
+        stop 2 "$REGENT_FILE cannot be read, or is no Debian package and no RPM: --package wants Regent's .deb or .rpm"
     prepare_ssh "$ssh"
 }
 
@@ -91,13 +91,18 @@ compare_clocks() { # HOST OTHER
     local off_s=$(($(fact "$1" ahead-least) - $(fact "$2" ahead-most)))
     [ $off_s -gt 0 ] || off_s=$(($(fact "$2" ahead-least) - $(fact "$1" ahead-most)))
     [ $off_s -le 2 ] || fail "its clock is $off_s s from that of $2, so certificates may be refused and the times of \
-events mislead: set up NTP (apt install systemd-timesyncd)"
+events mislead: set up NTP, with chrony or systemd-timesyncd"
+}
+
+check_format() { # HOST
+    has "$1" regent || [ -z "$REGENT_FILE" ] || [ "$(format_of "$REGENT_FILE")" = "$(fact "$1" format)" ] ||
+        fail "it has $(fact "$1" system): name Regent's .$(fact "$1" format) with --package"
 }
 
 # --- install ---
 
-send_deb() { # HOST
-    has "$1" regent || [ -z "$DEB" ] || send "$1" regent.deb <"$DEB"
+send_regent() { # HOST
+    has "$1" regent || [ -z "$REGENT_FILE" ] || send "$1" regent.package <"$REGENT_FILE"
 }
 
 # --- certificates and passwords ---

@@ -640,7 +640,7 @@ def wizard_makes_the_package_of_the_command(scene, page):
     page.getByRole("link", name="Events").click()
     page.goBack()
     page.getByLabel("Memory").press("Enter")
-    page.see("regent deploy shop-deployment --deb FILE", "pre")
+    page.see("regent deploy shop-deployment --package FILE", "pre")
     page.see(re.compile("innodb_buffer_pool_size = .* of 16GB of memory"), ".reasoned")
     page.locator(".download:focus").waitFor()
     assert page.downloadTo(str(scene.path("got.tar.gz"))) == "shop-deployment.tar.gz"

@@ -102,8 +102,10 @@ static void note_option_files(struct job *job, json_t *agent)
     if (slash == NULL) { /* It has no agent, or that was removed before this leader was elected. */
         const char *usual = is_mysql ? "/etc/mysql/mysql.conf.d" : "/etc/mysql/mariadb.conf.d";
         text_addf(&t, "its option files: after `regent deploy` %s/zz-regent.cnf and %s/90-regent.cnf", usual, usual);
+        if (!is_mysql) text_add(&t, " (on RHEL: /etc/my.cnf.d/*-regent.cnf)");
     } else {
-        text_addf(&t, "%s, and after `regent deploy` also from %.*s/90-regent.cnf", file, (int)(slash - file), file);
+        text_addf(&t, "%s, and after `regent deploy` also from %.*s/%s90-regent.cnf", file, (int)(slash - file), file,
+                  strstr(file, "/my.cnf.d/") != NULL ? "z" : "");
     }
     note(job, "files", json_string(line));
     if (unit[0] == '\0') return;

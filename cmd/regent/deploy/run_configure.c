@@ -98,7 +98,7 @@ static void print_result(const struct cli *cli, const struct package *package, c
     if (!cli->json) {
         const char *quote = strchr(dir, ' ') != NULL ? "\"" : "";
         printf("%s has the deployment package, without secrets; its README.txt lists the files. Next:\n\n"
-               "    regent deploy %s%s%s --deb FILE\n", dir, quote, dir, quote);
+               "    regent deploy %s%s%s --package FILE\n", dir, quote, dir, quote);
         return;
     }
     json_t *files = json_array(), *json = json_pack("{s:s?, s:o}", "dir", dir, "files", files);

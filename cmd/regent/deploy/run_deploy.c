@@ -42,7 +42,7 @@ enum client_code run_deploy(const struct cli *cli)
                       package, script, strerror(errno), advice);
     }
     warn_of_other_release(package, script);
-    const char *argv[] = {"bash", "--", script, "--deb", cli->deb != NULL ? cli->deb : "", "--ssh",
+    const char *argv[] = {"bash", "--", script, "--deb", cli->package != NULL ? cli->package : "", "--ssh",
                           cli->ssh != NULL ? cli->ssh : "", cli->dry_run ? "--dry-run" : NULL, NULL};
     execvp(argv[0], (char *const *)argv);
     return refuse(CLIENT_FAILED, "cannot run bash: %s", strerror(errno));

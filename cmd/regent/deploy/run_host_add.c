@@ -144,7 +144,7 @@ static int run_script(struct addition *a, const struct cli *cli, struct err *e)
     print_script(a, cli, out);
     MUST(fflush(out) == 0);
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    const char *argv[] = {"bash", path, "--deb", cli->deb != NULL ? cli->deb : "", "--ssh",
+    const char *argv[] = {"bash", path, "--deb", cli->package != NULL ? cli->package : "", "--ssh",
                           cli->ssh != NULL ? cli->ssh : "", cli->dry_run ? "--dry-run" : NULL, NULL};
     int code = subprocess_run(&(struct subprocess_options){.argv = argv}, e);
     (void)fclose(out);

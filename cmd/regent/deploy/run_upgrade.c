@@ -16,6 +16,7 @@ enum { PACKAGE_SIZE_MAX = 256 << 20, LIST_SIZE = 512 };
 enum { CHECK_LIMIT_MS = 8000, CHECK_STEADY_MS = 1200, BACK_LIMIT_MS = 60000, BACK_STEADY_MS = 3000 };
 
 #define DEB_BEGINNING "!<arch>\ndebian-binary"
+#define RPM_BEGINNING "\xed\xab\xee\xdb"
 
 struct upgrade {
     struct upgrade_package package;
@@ -28,12 +29,18 @@ static bool has_failed(struct upgrade *u, int rv, const struct err *e)
     return rv != 0;
 }
 
-/* The rest is for the hosts to judge: this machine may have no dpkg. */
-static int read_package(struct upgrade_package *package, const char *path, struct err *e)
+/* The rest is for the hosts to judge: this machine may have neither dpkg nor rpm. */
+static int read_package(struct upgrade_package *package, const struct cli *cli, struct err *e)
 {
-    int rv = file_read(path, PACKAGE_SIZE_MAX, &package->data, &package->size, e);
-    if (rv != 0 || strncmp(package->data, DEB_BEGINNING, strlen(DEB_BEGINNING)) == 0) return rv;
-    return err_set(e, -EINVAL, "%s is no Debian package: name a file like regent_VERSION_amd64.deb", path);
+    MUST(cli->args_n <= UPGRADE_FILES_MAX);
+    for (unsigned i = 0; i < cli->args_n; i++) {
+        struct upgrade_file *file = &package->files[package->files_n++];
+        if (file_read(cli->args[i], PACKAGE_SIZE_MAX, &file->data, &file->size, e) != 0) return e->code;
+        if (strncmp(file->data, DEB_BEGINNING, strlen(DEB_BEGINNING)) == 0) continue;
+        if (strncmp(file->data, RPM_BEGINNING, strlen(RPM_BEGINNING)) == 0) continue;
+        return err_set(e, -EINVAL, "%s is no Debian package and no RPM: name Regent's .deb or .rpm", cli->args[i]);
+    }
+    return 0;
 }
 
 /* ---- what is printed ---- */
@@ -234,14 +241,14 @@ enum client_code run_upgrade(const struct cli *cli)
         complain("`upgrade` prints no JSON: use its exit code, and `regent --json version` after it");
     } else if (ssh_check(cli->ssh, &e) != 0) {
         put_safe_line(stderr, "regent: ", e.text);
-    } else if (read_package(&u->package, cli->args[0], &e) != 0) {
+    } else if (read_package(&u->package, cli, &e) != 0) {
         put_safe_line(stderr, "regent: ", e.text);
         code = CLIENT_FAILED;
     } else if (start_asker(cli, &u->group.asker)) {
         code = check_and_upgrade(u, cli->dry_run);
         upgrade_group_fini(&u->group);
     }
-    free(u->package.data);
+    for (unsigned i = 0; i < u->package.files_n; i++) free(u->package.files[i].data);
     free(u);
     return code;
 }

@@ -8,7 +8,7 @@
 #include "lib/json.h"
 
 enum { UPGRADE_HOSTS_MAX = FSM_MEMBERS_MAX + FSM_CLUSTERS_MAX * FSM_SERVERS_MAX, UPGRADE_WORD_SIZE = 160 };
-enum { UPGRADE_INSTALL_LIMIT_S = 600 };
+enum { UPGRADE_INSTALL_LIMIT_S = 600, UPGRADE_FILES_MAX = 8 };
 
 /* One machine, with a manager, an agent, or both. */
 struct upgrade_host {
@@ -17,6 +17,7 @@ struct upgrade_host {
     char cluster[FSM_NAME_SIZE], server[FSM_NAME_SIZE]; /* Of its agent; empty: none. */
     bool is_done;
     /* What upgrade_inspect() has found: */
+    unsigned file;                   /* Which of the package's files it takes. */
     bool is_here;                    /* This command runs on it. */
     char machine[UPGRADE_WORD_SIZE]; /* The same for all addresses of a host. */
     char installed[UPGRADE_WORD_SIZE], offered[UPGRADE_WORD_SIZE];
@@ -33,8 +34,11 @@ struct upgrade_hosts {
 /* The package is in memory, so that all hosts get the same, whatever happens to its file. */
 struct upgrade_package {
     const char *login; /* --ssh */
-    char *data;
-    size_t size;
+    struct upgrade_file {
+        char *data;
+        size_t size;
+    } files[UPGRADE_FILES_MAX]; /* Of one release: regent or regent-agent, for apt or dnf. */
+    unsigned files_n;
 };
 
 /* The leader's `member list` and `status`. Only keys that the first release has too may be required. */
@@ -56,12 +60,12 @@ void upgrade_describe_host(const struct upgrade_host *host, struct text *t);
 
 /* ---- upgrade_remote.c: each returns 0, or a negative errno with a text that names the host ---- */
 
-/* Checks that the package can be installed there, and fills in the findings. Changes nothing. */
+/* Checks that one of the files can be installed there, and fills in the findings. Changes nothing. */
 int upgrade_inspect(const struct upgrade_package *package, struct upgrade_host *host, struct err *e) MUST_CHECK;
 /* Installs it, and starts the new programs. From here on the host is unfinished. 'pids': of these programs. */
 int upgrade_install(const struct upgrade_package *package, const struct upgrade_host *host,
                     char pids[UPGRADE_WORD_SIZE], struct err *e) MUST_CHECK;
-/* Checks that the same processes still run, unless 'pids' is empty, and keeps the package as regent.deb. */
+/* Checks that the same processes still run, unless 'pids' is empty, and keeps a copy of the package. */
 int upgrade_finish(const struct upgrade_package *package, const struct upgrade_host *host, const char *pids,
                    struct err *e) MUST_CHECK;
 

@@ -1,5 +1,6 @@
 /* Which hosts an upgrade visits, and in which order: upgrade.h. */
 #include <errno.h>
+#include <string.h>
 
 #include "cmd/regent/deploy/upgrade.h"
 #include "cmd/regent/render/render.h"
@@ -97,6 +98,15 @@ static int check_unit(const struct upgrade_host *host, bool is_manager, struct e
                    list);
 }
 
+/* What follows a hyphen is the number of the build, which only an .rpm must have. */
+static int check_release(const struct upgrade_host *a, const struct upgrade_host *b, struct err *e)
+{
+    size_t len = strcspn(a->offered, "-");
+    if (len == strcspn(b->offered, "-") && strncmp(a->offered, b->offered, len) == 0) return 0;
+    return err_set(e, -EINVAL, "%s would get %s, and %s %s: name files of one release", a->address, a->offered,
+                   b->address, b->offered);
+}
+
 int upgrade_match_hosts(struct upgrade_hosts *hosts, struct err *e)
 {
     unsigned kept_n = 0;
@@ -109,6 +119,7 @@ int upgrade_match_hosts(struct upgrade_hosts *hosts, struct err *e)
     hosts->n = kept_n;
     for (struct upgrade_host *host = hosts->list; host < hosts->list + hosts->n; host++) {
         if (check_unit(host, true, e) != 0 || check_unit(host, false, e) != 0) return e->code;
+        if (check_release(hosts->list, host, e) != 0) return e->code;
         host->is_done = host->has_package && !host->is_unfinished && !text_equal(host->manager_unit, "old") &&
                         !text_equal(host->agent_unit, "old");
     }

@@ -5,7 +5,7 @@
 #include "cmd/regent/deploy/upgrade.h"
 #include "deploy/configure/script.h"
 
-enum { REFUSED = 3, INSPECT_LIMIT_S = 180, NUMBER_SIZE = 24 };
+enum { REFUSED = 3, OTHER_FILE = 4, INSPECT_LIMIT_S = 180, NUMBER_SIZE = 24 };
 
 struct step {
     const char *name, *argument;
@@ -15,21 +15,27 @@ struct step {
 static int run(const struct upgrade_package *package, const struct upgrade_host *host, struct step step,
                struct ssh_result *result, struct err *e)
 {
+    const struct upgrade_file *file = &package->files[host->file];
     char size[NUMBER_SIZE];
-    (void)snprintf(size, sizeof size, "%zu", package->size);
+    (void)snprintf(size, sizeof size, "%zu", file->size);
     struct ssh_command command = {.login = package->login, .host = host->address, .limit_s = step.limit_s,
                                   .words = {"sh", "-c", upgrade_sh, "upgrade.sh", step.name, size, step.argument},
-                                  .input = package->data, .input_size = package->size};
+                                  .input = file->data, .input_size = file->size};
     int rv = ssh_run(&command, result, e);
-    if (rv != -EIO || result->exit_code != REFUSED || result->out[0] == '\0') return rv;
-    return err_set(e, rv, "%s: %s", command.host, result->out);
+    if (rv != -EIO || result->out[0] == '\0') return rv;
+    if (result->exit_code != REFUSED && result->exit_code != OTHER_FILE) return rv;
+    return err_set(e, result->exit_code == OTHER_FILE ? -ENOPKG : rv, "%s: %s", command.host, result->out);
 }
 
 int upgrade_inspect(const struct upgrade_package *package, struct upgrade_host *host, struct err *e)
 {
     struct ssh_result result;
     char same, unfinished;
-    int rv = run(package, host, (struct step){"inspect", "", INSPECT_LIMIT_S}, &result, e);
+    int rv = -ENOPKG;
+    for (unsigned i = 0; rv == -ENOPKG && i < package->files_n; i++) {
+        host->file = i;
+        rv = run(package, host, (struct step){"inspect", "", INSPECT_LIMIT_S}, &result, e);
+    }
     if (rv != 0) return rv;
     _Static_assert(UPGRADE_WORD_SIZE == 160, "the widths below");
     if (sscanf(result.out, "%159s %159s %159s %159s %159s %c %c", host->machine, host->installed, host->offered,

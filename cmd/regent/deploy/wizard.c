@@ -54,7 +54,8 @@ static bool ask_product(struct answers *a)
     int flavour = ask_choice(&(struct question){"Flavour: mariadb or mysql", "mariadb", &answers_type_flavour});
     a->is_mysql = flavour == 1;
     if (flavour < 0) return false;
-    const char *question = a->is_mysql ? "Version: 8.0, 8.4 or 9.x" : "Version: 10.11 on Debian 12, 11.8 on Debian 13";
+    const char *question = a->is_mysql ? "Version: 8.0, 8.4 or 9.x"
+                                       : "Version: 10.11 on Debian 12, Ubuntu 24.04 and RHEL, 11.8 on Debian 13";
     for (;;) {
         if (!ASK_TEXT(a->version, question, a->is_mysql ? "8.4" : "11.8", &answers_type_version)) return false;
         if (answers_has_known_version(a)) break;

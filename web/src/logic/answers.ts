@@ -12,7 +12,7 @@ export const QUESTIONS: Record<string, Question[]> = {
     Database: [
         { key: "cluster", label: "Name of the cluster", hint: "Like shop" },
         { key: "flavour", label: "Flavour", choices: ["mariadb", "mysql"] },
-        { key: "version", label: "Version", hint: "MariaDB: 10.11 on Debian 12, 11.8 on 13" },
+        { key: "version", label: "Version", hint: "MariaDB: 10.11, or 11.8 on Debian 13" },
         { key: "server_tree", label: "Directory of MySQL", hint: "Unpacked, on the machine that deploys" },
     ],
     Sizes: [

@@ -149,10 +149,7 @@ function Form({ query, shown, close }: { query: Query<HostProgress>; shown?: Hos
         <form class="stack" onSubmit={check}>
             {isAsking && (
                 <>
-                    <p>
-                        A host with Debian and sshd gets the database server and the agent, like the other hosts of the
-                        cluster.
-                    </p>
+                    <p>A host with sshd gets the database server and the agent, like the other hosts of the cluster.</p>
                     <Fields wish={wish} set={setWish} />
                     <h3>Dry run: nothing has changed yet</h3>
                     {!own && <p class="faint">"Check" looks at the host over SSH.</p>}

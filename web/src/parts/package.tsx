@@ -57,10 +57,10 @@ export function PackageView({ made }: { made: Package }) {
                     </a>
                 </div>
                 <p>Then, on a machine that reaches the hosts by SSH:</p>
-                <pre>{`tar xzf ${made.name}.tar.gz\nregent deploy ${made.name} --deb FILE`}</pre>
+                <pre>{`tar xzf ${made.name}.tar.gz\nregent deploy ${made.name} --package FILE`}</pre>
                 <p class="faint">
-                    FILE is Regent's Debian package for the release of the hosts. With <code>--dry-run</code> they are
-                    only checked. The new cluster gets managers, and a dashboard, of its own.
+                    FILE is Regent's .deb or .rpm for the hosts. With <code>--dry-run</code> they are only checked. The
+                    new cluster gets managers, and a dashboard, of its own.
                 </p>
             </Panel>
             <Panel title={`Its ${made.files.length} files`} aside={chooser}>
