@@ -2,6 +2,7 @@
 # (test_lab.py), also with agents (test_agents.py) and leases (tests/integ/test_lease.py).
 # Over SSH: deployment (test_deploy.py), upgrade (test_upgrade.py), and the harness (test_remote.py).
 # apt and systemctl on a deployed cluster: test_packages.py. All chores, under a writer: test_month.py.
+# The layouts of Ubuntu and RHEL: test_systems.py.
 # Part of `make test-full`.
 #
 #   make test-hosts [SUITE=trixie] [DEB=FILE]   hosts of that release; a package that is built already
@@ -9,7 +10,7 @@
 .PHONY: test-hosts
 
 test-hosts:
-	@[ "$$(id -u)" != 0 ] || deploy/deps --also debootstrap systemd-container e2fsprogs openssh-client
+	@[ "$$(id -u)" != 0 ] || deploy/deps --also debootstrap systemd-container e2fsprogs openssh-client rpm
 	@if why=$$(jepsen/lab/host check 2>&1); then \
 	    $(MAKE) --no-print-directory -j2 build && \
 	    $(BUILD_DEB) && \
