@@ -39,7 +39,7 @@ bool servers_are_read(const struct plan_input *input, uint8_t server, int64_t si
         if (!evidence_is_after(o, since_ms)) return false;
         if (is_late(w.cluster, o)) return false;
     }
-    if (traits_of(w.cluster)->has_sql_nodes) return true;
+    if (traits_of(w.cluster)->has_sql_nodes || server == FSM_SERVER_NONE) return true;
     const struct view_observation *best = evidence_best(w.cluster, input->view, server);
     if (best != NULL && !evidence_is_after(best, since_ms)) return false;
     return since_ms >= SEEMS_AHEAD_MS || !ahead_seems(&w, server) || ahead_of_master(&w, server);
