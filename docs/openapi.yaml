@@ -174,6 +174,36 @@ components:
         restart: {$ref: "#/components/schemas/restart"}
         options_change: {$ref: "#/components/schemas/options_change"}
         backups: {$ref: "#/components/schemas/store"}
+        watch: {$ref: "#/components/schemas/watch"}
+    watch:
+      type: object
+      required: [candidate, outlook, incidents]
+      properties:
+        candidate: {type: string, nullable: true}
+        outlook: {type: string}
+        incidents: {type: integer}
+    opinions:
+      type: object
+      required: [cluster, watch_only, incidents]
+      properties:
+        cluster: {type: string}
+        watch_only: {type: boolean}
+        incidents: {type: array, items: {$ref: "#/components/schemas/opinion"}}
+    opinion:
+      type: object
+      required: [began, master, verdict, decided, choice, candidate, opinion, why, ended, successor, outcome]
+      properties:
+        began: {type: string, nullable: true}
+        master: {type: string}
+        verdict: {type: string}
+        decided: {type: string, nullable: true}
+        choice: {type: string}
+        candidate: {type: string, nullable: true}
+        opinion: {type: string}
+        why: {type: string}
+        ended: {type: string, nullable: true}
+        successor: {type: string, nullable: true}
+        outcome: {type: string}
     options_change:
       type: object
       required: [id, state, text]
@@ -413,6 +443,7 @@ components:
         advice: {type: array, items: {type: string}}
         problems: {type: array, items: {$ref: "#/components/schemas/problem"}}
         failover: {$ref: "#/components/schemas/failover"}
+        watch: {$ref: "#/components/schemas/watch"}
     health:
       type: object
       required: [name, role, health, reason]
@@ -1586,6 +1617,45 @@ paths:
               properties:
                 file: {type: string, minLength: 1, description: "the content of the file"}
                 untested_version: {type: boolean, description: "take MariaDB 10.6, 11.4 or 12.x, with which Regent was never run"}
+                watch_only: {type: boolean, description: "change nothing on the servers, and record what Regent would have done"}
+      responses:
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/cluster/opinions:
+    get:
+      operationId: cluster_opinions
+      x-role: viewer
+      summary: "show what Regent would have done while it watched"
+      parameters:
+        - name: cluster
+          in: query
+          required: true
+          schema: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+      responses:
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/opinions"}}
+        default: {$ref: "#/components/responses/failure"}
+  /v1/cluster/manage:
+    post:
+      operationId: cluster_manage
+      x-role: admin
+      summary: "let Regent manage a cluster that it only watches"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
       responses:
         "200":
           description: Done.

@@ -156,6 +156,7 @@ static enum fsm_code dispatch(struct fsm_apply *a)
                           (unsigned long long)a->command->id.since);
     }
     code = fsm_version_check(a);
+    if (code == FSM_OK) code = fsm_watch_check_command(a);
     if (code != FSM_OK) return code;
     switch (a->command->kind) {
     case CMD_CLUSTER_SET: return fsm_apply_cluster_set(a);
@@ -169,6 +170,7 @@ static enum fsm_code dispatch(struct fsm_apply *a)
     case CMD_VERIFY: return fsm_apply_verify(a);
     case CMD_DOUBT: return fsm_apply_doubt(a);
     case CMD_STOPPED: return fsm_apply_stopped(a);
+    case CMD_WATCH: return fsm_apply_watch(a);
     case CMD_ROLL: return fsm_apply_roll(a);
     case CMD_OPTIONS: return fsm_apply_options(a);
     case CMD_CHANNELS: return fsm_apply_channels(a);

@@ -221,6 +221,11 @@ static enum fsm_code create(struct fsm_apply *a, const struct fsm_cluster_spec *
     (void)fsm_nodes_set(&cluster->nodes, &spec->nodes);
     fsm_take_over(a->state, cluster, spec);
     FSM_RECORD(a, cluster, cluster_added, cluster->name, PHRASE_NUMBER(cluster->servers_n));
+    cluster->watch_only = spec->watch_only;
+    if (cluster->watch_only) {
+        FSM_SAY(a, only_watched);
+        fsm_watch_declared(a, cluster);
+    }
     fsm_site_join(a, cluster);
     return FSM_OK;
 }
@@ -236,6 +241,11 @@ static enum fsm_code check_change(struct fsm_apply *a, const struct fsm_cluster 
         const struct fsm_server *s = &cluster->servers[i];
         uint8_t at = spec_find(spec, s->name);
 
+        if (at == FSM_SERVER_NONE && cluster->watch_only) { /* No duty has to be moved first. */
+            if (i != cluster->master) continue;
+            return FSM_REFUSE(a, FSM_INVALID, "%s, the master of %s, is missing: keep it in the file until regent "
+                              "status shows another master", s->name, cluster->name);
+        }
         if (at == FSM_SERVER_NONE) {
             return FSM_REFUSE(a, FSM_INVALID, "server %s of %s is missing: regent server remove takes it out",
                               s->name, cluster->name);
@@ -296,6 +306,11 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
     bool is_same = is_in_force(cluster, spec), has_new_roles = false;
     bool names_other_site = !text_equal(cluster->standby_of, spec->standby_of);
     if (fsm_nodes_set(&cluster->nodes, &spec->nodes)) is_same = false;
+    for (uint8_t i = cluster->servers_n; cluster->watch_only && i-- > 0;) {
+        if (spec_find(spec, cluster->servers[i].name) != FSM_SERVER_NONE) continue;
+        fsm_server_delete(a->state, cluster, i);
+        is_same = false;
+    }
     set_settings(a, cluster, spec);
     /* One that an older release has enrolled has no id, by which a store could tell it from another of its name. */
     if (fsm_has_store(cluster) && cluster->epoch != 0 && cluster->history.id == 0) fsm_history_begin(a, cluster);
@@ -311,6 +326,7 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
         fsm_server_settings_set(&cluster->servers[at], &spec->servers[i]);
         if (cluster->epoch == 0) cluster->servers[at].role = spec->servers[i].role;
     }
+    if (cluster->watch_only) fsm_watch_declared(a, cluster);
     if (is_same) FSM_TEXT_SET(a->result->text, has_new_roles ? "the roles of the file are recorded" : "nothing is new");
     if (is_same && !has_new_roles && a->state->version >= 2) return FSM_OK;
     FSM_RECORD(a, cluster, cluster_changed, cluster->name, PHRASE_NUMBER(cluster->servers_n),
@@ -326,6 +342,7 @@ enum fsm_code fsm_apply_cluster_set(struct fsm_apply *a)
     struct text why = TEXT_ON(a->result->text);
     enum fsm_code code = check_spec(a, &c->spec);
 
+    if (code == FSM_OK) code = fsm_watch_check_spec(a, &c->spec);
     if (code == FSM_OK) code = fsm_site_check_spec(a->state, &c->spec, &why);
     if (code == FSM_OK) code = fsm_limits_check_servers(a, c->spec.name, c->spec.servers_n);
     if (code != FSM_OK) return code;

@@ -72,6 +72,7 @@ enum fsm_command_kind {
     CMD_STOPPED = 37,        /* An operator has stopped a replica, or started it again. Since version 3. */
     CMD_ROLL = 38,           /* Begins, advances or ends a rolling restart. Since version 3. */
     CMD_OPTIONS = 40,        /* Begins or advances a change of the servers' options. Since version 3. */
+    CMD_WATCH = 41,          /* News of a cluster that is only watched, or the end of that. Since version 3. */
 };
 
 struct fsm_cluster_spec { /* The content of a cluster file. */
@@ -79,6 +80,7 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
 #define SETTING_PART(...)
 #include "fsm/settings.h"
     bool untested_version; /* From the command line, so a later declaration does not take it back. Since version 2. */
+    bool watch_only;       /* Likewise; only for a new cluster. Since version 3. */
     /* From an export, for a new cluster: what the group that had it may have left on its servers. Since version 3. */
     uint32_t former_generations_n;
     uint32_t former_epoch;
@@ -158,6 +160,24 @@ struct fsm_cmd_maintenance {
     char reason[FSM_REASON_SIZE];  /* ON, OFF */
     uint64_t counted;              /* ON, COUNT: cluster->counted, */
     uint64_t passed_ms;            /* and how long the proposer has known it, by its monotonic clock. */
+};
+
+/* JUDGE: an incident begins, or gets another opinion. SETTLE: this master works, which ends an incident. */
+#define FSM_WATCH_ACTS(X) X(JUDGE, judge) X(SETTLE, settle) X(MANAGE, manage)
+#define FSM_ENUM_ITEM_fsm_watch_act(id, text) WATCH_##id,
+FSM_ENUM(fsm_watch_act, FSM_WATCH_ACTS);
+
+/* A format that takes the name of the cluster twice. */
+#define FSM_ONLY_WATCHED "%s is only watched, so Regent changes nothing there until: regent cluster manage %s"
+
+struct fsm_cmd_watch {
+    char cluster[FSM_NAME_SIZE];
+    enum fsm_watch_act act;
+    uint64_t changed;       /* Must be that of the cluster's watch, else STALE. */
+    uint8_t master, backup; /* SETTLE, as the next. */
+    struct fsm_baseline baseline;
+    struct fsm_opinion opinion; /* SETTLE: its end; with a choice, also an incident that was not recorded yet. */
+    char evidence[FSM_EVIDENCE_SIZE];
 };
 
 struct fsm_cmd_stopped {
@@ -505,6 +525,7 @@ struct fsm_command {
         struct fsm_cmd_verify verify;
         struct fsm_cmd_doubt doubt;
         struct fsm_cmd_stopped stopped;
+        struct fsm_cmd_watch watch;
         struct fsm_cmd_roll roll;
         struct fsm_cmd_options options;
         struct fsm_cmd_channels channels;

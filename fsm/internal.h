@@ -229,6 +229,14 @@ void fsm_maintenance_end(struct fsm_apply *a, struct fsm_cluster *cluster, uint8
 /* CMD_OPTIONS */
 enum fsm_code fsm_apply_options(struct fsm_apply *a);
 
+/* CMD_WATCH */
+enum fsm_code fsm_apply_watch(struct fsm_apply *a);
+/* Refuses each command that could lead to a change on the servers of a watched cluster (W1). */
+enum fsm_code fsm_watch_check_command(struct fsm_apply *a);
+enum fsm_code fsm_watch_check_spec(struct fsm_apply *a, const struct fsm_cluster_spec *spec);
+/* After each declaration of a watched cluster. Its file names the master only until one was seen to work. */
+void fsm_watch_declared(struct fsm_apply *a, struct fsm_cluster *cluster);
+
 /* CMD_STOPPED */
 enum fsm_code fsm_apply_stopped(struct fsm_apply *a);
 

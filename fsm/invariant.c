@@ -20,6 +20,7 @@ static const char *check_server(const struct fsm_cluster *cluster, uint8_t i)
     HOLDS(!fsm_set_has(s->stray_ackers, i), "stray ackers are other servers");
     HOLDS(!fsm_job_holds(&s->job) || s->state != SERVER_MEMBER, "the data of a member is not replaced (S8)");
     HOLDS(!s->is_abandoned || s->state != SERVER_MEMBER, "no member has data from before a restore (S10)");
+    HOLDS(!cluster->watch_only || (s->state == SERVER_NEW && s->job.token == 0), "a watched server is left alone (W1)");
     HOLDS(fsm_server_find(cluster, s->name) == i, "names of servers are unique");
     return NULL;
 }
@@ -100,6 +101,7 @@ const char *fsm_cluster_invariant(const struct fsm_state *state, const struct fs
 
     HOLDS(cluster->version <= state->index, "a declaration is not newer than the state");
     HOLDS(cluster->epoch <= cluster->epoch_used, "epochs are given in order");
+    HOLDS(!cluster->watch_only || (cluster->epoch == 0 && cluster->plan == 0), "a watched cluster has no plan (W1)");
     HOLDS(cluster->window.phase == fsm_window_phase_none || (cluster->window.phase == WINDOW_ON && cluster->paused),
           "a cluster in maintenance is paused (S7)");
     HOLDS(cluster->master == FSM_SERVER_NONE || cluster->master != cluster->backup, "the backup is another server");

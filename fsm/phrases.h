@@ -456,6 +456,16 @@ PHRASE(limit, "limits.changed", "limits have changed: {limit} from {from} to {to
 PHRASE(next_limit, "limits.changed", ", {limit} from {from} to {to}", limit, from, to)
 PHRASE(is_default, "limits.changed", " (default)")
 
+/* A cluster that is only watched. */
+PHRASE(only_watched, "cluster.add", ", to be only watched")
+PHRASE(cluster_managed, "cluster.manage", "the watch ends: Regent manages the cluster")
+PHRASE(would_promote, "watch.opinion", "Regent would promote {server} in place of {master}", server, master)
+PHRASE(would_reopen, "watch.opinion", "Regent would make {master} writable again", master)
+PHRASE(would_refuse, "watch.opinion", "Regent would refuse to replace {master}", master)
+PHRASE(would_keep, "watch.opinion", "Regent would not replace {master} so far", master)
+PHRASE(master_works_again, "watch.master", "{master} works again, and was not replaced", master)
+PHRASE(master_followed, "watch.master", "{master} is seen as the master, in place of {replaced}", master, replaced)
+
 /* What the leader records. 'subject' is a cluster or a manager; 'name' a server or a channel. */
 PHRASE(verdict, "verdict", "{verdict}: ", verdict)
 PHRASE(alarm, "alarm.", "{severity} {cause} {subject}: ", severity, cause, subject)

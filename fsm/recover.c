@@ -48,6 +48,7 @@ static void doubt_cluster(struct fsm_apply *a, struct fsm_cluster *cluster)
 {
     uint64_t highest = cluster->epoch > cluster->epoch_used ? cluster->epoch : cluster->epoch_used;
 
+    if (cluster->watch_only) return; /* A stale picture of it does no harm, and the next probes correct it. */
     fsm_plan_interrupt(a, cluster, PHRASE_interrupted);
     cluster->paused = true;
     cluster->stays_paused = fsm_window_runs(&cluster->window);

@@ -87,6 +87,9 @@ void fsm_server_delete(struct fsm_state *state, struct fsm_cluster *cluster, uin
     cluster->master = place_without(cluster->master, server);
     cluster->backup = place_without(cluster->backup, server);
     cluster->boots_open = set_without(cluster->boots_open, server);
+    cluster->watch.baseline.ackers = set_without(cluster->watch.baseline.ackers, server);
+    cluster->watch.baseline.replicas = set_without(cluster->watch.baseline.replicas, server);
+    cluster->watch.baseline.closed = set_without(cluster->watch.baseline.closed, server);
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         cluster->servers[i].stray_ackers = set_without(cluster->servers[i].stray_ackers, server);
     }

@@ -10,6 +10,7 @@
 #include "fsm/ring_set.h"
 #include "fsm/roll_state.h"
 #include "fsm/types.h"
+#include "fsm/watch_state.h"
 
 /* An operator's request to remove a server. */
 enum {
@@ -419,11 +420,12 @@ struct fsm_cluster {
     fsm_set boots_open;  /* Servers whose option files lacked read_only at the enrolment. Since version 2. */
     bool is_confirmed;   /* An operator has confirmed that every server starts closed and without replication (A3). */
     bool untested_version; /* Servers may have a version that Regent was never run with. Since version 2. */
+    bool watch_only;       /* Regent changes nothing on its servers (W1). Since version 3. */
     uint8_t servers_n;
     struct fsm_server servers[FSM_SERVERS_MAX];
     struct fsm_nodes nodes;
     uint64_t removed_ids[FSM_SERVERS_MAX]; /* Of SQL nodes: logs may still hold them. 0: free. Since version 3. */
-    uint8_t master; /* Index; FSM_SERVER_NONE before enrolment. */
+    uint8_t master; /* Index; FSM_SERVER_NONE before enrolment, unless it is watched. */
     uint8_t backup; /* Promoted first; FSM_SERVER_NONE if there is none. */
     uint64_t epoch; /* Of the current reign; 0 before enrolment. Never falls. */
     uint64_t epoch_used; /* Highest epoch ever given to a plan, also to a failed one; the next plan gets one more. */
@@ -451,6 +453,7 @@ struct fsm_cluster {
     struct fsm_channel channels[FSM_CHANNELS_MAX]; /* From other clusters. */
     char foreign_events[FSM_EVENT_KEYS_SIZE]; /* Scheduled events that belong to other clusters. Since version 3. */
     struct fsm_verify verify;
+    struct fsm_watch watch;
 };
 
 /* An NDB cluster has no master and no epoch: its SQL nodes become members one by one. */

@@ -83,6 +83,11 @@ static const char *check_cluster(const struct fsm_state *state, const struct fsm
     HOLDS(cluster->restore.stage == fsm_restore_stage_none || cluster->master != FSM_SERVER_NONE,
           "a restore has a master");
     HOLDS(cluster->epoch == 0 || cluster->master != FSM_SERVER_NONE, "an enrolled cluster has a master");
+    HOLDS(!cluster->watch_only || (cluster->master != FSM_SERVER_NONE && cluster->flavour != FLAVOUR_NDB),
+          "a watched cluster has a master");
+    HOLDS(!cluster->watch_only || state->version >= FSM_VERSION_WATCH, "versions 1 and 2 watch no cluster");
+    HOLDS(cluster->watch.opinions_n <= FSM_OPINIONS_MAX, "the list of opinions has its size");
+    HOLDS((cluster->watch.baseline.ackers & ~fsm_set_all(cluster)) == 0, "imagined ackers are servers");
     HOLDS(cluster->plan == 0 || (plan != NULL && plan->cluster == cluster - state->clusters &&
                                  plan->state == PLAN_STATE_RUNNING),
           "a cluster's plan runs");

@@ -172,6 +172,7 @@ static void run_cluster(struct accounts *a, uint8_t c)
     }
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         for (uint8_t k = 0; k < KINDS_N; k++) {
+            if (cluster->watch_only && k != KIND_PROBE) continue;
             const struct check *check = &a->checks[c][i][k];
             bool is_due = !mono_is_set(check->due_at) || !mono_before(now, check->due_at);
             if (is_due && answers(a, c, i) && try_account(a, c, i, k)) return;

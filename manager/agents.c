@@ -375,6 +375,7 @@ static void make_order(struct agent *agent, struct host_order *order)
     const char *user, *password;
     struct plan_input input;
     if (server == FSM_SERVER_NONE || !driver_input(a->driver, fsm_cluster_index(state_of(a), c), &input)) return;
+    if (c->watch_only) return; /* W1: the empty order, as for a server that is not declared. */
     sample_lag(agent, evidence_self(input.view, server));
     jobs_order(&input, server, order);
     order->is_archiver = archiver_order(&input, server, &a->archiver);

@@ -171,7 +171,7 @@ static void look_at_cluster(struct device_checks *d, const struct fsm_state *sta
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
         struct check *check = &d->clusters[c][i];
         follow_declaration(check, &cluster->servers[i]);
-        if (check->device[0] == '\0' || !view) continue;
+        if (check->device[0] == '\0' || !view || cluster->watch_only) continue;
         const struct view_observation *o = &view->managers[view->self].servers[i];
         compare(check, o);
         if (revokes) release(check);

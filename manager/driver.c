@@ -13,6 +13,7 @@
 #include "plan/options.h"
 #include "plan/ring_graph.h"
 #include "plan/roll.h"
+#include "plan/watch.h"
 
 enum {
     DRIVER_ROUND_MS = 250,       /* Longest time between two decisions about a cluster. */
@@ -44,6 +45,7 @@ struct driver_cluster {
     struct mono row_at, reported_at;
     uint64_t checked_index; /* Of the state in which decision.broken was found. */
     struct driver_decision decision;
+    struct watch_memory watch;
 };
 
 struct driver {
@@ -67,6 +69,7 @@ struct driver {
     struct mono counted_at[FSM_CLUSTERS_MAX]; /* and since when. */
     struct driver_cluster *clusters[FSM_CLUSTERS_MAX];
     struct plan_update update, job_update; /* Scratch. */
+    struct whatif_model *model;            /* Likewise; NULL until a cluster is watched. */
 };
 
 struct driver *driver_new(const struct ports *ports, struct observe *observe, struct execute *execute)
@@ -84,6 +87,7 @@ void driver_free(struct driver *driver)
 {
     if (!driver) return;
     for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) free(driver->clusters[c]);
+    free(driver->model);
     free(driver);
 }
 
@@ -348,6 +352,38 @@ static void check_invariants(struct driver_cluster *dc, const struct fsm_state *
     dc->decision.broken = fsm_cluster_invariant(state, &state->clusters[dc->cluster]);
 }
 
+static void take_decision(struct driver *d, struct driver_cluster *dc, struct mono now)
+{
+    keep_decision(&dc->decision, &d->update);
+    observe_suspect(d->observe, dc->cluster, dc->decision.diagnosis.suspicious);
+    if (d->update.wake_ms > 0 && d->update.wake_ms < DRIVER_ROUND_MS) dc->due_at = mono_add_ms(now, d->update.wake_ms);
+    if (d->update.propose) propose(d, dc, &d->update.command);
+}
+
+static void manage(struct driver *d, struct driver_cluster *dc, const struct plan_input *input, struct mono now)
+{
+    if (dc->decision.broken != NULL) plan_step_broken(input, dc->decision.broken, &d->update);
+    else plan_step(input, &d->update);
+    (void)ask_gate(d, &d->update);
+    if (!d->update.propose && dc->decision.broken == NULL) decide_roll(d, input);
+    take_decision(d, dc, now);
+    if (!d->update.propose && verdict_is_due(dc, now) && dc->token == 0 && !is_out_of_ring(d, dc))
+        report_verdict(d, dc, now);
+    for (uint8_t i = 0; i < d->update.verbs_n; i++) /* There are none with a command: work_propose(). */
+        execute_verb(d->execute, &d->update.verbs[i]);
+    decide_jobs(d, dc, input, now);
+}
+
+/* W1: no way leads from here to hooks, the executor or jobs. */
+static void watch(struct driver *d, struct driver_cluster *dc, const struct plan_input *input, struct mono now)
+{
+    if (d->model == NULL) d->model = calloc(1, sizeof *d->model);
+    MUST(d->model != NULL);
+    if (dc->decision.broken != NULL) plan_step(input, &d->update);
+    else watch_step(input, &dc->watch, d->model, &d->update);
+    take_decision(d, dc, now);
+}
+
 /* Returns when the next round is needed; MONO_NEVER: when its proposal has ended. */
 static struct mono cluster_round(struct driver *d, uint8_t c, bool may_act, struct mono now)
 {
@@ -363,22 +399,8 @@ static struct mono cluster_round(struct driver *d, uint8_t c, bool may_act, stru
     if (fill_input(d, dc, &input, now)) {
         input.may_act = may_act;
         check_invariants(dc, input.state);
-        if (dc->decision.broken != NULL) plan_step_broken(&input, dc->decision.broken, &d->update);
-        else plan_step(&input, &d->update);
-        (void)ask_gate(d, &d->update);
-        if (!d->update.propose && dc->decision.broken == NULL) decide_roll(d, &input);
-        keep_decision(&dc->decision, &d->update);
-        observe_suspect(d->observe, c, dc->decision.diagnosis.suspicious);
-        if (d->update.wake_ms > 0 && d->update.wake_ms < DRIVER_ROUND_MS)
-            dc->due_at = mono_add_ms(now, d->update.wake_ms);
-        if (d->update.propose) {
-            propose(d, dc, &d->update.command);
-        } else if (verdict_is_due(dc, now) && dc->token == 0 && !is_out_of_ring(d, dc)) {
-            report_verdict(d, dc, now);
-        }
-        for (uint8_t i = 0; i < d->update.verbs_n; i++) /* There are none with a command: work_propose(). */
-            execute_verb(d->execute, &d->update.verbs[i]);
-        decide_jobs(d, dc, &input, now);
+        if (input.state->clusters[c].watch_only) watch(d, dc, &input, now);
+        else manage(d, dc, &input, now);
     }
     return dc->proposing ? MONO_NEVER : dc->due_at;
 }
@@ -439,7 +461,9 @@ static void take_leadership(struct driver *d, struct mono now)
     for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
         const struct fsm_plan *plan = fsm_plan_running(state, c);
         if (plan) mark_resumed(plan->step);
-        if (d->clusters[c]) d->clusters[c]->token = 0;
+        if (!d->clusters[c]) continue;
+        d->clusters[c]->token = 0;
+        d->clusters[c]->watch = (struct watch_memory){0};
     }
     driver_poke_all(d);
 }

@@ -293,7 +293,8 @@ static bool is_for_probes(const struct link *l)
 
 static int read_login(struct db_endpoint *to, const struct link *l, const struct fsm_cluster *cluster, struct err *e)
 {
-    return read_account(to, cluster, is_for_probes(l) && !l->limited ? "" : "-control", false, e);
+    bool is_probe = is_for_probes(l) && (!l->limited || cluster->watch_only);
+    return read_account(to, cluster, is_probe ? "" : "-control", false, e);
 }
 
 static int link_open(struct link *l, const struct fsm_cluster *cluster, char *error)
@@ -366,6 +367,7 @@ int sessions_query(struct sessions *sessions, const struct port_request *request
     if (!cl || sessions->stopping || !declared->used || request->server >= declared->servers_n) return -EBUSY;
     follow_declaration(cl, declared);
     struct link *l = &cl->links[request->server][request->session];
+    if (declared->watch_only && !is_for_probes(l)) return -EBUSY; /* W1 */
     if (l->refused && mono_since_ms(clock_mono(), l->opened_at) >= SESSIONS_REREAD_MS) {
         MARK(session_reads_account_again);
         link_close(l);

@@ -186,6 +186,10 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
         WORK_WHY(&w, "no such cluster");
         return;
     }
+    if (cluster->watch_only) {
+        WORK_WHY(&w, "no action: the cluster is only watched");
+        return;
+    }
     w.plan = fsm_plan_running(input->state, input->cluster);
     diagnose_verdict(cluster, input->view, &update->diagnosis);
     if (input->state->version < 2 && is_master_read(update->diagnosis.row)) update->diagnosis.acts = false;

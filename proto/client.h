@@ -32,6 +32,7 @@ enum client_trait {
     OP_FOR_LEADER = 1 << 11,   /* Only the leader takes it, although it changes no state. */
     OP_FRESH = 1 << 12,        /* `regent` wants no answer from the memory of one manager. */
     OP_SECRET = 1 << 13,       /* It carries one, so no manager forwards it. */
+    OP_WHILE_WATCHED = 1 << 14, /* A change that a watched cluster takes. */
 };
 
 /* True when the operation has one of these traits. */

@@ -194,7 +194,7 @@ RENAMED("ack", run_change, "brake release", "CLUSTER", "release the brake after 
         "Until then only an operator replaces the master. If it is lost already, its failover begins at once.",
         .op = CLIENT_ACK, .role = USER_OPERATOR, .needs = {P_CLUSTER}, .example = "shop")
 
-CHANGE(NOTE, 12, OP_ANY_CLUSTER | OP_PLAIN | OP_LEADS_OUT, answer_note, say_noted)
+CHANGE(NOTE, 12, OP_ANY_CLUSTER | OP_PLAIN | OP_LEADS_OUT | OP_WHILE_WATCHED, answer_note, say_noted)
 COMMAND(PLAIN, "note", "[CLUSTER] TEXT", "write a note into the events of a cluster or the group",
         "For readers of the events: what was done, and by which operator.",
         .op = CLIENT_NOTE, .role = USER_OPERATOR, .needs = {P_TEXT}, .takes = {P_CLUSTER},
@@ -283,13 +283,29 @@ COMMAND(RUN(run_cluster_check), "cluster check", "FILE|ADDRESS", "list what bloc
         .takes = {P_CREDENTIALS, P_UNTESTED, P_WRITE},
         .example = "10.0.0.11:3306 --credentials admin.cnf --write shop.yaml")
 
-CHANGE(CLUSTER_SET, 9, 0, answer_declare, say_declared)
+CHANGE(CLUSTER_SET, 9, OP_WHILE_WATCHED, answer_declare, say_declared)
 COMMAND(RUN(run_cluster_add), "cluster add", "FILE", "declare a new cluster by its cluster file",
         "Does what `cluster check` does first, if this host can read the servers. While a point blocks a failover, "
         "nothing is declared (exit code 5). With --anyway, or without a terminal, it is, and a server that is not "
         "ready is managed once it is; nothing is written to it before.",
-        .op = CLIENT_CLUSTER_SET, .role = USER_ADMIN, .needs = {P_CLUSTER_FILE}, .takes = {P_UNTESTED, P_UNCHECKED},
-        .sets = {SET(create, true)}, .example = "shop.yaml")
+        .op = CLIENT_CLUSTER_SET, .role = USER_ADMIN, .needs = {P_CLUSTER_FILE},
+        .takes = {P_UNTESTED, P_UNCHECKED, P_WATCH_ONLY}, .sets = {SET(create, true)}, .example = "shop.yaml")
+
+READ(CLUSTER_OPINIONS, 66, OP_CLUSTER, answer_opinions)
+COMMAND(SHOW(render_opinions), "cluster opinions", "CLUSTER", "show what Regent would have done while it watched",
+        "For a cluster that was added with --watch-only: its last incidents, the newest first, each beside what "
+        "really happened. See docs/start/watch.md.",
+        .op = CLIENT_CLUSTER_OPINIONS, .role = USER_VIEWER, .needs = {P_CLUSTER}, .schema = "opinions",
+        .example = "shop")
+
+CHANGE(CLUSTER_MANAGE, 67, OP_CLUSTER | OP_NEEDS_READING | OP_WHILE_WATCHED, answer_manage, say_managed)
+COMMAND(RUN(run_cluster_manage), "cluster manage", "CLUSTER", "let Regent manage a cluster that it only watches",
+        "Stop the other failover tool first. The servers are checked in their present roles; while a point blocks a "
+        "failover, the cluster stays watched (exit code 5). See docs/start/watch.md.",
+        .op = CLIENT_CLUSTER_MANAGE, .role = USER_ADMIN, .needs = {P_CLUSTER},
+        .takes = {P_CREDENTIALS, P_CHECK_ONLY, P_UNCHECKED}, .example = "shop --credentials admin.cnf",
+        .texts = {{P_CREDENTIALS, "option file with the login of an administrator, to create Regent's other accounts"},
+                  {P_UNCHECKED, "continue although replicas are not ready: each is managed once it is"}})
 
 READ(ACCOUNT_STORE, 23, OP_LOCAL | OP_SECRET, answer_account)
 READ(ACCOUNT_RELOAD, 60, OP_LOCAL | OP_CLUSTER, answer_reload)
@@ -299,9 +315,11 @@ COMMAND(RUN(run_cluster_accounts), "cluster accounts", "FILE|CLUSTER", "create R
         "With new passwords, or those of the credentials file if it is on this host. --apply also writes that file, "
         "and sends its accounts to each manager. The administrator's login is kept nowhere. --rotate takes the name "
         "of a cluster, and needs SSH to the managers' hosts: see docs/operate/passwords.md.",
-        .takes = {P_CREDENTIALS, P_SQL, P_ONE_SERIES, P_APPLY, P_ROTATE, P_DRY_RUN, P_FOR, P_SSH, P_CONFIG},
+        .takes = {P_CREDENTIALS, P_SQL, P_ONE_SERIES, P_APPLY, P_WATCH_ONLY, P_ROTATE, P_DRY_RUN, P_FOR, P_SSH,
+                  P_CONFIG},
         .example = "shop.yaml --apply",
         .texts = {{P_CREDENTIALS, "option file with the login of an administrator, which is then not asked for"},
+                  {P_WATCH_ONLY, "only the account of the probes, which can change nothing"},
                   {P_FOR, "how long a rotation waits for a host that is down or lags; by default 1m"}})
 COMMAND(PLAIN, "cluster apply", "FILE", "change a declared cluster to what the file says",
         "It moves no master and removes no server: each such difference is listed, with the command that does it.",
@@ -337,7 +355,8 @@ COMMAND(RUN(run_init), "init", "[[NAME=]HOST[:PORT] ...]", "make the files of a 
         .takes = {P_DIR, P_DAYS}, .args_max = 7, .example = "m1=10.0.0.1 m2=10.0.0.2 m3=10.0.0.3",
         .texts = {{P_DIR, "the new directory; by default regent-group"}})
 
-TRIAL(CLUSTER_REMOVE, 21, OP_CLUSTER | OP_LEADS_OUT, answer_remove, say_removed, describe_cluster_remove)
+TRIAL(CLUSTER_REMOVE, 21, OP_CLUSTER | OP_LEADS_OUT | OP_WHILE_WATCHED,
+      answer_remove, say_removed, describe_cluster_remove)
 COMMAND(RUN(run_cluster_remove), "cluster remove", "CLUSTER", "stop managing a cluster",
         "Then restores semi-sync and slave_net_timeout on its servers, from this host, with the control account or "
         "that of --credentials. A server on which that fails is named, with the statements to run there.",

@@ -88,6 +88,9 @@ OPTION(CREDENTIALS, TEXT, credentials, "credentials", "FILE",
 OPTION(UNTESTED, FLAG, untested, "untested-version", NULL,
        "take MariaDB 10.6, 11.4 or 12.x, with which Regent was never run",
        .key = "untested_version", INTO(spec.untested_version))
+OPTION(WATCH_ONLY, FLAG, watch_only, "watch-only", NULL,
+       "change nothing on the servers, and record what Regent would have done",
+       .key = "watch_only", INTO(spec.watch_only))
 OPTION(DROP_SCHEMA, FLAG, drop_schema, "drop-schema", NULL, "also drop the schema regent on each server")
 OPTION(ANYWAY, FLAG, anyway, "anyway", NULL,
        "continue although Regent advises against it; its refusal says what that means", .key = "anyway", INTO(anyway))
@@ -184,6 +187,7 @@ PARAMETER(CHANGED_TABLE, TEXT, "table", "only transactions that change this tabl
 PARAMETER(LEAVE_ANYWAY, FLAG, "anyway", "remove it although no semi-sync replica would be left",
           INTO(leaving), .bit = FSM_LEAVE_ANYWAY, .option = P_ANYWAY)
 PARAMETER(UNCHECKED, FLAG, NULL, "declare a cluster without a check of its servers", .option = P_ANYWAY)
+PARAMETER(CHECK_ONLY, FLAG, NULL, "only list what is to be done first, with advice", .option = P_DRY_RUN)
 
 #undef PARAMETER
 #undef OPTION

@@ -246,7 +246,7 @@ enum client_code run_cluster_add(const struct cli *cli)
     struct client_request r;
     enum client_code code = take_request(cli, &r);
     if (code != CLIENT_OK) return code;
-    return !cli->anyway && check_before_add(cli, &r.spec) ? CLIENT_REFUSED : ask_change(cli, &r);
+    return !cli->anyway && !cli->watch_only && check_before_add(cli, &r.spec) ? CLIENT_REFUSED : ask_change(cli, &r);
 }
 
 /* --- version --- */

@@ -54,5 +54,11 @@ bool take_name(char to[FSM_NAME_SIZE], const char *name);
 /* Checks the servers of a cluster file before it is declared, when this host can read them. True, with the points on
  * stderr, when one hinders a failover, the cluster is not declared yet, and a person at a terminal declares it. */
 bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec);
+/* The findings of `cluster check` for a cluster that is not managed, to be released. NULL: no login can be read. */
+json_t *check_servers(const struct cli *cli, const struct fsm_cluster_spec *spec, bool tries_accounts, struct err *e);
+/* Says on stderr that `cluster confirm` is needed, if the findings show that. */
+void check_warn_of_boot(const struct fsm_cluster_spec *spec, json_t *findings);
+/* `cluster accounts --apply` for a declaration. */
+enum client_code create_accounts_of(const struct cli *cli, const struct fsm_cluster_spec *spec);
 
 #endif

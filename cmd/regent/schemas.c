@@ -30,7 +30,10 @@ static const struct schema {
                 "paused:boolean maintenance:maintenance brakes:brake[] ackers[] acks:integer possible_loss:loss "
                 "failover:failover verification:verification plan:running_plan verdict? servers:server[] writers[] "
                 "advice[] | nodes:node[] lease:lease problems:problem[] privileged[] site:site_role "
-                "restore:restore restart:restart options_change:options_change backups:store"},
+                "restore:restore restart:restart options_change:options_change backups:store watch:watch"},
+    {"watch", "candidate? outlook incidents:integer"},
+    {"opinions", "cluster watch_only:boolean incidents:opinion[]"},
+    {"opinion", "began? master verdict decided? choice candidate? opinion why ended? successor? outcome"},
     {"options_change", "id:integer state text"},
     {"restart", "id:integer state program text servers:restart_step[] | warning"},
     {"restart_step", "name step"},
@@ -59,7 +62,7 @@ static const struct schema {
     {"running_plan?", "token:integer kind state step"},
 
     {"explanation", "cluster state text master? verdict means acts:boolean evidence[] change next brakes:brake[] "
-                    "plan:running_plan servers:health[] advice[] | problems:problem[] failover:failover"},
+                    "plan:running_plan servers:health[] advice[] | problems:problem[] failover:failover watch:watch"},
     {"health", "name role health reason"},
     {"whatif", "clusters:whatif_cluster[] next:integer?"},
     {"whatif_cluster", "cluster master? standby:boolean voters:integer notes[] cases:whatif_case[]"},

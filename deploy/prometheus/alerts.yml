@@ -54,7 +54,9 @@ groups:
           action: "See regent events {{ $labels.cluster }} for the cause."
           runbook: "docs/operate/runbook.md#old-master-after-a-failover"
       - alert: RegentNoFailover
-        expr: max by (job, cluster) (regent_cluster_failover_possible) == 0
+        expr: >-
+          max by (job, cluster) (regent_cluster_failover_possible) == 0
+          unless on (job, cluster) regent_cluster_watch_only == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -71,7 +73,9 @@ groups:
           action: "Pause batch jobs; regent status {{ $labels.cluster }} names the replica with the backlog."
           runbook: "docs/operate/runbook.md#failover-would-be-slow"
       - alert: RegentNotLossless
-        expr: max by (job, cluster) (regent_cluster_lossless) == 0
+        expr: >-
+          max by (job, cluster) (regent_cluster_lossless) == 0
+          unless on (job, cluster) regent_cluster_watch_only == 1
         for: 2m
         labels: {severity: warning}
         annotations:

@@ -40,6 +40,9 @@ tests:
       - {series: 'regent_cluster_writable{job="regent", instance="m2", cluster="shop"}', values: _x9 0x10}
       - {series: 'regent_cluster_failover_possible{job="regent", cluster="shop"}', values: 0x20}
       - {series: 'regent_alarm{job="regent", cluster="shop", cause="failover_budget"}', values: 1x20}
+      - {series: 'regent_cluster_watch_only{job="regent", cluster="watched"}', values: 1x20}
+      - {series: 'regent_cluster_failover_possible{job="regent", cluster="watched"}', values: 0x20}
+      - {series: 'regent_cluster_lossless{job="regent", cluster="watched"}', values: 0x20}
       - {series: 'regent_cluster_lossless{job="regent", cluster="shop"}', values: 0x20}
       - {series: 'regent_channel_healthy{job="regent", cluster="shop", channel="east-shop"}', values: 0x20}
       - {series: 'regent_failover_total{job="regent", instance="m1", cluster="shop", kind="failover", result="finished"}',

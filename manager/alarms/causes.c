@@ -94,7 +94,7 @@ bool causes_of_cluster(const struct causes *causes, const struct report_cluster 
     problems_of_cluster(&search, c);
     if (!s.is_explained && s.degraded.problem != PROBLEM_none) causes->found(causes->arg, &s.degraded);
     if (!causes_are_judged(c)) return false;
-    return !fsm_cluster_is_managed(c->cluster) || (s.takes_writes && !is_blind(c));
+    return (!fsm_cluster_is_managed(c->cluster) && !c->cluster->watch_only) || (s.takes_writes && !is_blind(c));
 }
 
 void causes_of_group(const struct causes *causes, const struct answer_world *w)

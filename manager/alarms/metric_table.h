@@ -43,6 +43,7 @@ enum metric_scope { ON_EACH, ON_LEADER };
     X(cluster_writable, gauge, ON_LEADER, ("cluster"), \
       "0 when commits fail or hang. Absent in maintenance, and for a standby site.") \
     X(cluster_standby, gauge, ON_LEADER, ("cluster"), "1 for a standby site, 0 for its primary site.") \
+    X(cluster_watch_only, gauge, ON_LEADER, ("cluster"), "1 when Regent only watches it, and does not protect it.") \
     X(cluster_failover_possible, gauge, ON_LEADER, ("cluster"), \
       "1 when the master would be replaced if it failed now.") \
     X(cluster_lossless, gauge, ON_LEADER, ("cluster"), \

@@ -199,6 +199,7 @@ static double is_healthy(const struct server *s)
 static double errant_n(const struct server *s)
 {
     const struct report_cluster *c = s->c;
+    if (c->cluster->watch_only) return NAN;
     return c->cluster->flavour != FLAVOUR_MYSQL ? NAN : (double)errant_count(c->state, c->cluster, c->view, s->i);
 }
 
@@ -283,7 +284,8 @@ static double takes_writes(const struct report_cluster *c)
     char unused[REPORT_TEXT_SIZE];
     struct text t = TEXT_ON(unused);
     if (fsm_site_is_standby(c->cluster)) return NAN;
-    return c->cluster->epoch == 0 ? NAN : (double)!causes_stop_writes(report_cluster_state(c, &t));
+    if (c->cluster->epoch == 0 && !c->cluster->watch_only) return NAN;
+    return (double)!causes_stop_writes(report_cluster_state(c, &t));
 }
 
 static void put_clusters(FILE *out, const struct seen *all, unsigned n)
@@ -299,6 +301,10 @@ static void put_clusters(FILE *out, const struct seen *all, unsigned n)
     for (unsigned i = 0; i < n; i++) {
         const struct fsm_cluster *c = all[i].report.cluster;
         if (fsm_site_is_in_set(c)) put(out, METRIC_cluster_standby, LABELS(c->name), fsm_site_is_standby(c));
+    }
+    put_family(out, METRIC_cluster_watch_only);
+    for (unsigned i = 0; i < n; i++) {
+        put(out, METRIC_cluster_watch_only, LABELS(all[i].report.cluster->name), all[i].report.cluster->watch_only);
     }
     put_family(out, METRIC_cluster_failover_possible);
     for (unsigned i = 0; i < n; i++) {

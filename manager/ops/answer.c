@@ -492,7 +492,7 @@ enum answer_kind answer_confirm(const struct answer_world *w, const struct clien
 static bool would_be_blind(const struct answer_world *w, const struct fsm_cluster_spec *spec, struct err *e)
 {
     const struct fsm_cluster *now = fsm_cluster_find(w->state, spec->name);
-    if (now == NULL || !fsm_cluster_is_managed(now)) return false;
+    if (now == NULL || (!fsm_cluster_is_managed(now) && !now->watch_only)) return false;
     if (text_equal(now->defaults_file, spec->defaults_file) && text_equal(now->group, spec->group)) return false;
     return !w->reads_account(spec->defaults_file, spec->group, e);
 }
@@ -659,7 +659,7 @@ SAYS(say_returning, "%s returns to its ring", r->cluster)
 
 void answer_add_units(const struct fsm_cluster *c, const char *between, struct client_answer *a)
 {
-    if (c == NULL || unit_unconfirmed(c) == 0) return;
+    if (c == NULL || c->watch_only || unit_unconfirmed(c) == 0) return;
     size_t length = strlen(a->text);
     struct text t = text_on(a->text + length, sizeof(a->text) - length);
     text_add(&t, between);
@@ -671,6 +671,9 @@ void say_declared(const struct answer_world *w, const struct client_request *r, 
 {
     if (result->text[0] != '\0')
         say(a, CLIENT_OK, "cluster %s stays as it is: %s", r->spec.name, result->text);
+    else if (r->spec.watch_only)
+        say(a, CLIENT_OK, "cluster %s is watched: Regent changes nothing there, and does not protect it; see `regent "
+                          "status %s`", r->spec.name, r->spec.name);
     else if (!r->create && result->repeated)
         say(a, CLIENT_OK, "the file of cluster %s is applied", r->spec.name);
     else
@@ -749,7 +752,7 @@ static enum answer_kind answer_read(const struct answer_world *w, const struct c
 }
 
 /* What is about masters and replicas has no meaning there. */
-bool answer_is_not_for_ndb(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+static bool is_not_for_ndb(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
     bool is_naming = r->act == SERVER_ACT_RENAME || (r->act == SERVER_ACT_ENROL && r->text[0] != '\0');
@@ -762,6 +765,11 @@ bool answer_is_not_for_ndb(const struct answer_world *w, const struct client_req
                           "nodes and moves its channels; see docs/operate/ndb.md and `regent ring status`",
                           cluster->name);
     return true;
+}
+
+bool answer_is_ruled_out(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
+{
+    return is_not_for_ndb(w, r, a) || answer_is_only_watched(w, r, a);
 }
 
 enum answer_kind answer_request(const struct answer_world *w, const struct client_request *r,
@@ -778,7 +786,7 @@ enum answer_kind answer_request(const struct answer_world *w, const struct clien
         answer_not_leader(w, a);
         return ANSWER_NOW;
     }
-    if (answer_is_not_for_ndb(w, r, a)) return ANSWER_NOW;
+    if (answer_is_ruled_out(w, r, a)) return ANSWER_NOW;
     enum answer_kind kind = is_change ? answer_change(w, r, command, a) : answer_read(w, r, a, next_index);
     answer_name_missing(w, r, a);
     return kind;

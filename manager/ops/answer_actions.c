@@ -20,7 +20,7 @@ static bool is_possible(struct trial *t, const struct client_request *r, struct 
 static bool can_add(struct trial *t, struct client_request *r, struct client_answer *a)
 {
     const struct host_view *host;
-    if (answer_is_not_for_ndb(t->real, r, a)) return false;
+    if (answer_is_ruled_out(t->real, r, a)) return false;
     say(a, CLIENT_REFUSED, "no new host waits: start regent-agent on one, with `cluster: %s` and a new name as "
                            "`server`", r->cluster);
     r->anyway = true;
@@ -41,7 +41,7 @@ static const struct host_report *find_agent(const struct trial *t, const struct 
                                             struct client_answer *a)
 {
     const struct host_view *host = t->input.hosts[fsm_server_find(t->cluster, r->server)];
-    if (answer_is_not_for_ndb(t->real, r, a)) return NULL;
+    if (answer_is_ruled_out(t->real, r, a)) return NULL;
     if (host != NULL && host->is_connected) return &host->report;
     say(a, CLIENT_REFUSED, "%s has no agent: start regent-agent on its host", r->server);
     return NULL;

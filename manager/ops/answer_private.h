@@ -44,8 +44,8 @@ void answer_add_units(const struct fsm_cluster *cluster, const char *between, st
 /* NULL: '*a' says that there is none. */
 const struct fsm_cluster *answer_find_cluster(const struct answer_world *w, const struct client_request *r,
                                               struct client_answer *a);
-/* True when the request has no meaning for its cluster; '*a' says so. */
-bool answer_is_not_for_ndb(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
+/* True when the request has no meaning for its cluster, or that is only watched; '*a' says so. */
+bool answer_is_ruled_out(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
 /* Makes the command of a change, or refuses it. Neither hooks nor the rules of the state are asked. */
 enum answer_kind answer_judge(const struct answer_world *w, const struct client_request *r,
                               struct fsm_command *command, struct client_answer *a);
@@ -64,6 +64,9 @@ enum answer_kind answer_job(const struct answer_world *w, const struct client_re
                             struct client_answer *a);
 /* For a new host whose agent is not connected. True while the command is young: '*a' then lets the client retry. */
 bool answer_awaits_new_agent(const struct client_request *r, struct client_answer *a);
+
+/* answer_watch.c. True: '*a' refuses the request, since its cluster is only watched. */
+bool answer_is_only_watched(const struct answer_world *w, const struct client_request *r, struct client_answer *a);
 
 /* answer_refusal.c */
 enum client_code answer_code_of(enum fsm_code code);

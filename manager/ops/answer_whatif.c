@@ -6,7 +6,7 @@
 #include "manager/ops/answer_private.h"
 #include "manager/ops/report_whatif.h"
 #include "plan/evidence.h"
-#include "plan/whatif.h"
+#include "plan/watch.h"
 
 /* The planner runs for each host, on the leader's loop. So an answer ends with the cluster that reaches this number. */
 enum { PAGE_SERVERS = 16 };
@@ -39,9 +39,9 @@ static bool lacks_reports(const struct answer_world *w, const struct view *view)
 static const char *find_obstacle(const struct answer_world *w, const struct fsm_cluster *c, const struct view *view)
 {
     if (fsm_cluster_invariant(w->state, c) != NULL) return "It has an internal fault: see regent status.";
-    if (!fsm_cluster_is_managed(c)) return "It is not registered yet: ask about its file.";
+    if (!fsm_cluster_is_managed(c) && !c->watch_only) return "It is not registered yet: ask about its file.";
     if (view == NULL || lacks_reports(w, view)) return "Not every manager has reported on its servers yet: ask again.";
-    if (c->flavour == FLAVOUR_NDB) return NULL;
+    if (c->flavour == FLAVOUR_NDB || c->watch_only) return NULL;
     if (c->plan != 0) return "A plan runs: ask again when it has ended.";
     return fsm_reign_current(c) == NULL ? "A failover did not finish: see regent status." : NULL;
 }
@@ -57,6 +57,17 @@ static enum answer_kind give(const struct answer_world *w, struct client_answer 
     return answer_give(w, a, json_pack("{s:o, s:o}", "clusters", clusters, "next", next));
 }
 
+static json_t *report_as_managed(const struct answer_world *w, const struct plan_input *input)
+{
+    struct whatif_model *model = calloc(1, sizeof *model);
+    MUST(model != NULL);
+    watch_model_build(input, model);
+    json_t *json = report_whatif(w->node, &model->input, "It is only watched, so Regent does none of this now. "
+                                                         "Assumed: Regent manages it, and has set up semi-sync.");
+    free(model);
+    return json;
+}
+
 enum answer_kind answer_whatif(const struct answer_world *w, const struct client_request *r, struct client_answer *a)
 {
     if (!w->node->established) return say_no_leader(w, a);
@@ -69,7 +80,9 @@ enum answer_kind answer_whatif(const struct answer_world *w, const struct client
         struct plan_input input = input_of(w, c);
         const char *obstacle = find_obstacle(w, c, input.view);
         if (obstacle != NULL) input.view = NULL;
-        MUST(json_array_append_new(clusters, report_whatif(w->node, &input, obstacle)) == 0);
+        bool is_imagined = c->watch_only && obstacle == NULL;
+        json_t *one = is_imagined ? report_as_managed(w, &input) : report_whatif(w->node, &input, obstacle);
+        MUST(json_array_append_new(clusters, one) == 0);
         servers_n += c->servers_n;
     }
     return give(w, a, clusters, json_null());

@@ -138,13 +138,15 @@ json_t *report_versions(const struct report_node *node)
 /* ---- status ---- */
 
 /* Which server of the cluster a channel comes from: by server id where enrolled, else by address; else the address. */
-static void put_source(json_t *object, const struct fsm_cluster *c, const struct view_channel *channel)
+static void put_source(json_t *object, const struct report_cluster *of, const struct view_channel *channel)
 {
+    const struct fsm_cluster *c = of->cluster;
     char address[FSM_ADDRESS_SIZE + 8];
     TEXT_FORMAT(address, "%s:%u", channel->source_host, channel->source_port);
     for (uint8_t i = 0; i < c->servers_n; i++) {
         const struct fsm_server *s = &c->servers[i];
-        bool by_id = s->server_id != 0 && s->server_id == channel->source_server_id;
+        uint32_t id = c->watch_only ? of->view->managers[of->view->self].servers[i].facts.server_id : s->server_id;
+        bool by_id = id != 0 && id == channel->source_server_id;
         if (!by_id && !text_equal(s->address, address)) continue;
         put_string(object, "source", s->name);
         return;
@@ -162,10 +164,10 @@ static const char *receiver_name(enum view_io io)
     return "?";
 }
 
-static void put_facts(json_t *object, const struct fsm_cluster *c, uint8_t server, const struct view_facts *f)
+static void put_facts(json_t *object, const struct report_cluster *c, uint8_t server, const struct view_facts *f)
 {
     const struct view_channel *channel = f != NULL && f->channels_n > 0 ? &f->channels[0] : NULL;
-    bool is_master = server == c->master;
+    bool is_master = server == c->cluster->master;
     if (is_master && f != NULL) put_number(object, "lag_ms", 0);
     else if (channel != NULL && channel->lag_ms >= 0) put_number(object, "lag_ms", (uint64_t)channel->lag_ms);
     else set_at(object, "lag_ms", json_null());
@@ -194,7 +196,7 @@ static json_t *other_channels(const struct report_cluster *c, const struct view_
         if (view_is_link(channel)) continue;
         json_t *one = json_object();
         put_string(one, "name", channel->name);
-        put_source(one, c->cluster, channel);
+        put_source(one, c, channel);
         put_string(one, "receiver", receiver_name(channel->io));
         put_string(one, "applier", channel->applier ? "running" : "stopped");
         push(all, one);
@@ -283,7 +285,7 @@ static json_t *status_server(const struct report_cluster *c, uint8_t i)
     set_at(out, "differs", json_boolean(s->difference.is_found));
     set_at(out, "doubt", report_doubt(s));
     set_at(out, "durable", facts != NULL ? json_boolean(facts->durable && s->relaxed_s == 0) : json_null());
-    put_facts(out, c->cluster, i, facts);
+    put_facts(out, c, i, facts);
     set_at(out, "other_channels", other_channels(c, facts));
     set_at(out, "acker", json_boolean(fsm_set_has(fsm_reign_awaited(c->cluster, reign), i)));
     bool attached = facts != NULL && (i == c->cluster->master ? facts->source_on : facts->replica_on);
@@ -385,6 +387,7 @@ static json_t *status_cluster(const struct report_cluster *c, uint64_t quiet_eve
     if (cluster->flavour == FLAVOUR_NDB) set_at(out, "nodes", report_nodes(cluster, c));
     if (cluster->fence.lease_ms != 0 || fsm_lease_phase(cluster) != fsm_lease_phase_none)
         set_at(out, "lease", report_lease(cluster));
+    if (cluster->watch_only) set_at(out, "watch", report_watch(c));
     if (fsm_site_is_in_set(cluster)) set_at(out, "site", site_role(c));
     if (cluster->restore.job != 0) set_at(out, "restore", report_restore(cluster));
     if (cluster->roll.id != 0) set_at(out, "restart", report_roll(cluster, input_with_agents(c)));
@@ -430,6 +433,7 @@ json_t *report_explain(const struct report_cluster *c, const char *next)
     put_why(out, "next", next);
     set_at(out, "problems", problems_cluster_json(c, 0));
     set_at(out, "failover", failover_now(c));
+    if (c->cluster->watch_only) set_at(out, "watch", report_watch(c));
     set_at(out, "brakes", brakes(c->cluster));
     set_at(out, "plan", plan_brief(c->cluster->plan != 0 ? fsm_plan_find(c->state, c->cluster->plan) : NULL));
     json_t *servers = json_array();
@@ -486,6 +490,7 @@ json_t *report_salvage(const struct fsm_salvage *s, bool whole)
 json_t *report_declaration(const struct fsm_cluster *c)
 {
     json_t *out = config_settings_to_json(c, report_string);
+    if (c->watch_only) set_at(out, "watch_only", json_true());
     if (c->untested_version) set_at(out, "untested_version", json_true());
     json_t *servers = json_array();
     for (uint8_t i = 0; i < c->servers_n; i++) push(servers, config_server_to_json(&c->servers[i], report_string));

@@ -95,6 +95,7 @@ struct report_cluster {
     const struct plan_input *input;    /* For its ring; may be NULL. */
     const char *broken;                /* The invariant that it breaks (plan/broken.h), or NULL. */
     const struct report_node *node;    /* The manager that reports; NULL: a leader. */
+    const struct watch_outlook *outlook; /* Of a watched cluster; may be NULL. */
 };
 
 /* PURE. The state to show; fills the empty 'text' (empty only when the state is ok) with the problem, the server,
@@ -196,6 +197,10 @@ json_t *report_nodes(const struct fsm_cluster *cluster, const struct report_clus
 bool report_ndb_is_down(const struct report_cluster *c, struct text *text);
 /* As fsm_sql_node_ids(); NULL for another flavour. */
 json_t *report_sql_node_ids(const struct fsm_cluster *cluster);
+
+/* report_watch.c: the answer of `cluster opinions`, and "watch" of a status. */
+json_t *report_opinions(const struct fsm_cluster *c);
+json_t *report_watch(const struct report_cluster *c);
 
 /* report_forecast.c: how long a failover would take, or null when none is possible. c->foresight must be set. */
 json_t *report_forecast(const struct report_cluster *c);

@@ -97,6 +97,7 @@ static void advise_series(const struct report_cluster *c, json_t *lines)
 
 json_t *report_advice(const struct report_cluster *c)
 {
+    if (c->cluster->watch_only) return json_array(); /* `cluster manage --dry-run` has it. */
     char buffer[REPORT_TEXT_SIZE];
     struct text text = TEXT_ON(buffer);
     for (uint8_t i = 0; i < c->cluster->servers_n; i++) {

@@ -1,6 +1,8 @@
 /* One cluster as this manager sees it: seen.h. */
 #include "manager/ops/seen.h"
 
+#include <stdlib.h>
+
 #include "fsm/invariant.h"
 
 /* Fresh memory for each cluster would cost more than all the rest of a status. Loop thread only. */
@@ -18,6 +20,16 @@ static void foresee_no_failover(const char *rule, struct foresight *out)
     TEXT_FORMAT(out->why, "its state breaks the invariant \"%s\"", rule);
 }
 
+static void foresee_watched(struct seen *out)
+{
+    static struct whatif_model *model; /* As in foresee(), but most groups never need it. */
+    if (model == NULL) model = calloc(1, sizeof *model);
+    MUST(model != NULL);
+    watch_foresee(&out->input, model, &out->diagnosis, &out->outlook);
+    out->report.outlook = &out->outlook;
+    out->foresight = (struct foresight){.is_known = true, .to = FSM_SERVER_NONE, .why = "the cluster is only watched"};
+}
+
 void seen_fill(const struct answer_world *w, const struct fsm_cluster *cluster, struct seen *out)
 {
     const char *next = NULL;
@@ -30,6 +42,7 @@ void seen_fill(const struct answer_world *w, const struct fsm_cluster *cluster, 
     out->report.view = out->input.view;
     out->report.diagnosis = &out->diagnosis;
     if (out->report.broken != NULL) foresee_no_failover(out->report.broken, &out->foresight);
+    else if (cluster->watch_only) foresee_watched(out);
     else foresee(&out->input, cluster, &out->foresight);
     out->report.foresight = &out->foresight;
 }

@@ -4,12 +4,14 @@
 
 #include "manager/ops/answer.h"
 #include "plan/foresee.h"
+#include "plan/watch.h"
 
 /* The report points into the rest, so the struct is not moved. */
 struct seen {
     struct report_cluster report;
     struct diagnosis diagnosis;
     struct foresight foresight;
+    struct watch_outlook outlook;
     struct plan_input input;
 };
 

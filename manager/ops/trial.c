@@ -192,7 +192,7 @@ bool trial_run(struct trial *t, const struct client_request *r, struct client_an
     memset(a, 0, sizeof(*a));
     memset(&t->move, 0, sizeof(t->move));
     rewind_copy(t);
-    if (answer_is_not_for_ndb(t->real, &real, a)) return false;
+    if (answer_is_ruled_out(t->real, &real, a)) return false;
     if (r->op == CLIENT_SERVER_ADD) return try_add(t, &real, a);
     if (!try_one(t, &real, &t->command, a)) return false;
     if (r->op == CLIENT_MAINTENANCE_ON) return try_move(t, r, a);

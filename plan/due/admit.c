@@ -25,6 +25,7 @@ typedef const char *judge_fn(const struct judged *j);
 
 uint8_t admit_with_role(const struct fsm_cluster *cluster, enum fsm_role declared)
 {
+    if (cluster->watch_only) return declared == ROLE_MASTER ? cluster->master : cluster->backup;
     /* The server that has got the data may not be the declared master. */
     if (fsm_site_is_copied(cluster) || fsm_is_restoring(cluster)) {
         if (declared == ROLE_MASTER) return cluster->master;

@@ -37,6 +37,10 @@ void preview_server_remove(const struct fsm_cluster *cluster, const struct fsm_c
 
 void preview_cluster_remove(const struct fsm_cluster *cluster, struct text *t)
 {
+    if (cluster->watch_only) {
+        text_addf(t, "the managers forget %s and their opinions on it; no server is changed\n", cluster->name);
+        return;
+    }
     text_addf(t, "the managers forget %s and its plans: no failover happens, and no server is restarted\n",
               cluster->name);
     text_add(t, DRY_WARNING "a proxy that asks the managers for the master finds none: give it a fixed server first\n");

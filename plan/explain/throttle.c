@@ -41,6 +41,7 @@ static bool has_lag(const struct work *w, int64_t lag_max_ms, struct text *why)
 static const char *master_problem(const struct work *w)
 {
     const struct fsm_plan *plan = fsm_plan_running(w->in->state, w->in->cluster);
+    if (w->cluster->watch_only) return "the cluster is only watched";
     if (w->cluster->epoch == 0 || w->cluster->master >= w->cluster->servers_n)
         return "the cluster is not registered yet";
     if (plan != NULL && fsm_plan_moves_writes(plan)) return "the master is being replaced";

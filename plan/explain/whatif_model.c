@@ -2,12 +2,13 @@
  *
  * The cluster stands alone, without channels or other sites. All its positions are empty, and so equal. The planner's
  * own rules choose the ackers. */
+#include "plan/explain/whatif_model.h"
+
 #include "fsm/apply.h"
 #include "fsm/version.h"
 #include "plan/due/admit.h"
 #include "plan/due/repair.h"
 #include "plan/rules/choose.h"
-#include "plan/whatif.h"
 
 enum { EPOCH = 1, STARTED_S = 1 };
 
@@ -23,6 +24,7 @@ static bool declare(const struct fsm_state *present, const struct fsm_cluster_sp
     command->u.cluster_set.create = true;
     command->u.cluster_set.spec = *spec;
     command->u.cluster_set.spec.standby_of[0] = '\0';
+    command->u.cluster_set.spec.watch_only = false;
     fsm_try(&m->state, command, result);
     return result->code == FSM_OK;
 }
@@ -90,7 +92,7 @@ static void add_server(const struct plan_input *present, struct whatif_model *m,
 /* A file moves no master, and releases no brake. */
 static void keep_roles(const struct fsm_cluster *old, struct fsm_cluster *c)
 {
-    if (old->epoch == 0) return;
+    if (old->epoch == 0 && !old->watch_only) return;
     uint8_t master = fsm_server_find(c, old->servers[old->master].name);
     if (master != FSM_SERVER_NONE) c->master = master;
     if (old->backup != FSM_SERVER_NONE) c->backup = fsm_server_find(c, old->servers[old->backup].name);
@@ -112,21 +114,28 @@ static uint8_t settle_backup(const struct work *w, fsm_set unfit)
     return best;
 }
 
-static void begin_reign(struct whatif_model *m)
+fsm_set whatif_model_choose_ackers(struct whatif_model *m, uint8_t *backup)
 {
-    struct fsm_cluster *c = &m->state.clusters[0];
+    const struct fsm_cluster *c = &m->state.clusters[0];
     const struct work w = {.in = &m->input, .cluster = c, .update = &m->update};
-    struct fsm_reign *reign = &c->reigns[c->reigns_n++];
-    c->epoch = c->epoch_used = EPOCH;
-    *reign = (struct fsm_reign){.epoch = EPOCH, .master = c->master, .opened = true};
-    for (uint8_t i = 0; i < c->servers_n; i++) reign->started_s[i] = STARTED_S;
     fsm_set unfit = ~work_select(&w, ~(fsm_set)0, attach_is_fit);
-    c->backup = settle_backup(&w, unfit);
-    reign->ackers = fsm_set_one(c->backup);
-    if (c->durability == DURABILITY_ASYNC) return;
+    *backup = settle_backup(&w, unfit);
+    fsm_set ackers = fsm_set_one(*backup);
     for (unsigned n = 0; c->acks_n > 1 && n < c->acks_n; n++) {
-        reign->ackers |= fsm_set_one(choose_acker(&w, c->master, unfit | reign->ackers));
+        uint8_t kept = choose_acker(&w, c->master, unfit | ackers | ~c->reigns[0].ackers);
+        ackers |= fsm_set_one(kept != FSM_SERVER_NONE ? kept : choose_acker(&w, c->master, unfit | ackers));
     }
+    return ackers;
+}
+
+static void begin_reign(struct fsm_cluster *c, fsm_set ackers)
+{
+    struct fsm_reign *reign = &c->reigns[0];
+    c->reigns_n = 1;
+    c->epoch = c->epoch_used = EPOCH;
+    *reign = (struct fsm_reign){.epoch = EPOCH, .master = c->master, .ackers = ackers, .opened = true};
+    for (uint8_t i = 0; i < c->servers_n; i++) reign->started_s[i] = c->servers[i].started_s;
+    if (c->durability == DURABILITY_ASYNC) return;
     reign->k = fsm_acks(c->acks_n);
     if (fsm_set_count(reign->ackers) < reign->k) reign->k = (uint8_t)fsm_set_count(reign->ackers);
     reign->lossless = reign->k > 0;
@@ -152,11 +161,19 @@ static void grant_lease(struct fsm_cluster *c)
     for (uint8_t i = 0; i < c->servers_n && !c->fence.is_strict; i++) c->lease.ports[i] = i != c->master;
 }
 
+void whatif_model_set_reign(struct whatif_model *m, fsm_set ackers)
+{
+    struct fsm_cluster *c = &m->state.clusters[0];
+    begin_reign(c, ackers);
+    for (uint8_t i = 0; i < m->view.managers_n; i++) set_semi_sync(c, &m->view.managers[i]);
+    if (c->fence.lease_ms != 0) grant_lease(c);
+}
+
 bool whatif_model_build(const struct plan_input *present, const struct fsm_cluster_spec *spec, uint8_t managers_n,
                         struct whatif_model *m, struct fsm_result *refusal)
 {
     struct fsm_cluster *c = &m->state.clusters[0];
-    struct view_manager *own = &m->view.managers[0];
+    const struct view_manager *own = &m->view.managers[0];
     MUST(managers_n <= VIEW_MANAGERS_MAX);
     if (!declare(present->state, spec, m, refusal)) return false;
     m->input = (struct plan_input){.state = &m->state, .view = &m->view, .outcomes = m->outcomes};
@@ -166,9 +183,8 @@ bool whatif_model_build(const struct plan_input *present, const struct fsm_clust
     if (present->view != NULL) keep_roles(&present->state->clusters[present->cluster], c);
     for (uint8_t i = 0; i < c->servers_n; i++) add_server(present, m, i);
     if (!traits_of(c)->has_sql_nodes) {
-        begin_reign(m);
-        set_semi_sync(c, own);
-        if (c->fence.lease_ms != 0) grant_lease(c);
+        begin_reign(c, 0);
+        whatif_model_set_reign(m, whatif_model_choose_ackers(m, &c->backup));
     }
     for (uint8_t i = 1; i < managers_n; i++) {
         m->view.managers[i].heard = true;

@@ -201,7 +201,8 @@ struct traffic_verdict traffic_judge(const struct traffic_question *q)
     MUST(q->server < q->cluster->servers_n);
     if (traits_of(q->cluster)->has_sql_nodes) return judge_sql_node(q);
     if (q->cluster->epoch == 0 && q->kind != TRAFFIC_HEALTH) {
-        return verdict(TRAFFIC_UNSURE, "its cluster is not registered yet");
+        return verdict(TRAFFIC_UNSURE,
+                       q->cluster->watch_only ? "its cluster is only watched" : "its cluster is not registered yet");
     }
     fsm_set ackers = fsm_reign_awaited(q->cluster, fsm_reign_current(q->cluster));
     switch (q->kind) {

@@ -74,6 +74,10 @@ static bool texts_end(const struct fsm_command *c)
     case CMD_ROLL:
         return FUZZ_IS_TEXT(c->u.roll.cluster) && FUZZ_IS_TEXT(c->u.roll.server) && FUZZ_IS_TEXT(c->u.roll.text) &&
                FUZZ_IS_TEXT(c->u.roll.options.program);
+    case CMD_WATCH:
+        return FUZZ_IS_TEXT(c->u.watch.cluster) && FUZZ_IS_TEXT(c->u.watch.evidence) &&
+               FUZZ_IS_TEXT(c->u.watch.opinion.verdict) && FUZZ_IS_TEXT(c->u.watch.opinion.candidate) &&
+               FUZZ_IS_TEXT(c->u.watch.opinion.why);
     case CMD_STOPPED: return FUZZ_IS_TEXT(c->u.stopped.cluster) && FUZZ_IS_TEXT(c->u.stopped.server);
     case CMD_DOUBT:
         return FUZZ_IS_TEXT(c->u.doubt.cluster) && FUZZ_IS_TEXT(c->u.doubt.server) && FUZZ_IS_TEXT(c->u.doubt.table) &&

@@ -4,7 +4,7 @@ import re
 
 # Lowest first. Folders of one layer may use each other. "" is plan/ itself, which runs the kinds.
 LAYERS = [("evidence",), ("rules", "due"), ("jobs",), ("failover",), ("switchover",), ("members",), ("ackers",),
-          ("repair",), ("ring", "ndb"), ("site",), ("check",), ("roll",), ("",), ("explain",)]
+          ("repair",), ("ring", "ndb"), ("site",), ("check",), ("roll",), ("",), ("explain",), ("watch",)]
 RANKS = {os.path.join("plan", folder).rstrip("/"): rank for rank, layer in enumerate(LAYERS) for folder in layer}
 
 

@@ -261,6 +261,10 @@ static void fill_command(struct fsm_command *c, enum fsm_command_kind kind)
         c->u.roll = (struct fsm_cmd_roll){"c", ROLL_ACT_END, {"p", true, true, 1}, true, 2, 3, "s", ROLL_DONE,
                                           PLAN_STATE_FAILED, "t"};
         return;
+    case CMD_WATCH:
+        c->u.watch = (struct fsm_cmd_watch){"c", WATCH_SETTLE, 1, 2, 3, {4, 5, 6, 7, 8},
+                                            {{1}, {2}, {3}, "m", "v", CHOICE_PROMOTE, "c", "w", "s"}, "e"};
+        return;
     case CMD_STOPPED: c->u.stopped = (struct fsm_cmd_stopped){"c", "s", THREAD_APPLIER}; return;
     case CMD_CLUSTER_REMOVE: FILL(c->u.cluster_remove.cluster); return;
     case CMD_CLUSTER_CONFIRM: FILL(c->u.cluster_confirm.cluster); return;

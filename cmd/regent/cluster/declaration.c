@@ -14,6 +14,7 @@ bool declaration_read(json_t *declaration, struct fsm_cluster_spec *spec)
 {
     if (!config_settings_from_json(spec, declaration)) return false;
     spec->untested_version = flag_at(declaration, "untested_version");
+    spec->watch_only = flag_at(declaration, "watch_only");
     return spec->name[0] != '\0' && spec->flavour != fsm_flavour_none && spec->durability != fsm_durability_none &&
            spec->probe_ms != 0 && spec->timeout_ms != 0;
 }

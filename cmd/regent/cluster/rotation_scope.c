@@ -24,6 +24,7 @@ static bool add_cluster(struct asker *k, const char *name, json_t *scope, struct
     if (!text_equal(spec.group, text_at(scope, "group"))) return true;
     if (spec.flavour == FLAVOUR_NDB)
         return REFUSE(a, "%s is an NDB cluster, whose accounts do not replicate: see docs/reference/accounts.md", name);
+    if (spec.watch_only) return REFUSE(a, FSM_ONLY_WATCHED, name, name);
     if (master[0] == '\0') return REFUSE(a, "%s has no master: see regent status %s", name, name);
 
     json_t *servers = json_array();

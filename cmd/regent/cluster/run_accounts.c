@@ -43,6 +43,8 @@ static void list_groups(struct job *job)
     for (unsigned i = 0; i < SURVEY_ACCOUNTS_N; i++) {
         TEXT_FORMAT(job->groups[i], "%s%s", job->spec.group, suffixes[i]);
     }
+    job->accounts_n = SURVEY_PROBE + 1;
+    if (job->spec.watch_only) return;
     job->accounts_n = SURVEY_ACCOUNTS_N;
     bool has_ackers = job->spec.flavour != FLAVOUR_NDB;
     for (uint8_t i = 0; has_ackers && job->spec.servers_n >= 3 && i < job->spec.servers_n; i++) {
@@ -50,16 +52,27 @@ static void list_groups(struct job *job)
     }
 }
 
+static bool lacks_group(const struct job *job, enum survey_account kind)
+{
+    struct db_endpoint known = {0};
+    struct err e = {0};
+    int rv = db_endpoint_read(&known, job->spec.defaults_file, job->groups[kind], &e);
+    explicit_bzero(&known, sizeof known);
+    return rv == -ENOENT;
+}
+
 /* The users and passwords that the managers will use. */
 static int take_accounts(struct job *job, struct err *e)
 {
     job->is_new = access(job->spec.defaults_file, F_OK) != 0;
     list_groups(job);
+    bool is_from_watch = lacks_group(job, SURVEY_CONTROL) && lacks_group(job, SURVEY_REPLICATION);
+    unsigned needed_n = is_from_watch ? SURVEY_PROBE + 1 : SURVEY_ACCOUNTS_N;
     for (unsigned i = 0; i < job->accounts_n; i++) {
         struct account *a = &job->accounts[i];
         struct db_endpoint known = {0};
         int rv = job->is_new ? 0 : db_endpoint_read(&known, job->spec.defaults_file, job->groups[i], e);
-        job->is_drawn[i] = job->is_new || (rv == -ENOENT && i >= SURVEY_ACCOUNTS_N);
+        job->is_drawn[i] = job->is_new || (rv == -ENOENT && i >= needed_n);
         if (rv != 0 && !job->is_drawn[i]) return rv;
         *e = (struct err){0};
         (void)TEXT_COPY(a->user, known.user);
@@ -250,6 +263,7 @@ static int create(struct job *job, struct db_endpoint *admin, struct err *e)
 static void explain_super(const struct job *job, const char *prefix)
 {
     const struct account *control = &job->accounts[SURVEY_CONTROL];
+    if (job->spec.watch_only) return;
     if (job->spec.flavour != FLAVOUR_MYSQL || control->is_for_one_series || control->exists) return;
     printf("%sThe control account gets SUPER, since the servers may differ in their versions: see --one-series.\n",
            prefix);
@@ -300,6 +314,19 @@ static void print_sql(const struct job *job)
     explicit_bzero(file, sizeof file);
 }
 
+enum client_code create_accounts_of(const struct cli *cli, const struct fsm_cluster_spec *spec)
+{
+    static struct job job; /* Holds secrets. */
+    struct err e = {0};
+    job.spec = *spec;
+    job.spec.watch_only = false;
+    enum client_code code = take_accounts(&job, &e) == 0 ? apply(&job, cli, &e) : CLIENT_FAILED;
+    if (code != CLIENT_OK) complain("%s", e.text);
+    else code = share(&job, cli);
+    explicit_bzero(&job, sizeof job);
+    return code;
+}
+
 enum client_code run_cluster_accounts(const struct cli *cli)
 {
     static struct job job; /* Holds secrets. */
@@ -307,6 +334,7 @@ enum client_code run_cluster_accounts(const struct cli *cli)
     enum client_code code = CLIENT_FAILED;
     if (cli->rotate && (cli->sql || cli->apply || cli->one_series || cli->credentials != NULL))
         return refuse(CLIENT_USAGE, "--rotate does not go with --sql, --apply, --one-series or --credentials");
+    if (cli->rotate && cli->watch_only) return refuse(CLIENT_USAGE, "--rotate does not go with --watch-only");
     if (cli->rotate) return run_rotation(cli);
     if (cli->dry_run) return refuse(CLIENT_USAGE, "--dry-run is for --rotate; --sql shows what --apply would do");
     if (cli->sql == cli->apply) {
@@ -317,6 +345,7 @@ enum client_code run_cluster_accounts(const struct cli *cli)
         rv = err_set(&e, -EINVAL, "an NDB cluster has no master from which accounts replicate: run the statements of "
                                   "--sql on each SQL node");
     }
+    job.spec.watch_only = cli->watch_only;
     if (rv == 0) rv = take_accounts(&job, &e);
     if (cli->one_series) set_one_series(&job);
     if (rv == 0 && cli->apply) code = apply(&job, cli, &e);

@@ -199,7 +199,7 @@ enum client_code run_cluster_check(const struct cli *cli)
     return is_hindered ? CLIENT_REFUSED : CLIENT_OK;
 }
 
-/* ---- before `cluster add` ---- */
+/* ---- before `cluster add` and `cluster manage` ---- */
 
 static bool is_declared(const struct cli *cli, const struct fsm_cluster_spec *spec)
 {
@@ -214,6 +214,28 @@ static void drop_local(json_t *findings)
 {
     for (size_t i = json_array_size(findings); i-- > 0;)
         if (flag_at(json_array_get(findings, i), "from_here")) MUST(json_array_remove(findings, i) == 0);
+}
+
+json_t *check_servers(const struct cli *cli, const struct fsm_cluster_spec *spec, bool tries_accounts, struct err *e)
+{
+    static struct db_endpoint reader; /* Holds a secret. */
+    const char *path = cli->credentials != NULL ? cli->credentials : spec->defaults_file;
+
+    if (look_read_account(&reader, path, spec->group, e) != 0) return NULL;
+    struct looked *looked = look_at_cluster(spec, &reader, tries_accounts);
+    explicit_bzero(&reader, sizeof reader);
+    for (uint8_t i = 0; i < spec->servers_n; i++) looked->surveys[i].is_managed = false;
+    json_t *findings = findings_json(looked);
+    looked_free(looked);
+    return findings;
+}
+
+void check_warn_of_boot(const struct fsm_cluster_spec *spec, json_t *findings)
+{
+    if (!findings_need(findings, CHECK_BOOTS_OPEN)) return;
+    fprintf(stderr, "regent: the master would accept writes after a restart, so failovers begin on command only. "
+            "Put %s into the option file of every server (no restart is needed), then: regent cluster confirm %s\n",
+            traits_of_flavour(spec->flavour)->boot_lines, spec->name);
 }
 
 bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec)
@@ -240,10 +262,8 @@ bool check_before_add(const struct cli *cli, const struct fsm_cluster_spec *spec
         (void)refuse(CLIENT_REFUSED, "%s cannot fail over yet; `regent cluster check %s` lists all points. %s, and a "
                      "server is managed once it is ready", spec->name, cli->args[0],
                      is_person ? "It is not declared: with --anyway it is" : "It is declared all the same");
-    } else if (findings_need(r.findings, CHECK_BOOTS_OPEN)) {
-        fprintf(stderr, "regent: the master would accept writes after a restart, so failovers begin on command only. "
-                "Put %s into the option file of every server (no restart is needed), then: regent cluster confirm "
-                "%s\n", traits_of_flavour(spec->flavour)->boot_lines, spec->name);
+    } else {
+        check_warn_of_boot(spec, r.findings);
     }
     json_decref(r.findings);
     return is_hindered && is_person;

@@ -218,6 +218,7 @@ static enum client_code remove_cluster(struct job *job, struct asker *k)
     json_t *status = ask_about(k, CLIENT_STATUS, job->spec.name, &a);
     json_t *result = status != NULL ? ask_about(k, CLIENT_CLUSTER_REMOVE, job->spec.name, &a) : NULL;
     if (result != NULL) {
+        if (job->spec.watch_only) TEXT_FORMAT(a.text, "%s is no longer watched", job->spec.name);
         if (!job->cli->json) puts(a.text);
         job->token = (uint64_t)json_integer_value(json_object_get(result, "token"));
         json_t *reports = release_all(job, json_array_get(json_object_get(status, "clusters"), 0));
@@ -236,6 +237,8 @@ static enum client_code ask_first(const struct job *job)
     char steps[1024 + ERR_TEXT_SIZE];
     struct text t = TEXT_ON(steps);
     (void)TEXT_COPY(r.cluster, job->spec.name);
+    if (job->spec.watch_only)
+        return question_ask(job->cli, &(struct question){.request = &r, .verb = "Stop watching", .name = r.cluster});
     if (job->obstacle.code != 0) {
         text_addf(&t, DRY_WARNING "this host cannot restore the settings of the servers, and prints the "
                                   "statements: %s\n", job->obstacle.text);
@@ -265,6 +268,8 @@ enum client_code run_cluster_remove(const struct cli *cli)
     } else if (job.spec.flavour == FLAVOUR_NDB && cli->drop_schema) {
         complain("nothing is removed: --drop-schema is not for NDB. Leave it out, and then run on one SQL node: "
                  "SET sql_log_bin = 0; DROP DATABASE regent;");
+    } else if (job.spec.watch_only && cli->drop_schema) {
+        complain("nothing is removed: Regent changes no server of a watched cluster. Leave --drop-schema out");
     } else if (read_account(&job, &job.obstacle) != 0 && cli->credentials != NULL) {
         complain("nothing is removed: %s", job.obstacle.text);
     } else if ((code = ask_first(&job)) == CLIENT_MORE) {

@@ -51,6 +51,8 @@ static enum client_code prepare(struct checkup *c)
     } else if (c->spec.flavour == FLAVOUR_NDB) {
         complain("nothing was tested: verify-deployment is not for NDB, which has no master and no "
                          "replicas. Use `regent status %s` and `regent channel check`", c->spec.name);
+    } else if (c->spec.watch_only) {
+        complain("nothing was tested: " FSM_ONLY_WATCHED, c->spec.name, c->spec.name);
     } else if (read_accounts(c, &e) != 0) {
         complain("nothing was tested: %s. Run this as root on the host of a manager that has the "
                          "accounts of %s", e.text, c->spec.name);

@@ -16,6 +16,7 @@
 #include "lib/text_file.h"
 
 enum { STATE_FORMAT = 1, EXPORT_SIZE_MAX = 16 << 20, POLL_MS = 200, VERSION_MS = 10000, REGISTER_MS = 60000 };
+enum { STATE_FORMAT_WATCHED = 2 }; /* An older program refuses it, where it would import such a cluster as managed. */
 
 /* `standby_of` does not change with the roles of the sites, but a new group needs the current primary. */
 static void name_present_primary(json_t *declaration)
@@ -34,6 +35,7 @@ static bool export_clusters(struct asker *k, json_t *out, struct client_answer *
         json_t *declaration = ask_about(k, CLIENT_CLUSTER_SHOW, field(cluster, "name"), a);
         if (declaration == NULL) break;
         name_present_primary(declaration);
+        if (flag_at(declaration, "watch_only")) set_at(out, "regent_state", json_integer(STATE_FORMAT_WATCHED));
         MUST(json_array_append_new(json_object_get(out, "clusters"), declaration) == 0);
     }
     json_decref(status);
@@ -113,7 +115,8 @@ static bool is_export(const char *path, json_t *root)
     struct fsm_cluster_spec cluster;
     struct fsm_channel_spec channel;
     size_t i;
-    if (number_at(root, "regent_state") != STATE_FORMAT || !json_is_array(clusters) ||
+    uint64_t format = number_at(root, "regent_state");
+    if ((format != STATE_FORMAT && format != STATE_FORMAT_WATCHED) || !json_is_array(clusters) ||
         json_array_size(clusters) > FSM_CLUSTERS_MAX) {
         complain("%s is no `regent state export` of this version", path);
         return false;

@@ -19,6 +19,7 @@ void render_cluster_list(const struct style *s, json_t *status)
     {
         json_t *failover = json_object_get(cluster, "failover");
         const char *possible = flag_at(failover, "possible") ? "possible" : "not possible";
+        if (json_object_get(cluster, "watch") != NULL) possible = "only watched";
         char servers_n[24];
         TEXT_FORMAT(servers_n, "%zu", json_array_size(field_array(cluster, "servers")));
         const char *cells[] = {field(cluster, "name"), field(cluster, "state"), cell_of(cluster, "master"), servers_n,

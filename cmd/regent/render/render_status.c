@@ -41,6 +41,11 @@ static bool takes_writes(json_t *cluster)
     return text_equal(state, "ok") || text_equal(state, "degraded") || text_equal(state, "paused");
 }
 
+static bool is_watched(json_t *cluster)
+{
+    return json_is_object(json_object_get(cluster, "watch"));
+}
+
 /* Monitoring compares the state, so it stays "ok" beside a brake. A person must not read that. */
 static const char *headline_of(json_t *cluster)
 {
@@ -53,6 +58,7 @@ static const char *headline_of(json_t *cluster)
         return "master does not answer";
     }
     if (text_equal(field(cluster, "state"), "not_following")) return "does not follow";
+    if (is_watched(cluster)) cannot_fail_over = false; /* That is intended, and said beside the state. */
     return is_ok && (has_warning || cannot_fail_over) ? "needs attention" : field(cluster, "state");
 }
 
@@ -60,6 +66,7 @@ static void render_headline(const struct style *s, const char *name, json_t *clu
 {
     const char *word = headline_of(cluster);
     fprintf(s->out, "cluster %s: %s%s%s", name, colour_of(s, word), word, colour_end(s));
+    if (is_watched(cluster)) fputs(", only watched", s->out);
 }
 
 static void render_head(const struct style *s, json_t *status)
@@ -261,6 +268,15 @@ static void render_site_line(const struct style *s, json_t *site)
     fputc('\n', s->out);
 }
 
+static void render_watch(const struct style *s, json_t *cluster)
+{
+    json_t *watch = json_object_get(cluster, "watch");
+    put_safe_line(s->out, "  if Regent managed it: ", field(watch, "outlook"));
+    if (number_at(watch, "incidents") == 0) return;
+    fprintf(s->out, "  incidents: %s, see `regent cluster opinions %s`\n", field(watch, "incidents"),
+            field(cluster, "name"));
+}
+
 static void render_cluster_head(const struct style *s, json_t *cluster)
 {
     json_t *master = find_named(cluster, "servers", field(cluster, "master"));
@@ -269,7 +285,8 @@ static void render_cluster_head(const struct style *s, json_t *cluster)
     fputc('\n', s->out);
     render_headline(s, field(cluster, "name"), cluster);
     put_safe_line(s->out, text[0] != '\0' ? ": " : "", text);
-    if (is_ndb(cluster)) return;
+    if (is_watched(cluster)) render_watch(s, cluster);
+    if (is_ndb(cluster) || is_watched(cluster)) return;
     render_site_line(s, json_object_get(cluster, "site"));
     fprintf(s->out, "  epoch %s, master %s, backup master %s, durability %s", field(cluster, "epoch"),
             or_none(field(cluster, "master")), or_none(field(cluster, "backup")), field(cluster, "durability"));
@@ -363,6 +380,7 @@ static const char *ack_of(json_t *server, json_t *cluster)
 {
     bool on = flag_at(server, "semi_sync");
     if (strcmp(field(server, "name"), field(cluster, "master")) == 0) return on ? "waits" : "";
+    if (is_watched(cluster)) return on ? "acks" : "";
     if (flag_at(server, "acker")) return on ? "acks" : "should ack, does not";
     return on ? "acks, should not" : "";
 }
@@ -417,7 +435,8 @@ static void render_tree(const struct style *s, json_t *cluster)
     const char *state = field(cluster, "state");
     struct tree t = {.style = s, .servers = field_array(cluster, "servers")};
     render_headline(s, field(cluster, "name"), cluster);
-    fprintf(s->out, ", epoch %s\n", field(cluster, "epoch"));
+    if (is_watched(cluster)) fputc('\n', s->out);
+    else fprintf(s->out, ", epoch %s\n", field(cluster, "epoch"));
     /* The problems of a degraded cluster follow below the tree, with their servers. */
     const char *text = field(cluster, "text");
     if (!lists_problems(cluster) && text[0] != '\0' && strcmp(state, "degraded") != 0) {
@@ -468,6 +487,7 @@ static void render_diagnosis(const struct style *s, json_t *e)
     put_labelled(s->out, "Master:", field(e, "master"));
     put_labelled(s->out, "Diagnosis:", field(e, "means"));
     put_labelled(s->out, "Regent now:", next);
+    put_labelled(s->out, "If managed:", field(json_object_get(e, "watch"), "outlook"));
     render_brakes(s, e, "                 ", next);
     if (json_array_size(field_array(e, "brakes")) == 0 && !text_equal(obstacle, next)) {
         put_labelled(s->out, "No failover:", obstacle);

@@ -105,7 +105,7 @@ static void list_servers(struct listing *l, const char *told)
         list_with_agent(l, i, &p);
         if (!is_told || !l->has[PROBLEM_DISK_FULL]) problems_of_disk(&l->search, l->c, i);
         if (text_equal(health, "ok")) problems_of_lag(&l->search, l->c, i);
-        if (!is_told) problems_of_options(&l->search, l->c, i);
+        if (!is_told && !l->c->cluster->watch_only) problems_of_options(&l->search, l->c, i);
         problems_of_agent_certificate(&l->search, l->c, i);
     }
 }
@@ -190,6 +190,12 @@ void problems_of_cluster(const struct problem_search *search, const struct repor
         return;
     }
     const char *told = list_suspect(&l);
+    if (c->cluster->watch_only) {
+        list_servers(&l, told);
+        problem_of_watch(c, &first);
+        list(&l, &first);
+        return;
+    }
     list_brakes(&l);
     problems_of_roll(&l.search, c);
     list_servers(&l, told);

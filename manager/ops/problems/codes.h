@@ -40,6 +40,7 @@ PROBLEM(VERIFY, "verification_failed", WARNING, VERIFY, "verification-has-failed
 PROBLEM(PASSWORD, "password_expires", WARNING, PASSWORD, "password-expires", "password expires")
 PROBLEM(RESTART_HALTED, "restart_halted", WARNING, DEGRADED, "cluster-is-degraded", "rolling restart is halted")
 PROBLEM(RESTART, "restart", INFO, NONE, "cluster-is-degraded", "rolling restart in progress")
+PROBLEM(WATCHED, "watched", INFO, NONE, "cluster-is-only-watched", "cluster is only watched")
 PROBLEM(MAINTENANCE, "maintenance", INFO, NONE, "cluster-is-degraded", "maintenance")
 
 /* Its backups. */

@@ -351,6 +351,7 @@ static enum report_state find_state(const struct report_cluster *c, struct probl
     uint8_t master = master_or_declared(cluster);
     problem_clear(p, master < cluster->servers_n ? cluster->servers[master].name : "");
     if (c->broken != NULL) return find_broken(c, plan, p, detail);
+    if (cluster->watch_only) return problem_of_watched_master(c, p);
     if (fsm_is_restoring(cluster)) {
         problem_of_restore(c, p, detail);
         return REPORT_NO_MASTER;

@@ -79,6 +79,13 @@ bool problem_of_new_primary(const struct report_cluster *c, struct problem *p);
 /* True when one of them explains why its channel does not work. */
 bool problems_of_standby(const struct problem_search *search, const struct report_cluster *c);
 
+/* watched.c. In place of problem_of_master(). */
+enum report_state problem_of_watched_master(const struct report_cluster *c, struct problem *p);
+/* Takes out of a server's problem what holds only for a managed cluster. */
+void problem_leave_to_others(const struct report_cluster *c, uint8_t server, struct problem *p);
+/* That it is only watched. */
+void problem_of_watch(const struct report_cluster *c, struct problem *p);
+
 /* brakes.c */
 void problem_of_pause(const struct report_cluster *c, struct problem *p);
 void problem_of_option_files(const struct fsm_cluster *cluster, struct problem *p);

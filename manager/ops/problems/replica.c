@@ -13,8 +13,9 @@ static bool is_waiting(const struct report_cluster *c, const struct view_facts *
 {
     const struct view_channel *ch = &f->channels[0];
     if (f->channels_n == 0 || observed_master_answers(c)) return false;
-    if (ch->io != VIEW_IO_CONNECTING || !ch->applier || ch->sql_errno != 0 || !f->read_only) return false;
-    return evidence_channel_from(c->cluster, f, c->cluster->master) == ch;
+    if (ch->io != VIEW_IO_CONNECTING || !ch->applier || ch->sql_errno != 0) return false;
+    if (c->cluster->watch_only) return ch->source_server_id == c->cluster->watch.baseline.server_id;
+    return f->read_only && evidence_channel_from(c->cluster, f, c->cluster->master) == ch;
 }
 
 /* A failover stops the IO thread, which keeps the error of its lost connection until it gets the new master. */
@@ -68,7 +69,7 @@ const char *problem_of_threads(const struct report_cluster *c, uint8_t server, s
         problem_next(p, "If that lasts, look for the cause in the error log of %s.", p->subject);
         return health;
     }
-    if (f->read_only) return "ok";
+    if (f->read_only || c->cluster->watch_only) return "ok";
     text_add(detail, "accepts writes, but is not the master");
     problem_is(p, PROBLEM_ATTENTION, "%s is writable, but is not the master.", p->subject);
     problem_doing(p, "Regent cannot protect what is written there.");

@@ -67,7 +67,8 @@ static const char *judge_master(const struct report_cluster *c, const struct vie
         text_add(detail, facts->commits.space_n > 0 ? "its disk is full" : "its commits hang");
         return "failing";
     }
-    const char *finding = c->broken == NULL ? diagnose_server(c->cluster, c->view, c->cluster->master) : NULL;
+    if (c->broken != NULL || c->cluster->watch_only) return "ok";
+    const char *finding = diagnose_server(c->cluster, c->view, c->cluster->master);
     if (finding == NULL) return "ok";
     text_add(detail, finding);
     return "attention";
@@ -211,8 +212,7 @@ static const char *judge_staying(const struct report_cluster *c, uint8_t server,
 }
 
 /* Only what is seen: no plan will repair anything, and the planner's reports rest on the invariants. */
-static const char *judge_in_broken_cluster(const struct report_cluster *c, uint8_t server, struct problem *p,
-                                           struct text *detail)
+static const char *judge_as_seen(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
 {
     const struct fsm_server *s = &c->cluster->servers[server];
     const struct view_facts *facts = report_facts(c->view, server);
@@ -230,9 +230,10 @@ static const char *judge_in_broken_cluster(const struct report_cluster *c, uint8
 const char *problem_of_server(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
 {
     problem_clear(p, c->cluster->servers[server].name);
-    if (c->broken != NULL) {
-        const char *health = judge_in_broken_cluster(c, server, p, detail);
-        problem_doing(p, "Regent repairs nothing in this cluster.");
+    if (c->broken != NULL || c->cluster->watch_only) {
+        const char *health = judge_as_seen(c, server, p, detail);
+        if (c->cluster->watch_only) problem_leave_to_others(c, server, p);
+        else problem_doing(p, "Regent repairs nothing in this cluster.");
         return health;
     }
     if (c->cluster->servers[server].leaving == 0) return judge_staying(c, server, p, detail);

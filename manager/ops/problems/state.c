@@ -48,7 +48,7 @@ static bool is_degraded(const struct report_cluster *c, struct text *text)
         count(&tally, &p);
     }
     count_servers(c, &tally);
-    problems_of_degraded(&(struct problem_search){.found = count, .arg = &tally}, c);
+    if (!c->cluster->watch_only) problems_of_degraded(&(struct problem_search){.found = count, .arg = &tally}, c);
     if (tally.n > 1) text_addf(text, " (and %u more)", tally.n - 1);
     return tally.n > 0;
 }
