@@ -141,6 +141,8 @@ export interface Cluster {
     site?: { role: "primary" | "standby"; primary: string; lag_ms: number | null } | null;
     backups?: Store;
     lease?: { state: string; length_ms: number };
+    /** Regent only watches it. */
+    watch?: { outlook: string };
     advice: string[];
     verification?: Verification | null;
     /** An older leader sends none of these. */
@@ -149,6 +151,14 @@ export interface Cluster {
     writers?: string[];
     /** Those of the writers that are no problem. */
     privileged?: string[];
+}
+
+export interface Opinion {
+    began: string;
+    master: string;
+    opinion: string;
+    why: string;
+    outcome: string;
 }
 
 export interface Status {
@@ -189,6 +199,7 @@ export interface Explanation {
 
 export interface LogEvent {
     index: number;
+    epoch: number;
     time: string;
     cluster: string | null;
     kind: string;

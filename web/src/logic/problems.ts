@@ -19,6 +19,7 @@ export function conditionOf(cluster: Cluster): { text: string; tone: Tone } {
     const tone =
         worst === undefined || cluster.state === "failing_over" ? toneOf(cluster.state) : toneOf(worst.severity);
     if (cluster.state !== "ok") return { text: cluster.state.replaceAll("_", " "), tone };
+    if (cluster.watch) return worst ? { text: "needs attention", tone } : { text: "only watched", tone: "plain" };
     if (cluster.failover?.possible === false) return { text: "no failover", tone: worst ? tone : "warn" };
     return { text: worst ? "needs attention" : "ok", tone };
 }

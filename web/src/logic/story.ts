@@ -304,12 +304,15 @@ function briefCause(incident: Incident, move: Move | undefined): string {
     return byOperator(first) || says(first, "job_ordered") ? "on request" : first.text;
 }
 
+/** Without an epoch Regent was not in charge, and cannot know what another tool has done to the writes. */
+const wasOutOfHand = (e: LogEvent) => e.kind === "ring.lost" || (e.epoch === 0 && field(e, "cause") === "no_writes");
+
 /** For how long no master took writes. */
 function outage(incident: Incident, moves: Move[]): string {
     const [first, last] = [moves[0], moves.at(-1)];
     const trouble = incident.events.find(troubleOf);
     if (first === undefined || last === undefined) {
-        const mayHaveWaited = incident.events.some((e) => e.kind === "ring.lost" || planOf(e)?.kind === "degrade");
+        const mayHaveWaited = incident.events.some((e) => wasOutOfHand(e) || planOf(e)?.kind === "degrade");
         return trouble !== undefined || mayHaveWaited ? "not known" : "none on record";
     }
     const opened = opening(last);
@@ -324,7 +327,7 @@ function outage(incident: Incident, moves: Move[]): string {
 export function briefOf(incident: Incident): { cause: string; outage: string; loss: string; actors: string } {
     const moves = movesOf(incident);
     const last = moves.at(-1);
-    const isLost = incident.open.has("master") || incident.events.some((e) => e.kind === "ring.lost");
+    const isLost = incident.open.has("master") || incident.events.some(wasOutOfHand);
     const isSafe = last === undefined ? !isLost : last.kind === "switchover" || isLossless(last);
     const users = incident.events.map(actorOf).filter((actor) => actor !== "Regent");
     const isUntouched = incident.events.every((e) => /^(verdict|brake\.refused|alarm\.|hook\.)/.test(e.kind));

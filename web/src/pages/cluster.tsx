@@ -8,6 +8,7 @@ import { FLAVOURS } from "../logic/words";
 import { ActionList, useActions } from "../parts/actions";
 import { Heading, Missing, Moment, Note, Panel, State, Table, Term } from "../parts/basics";
 import { HistoryPanel } from "../parts/history";
+import { OpinionsPanel } from "../parts/opinions";
 import { Evidence, outlookOf } from "../parts/outlook";
 import { Condition, Problems } from "../parts/problems";
 import { Rings } from "../parts/ring";
@@ -92,7 +93,7 @@ export function ClusterPage({ name }: { name: string }) {
         <>
             <Heading title={cluster.name} badge={<Condition cluster={cluster} />}>
                 {FLAVOURS.get(cluster.flavour)}
-                {cluster.flavour !== "ndb" && (
+                {cluster.flavour !== "ndb" && !cluster.watch && (
                     <>
                         {" "}
                         · {cluster.durability === "async" ? (
@@ -123,9 +124,15 @@ export function ClusterPage({ name }: { name: string }) {
                     )}
                 </div>
                 <Panel title="What can be done with the cluster">
-                    <ActionList cluster={cluster} server={null} commands={COMMANDS} query={actions} />
+                    <ActionList
+                        cluster={cluster}
+                        server={null}
+                        commands={cluster.watch ? ["note"] : COMMANDS}
+                        query={actions}
+                    />
                 </Panel>
             </div>
+            {cluster.watch && <OpinionsPanel cluster={name} />}
             <WhatIfPanel cluster={name} />
             <HistoryPanel cluster={cluster} />
             <Rings only={cluster} />

@@ -46,11 +46,14 @@ function Card({ cluster }: { cluster: Cluster }) {
                 rows={[
                     ["Site", siteOf(cluster)],
                     [isStandby(cluster) ? "Head" : "Master", cluster.master && short(cluster.master)],
-                    ["Semi-sync", cluster.master !== null && (cluster.ackers.map(short).join(", ") || "none")],
+                    [
+                        "Semi-sync",
+                        cluster.master !== null && !cluster.watch && (cluster.ackers.map(short).join(", ") || "none"),
+                    ],
                     ["Highest lag", lags.length > 0 && duration(Math.max(...lags))],
                     [
                         "Type",
-                        `${FLAVOURS.get(cluster.flavour)}${cluster.flavour === "ndb" ? "" : `, ${cluster.durability}`}`,
+                        `${FLAVOURS.get(cluster.flavour)}${cluster.flavour === "ndb" || cluster.watch ? "" : `, ${cluster.durability}`}`,
                     ],
                 ]}
             />

@@ -40,6 +40,10 @@ export function outlookOf(cluster: Cluster, outage: string): Outlook {
     if (cluster.flavour === "ndb") {
         return { tone: "plain", headline: "NDB has no master", text: "Regent moves its channels between SQL nodes." };
     }
+    if (cluster.watch) {
+        const text = sentence(`If Regent managed it: ${cluster.watch.outlook}`);
+        return { tone: "plain", headline: "Only watched: Regent does not fail over", text };
+    }
     if (failover === null && plan !== null) {
         return {
             tone: "busy",
