@@ -6,7 +6,6 @@ import signal
 import subprocess
 
 import pytest
-from fixtures import variant
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import binary, wait_for
 
@@ -198,8 +197,8 @@ def check_rules_that_fail(scene, cluster, login):
     assert all(words in str(report["warnings"]) for words in ("has no zone", "not filled in", "Scripts will get"))
 
 
-@pytest.mark.both_in_full
-@pytest.mark.parametrize("command", ["stopssh", variant("stop")])
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("command", ["stopssh", "stop"])
 def test_the_move(scene, command):
     stage = Stage(scene, servers_n=4)
     cluster, group, (db1, db2, db3, db4) = stage.cluster, stage.group, stage.cluster.servers
