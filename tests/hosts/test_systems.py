@@ -40,8 +40,8 @@ class Hosts(BareHosts):
             self.path(name, path).chmod(0o755 if text.startswith("#!") else 0o644)
 
 
-def run(*argv):
-    subprocess.run(argv, check=True, cwd=ROOT, timeout=900)
+def run(*argv, cwd=None):
+    subprocess.run(argv, check=True, cwd=cwd, timeout=900)
 
 
 def unit(name, command, more=""):
@@ -217,13 +217,15 @@ def make_rpm(hosts, name, version, more="", arch="noarch"):
 def pack_regent(hosts, version):
     """The files of the .deb as `make dist` packs them: regent, regent-agent."""
     trees, out = Path(hosts.scene.path(f"trees-{version}")), Path(hosts.scene.path(version))
-    trees.mkdir()
+    for folder in "debian", "deploy/dist":
+        shutil.copytree(ROOT / folder, trees / folder)
+    run("sed", "-i", f"1s/(.*)/({version})/", trees / "debian/changelog")
     for name, deb in ("regent", hosts.deb), ("regent-agent", hosts.agent_deb):
         run("dpkg-deb", "-x", deb, trees / name)
         for folder in "lintian", "doc/regent-agent":
             shutil.rmtree(trees / name / "usr/share" / folder, ignore_errors=True)
     (trees / "regent/usr/share/zsh/vendor-completions").rename(trees / "regent/usr/share/zsh/site-functions")
-    run("deploy/dist/pack", trees, out, version, "rpm")
+    run("deploy/dist/pack", trees, out, version, "rpm", cwd=trees)
     return sorted(str(file) for file in out.glob("*.rpm"))
 
 
