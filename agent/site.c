@@ -99,7 +99,7 @@ static int find_option_file(struct site *s, struct err *e)
     const char *debian = s->is_mariadb ? "/etc/mysql/mariadb.conf.d" : "/etc/mysql/mysql.conf.d";
     const char *only = defaults_file_of(s), *last = only[0] != '\0' ? only : "/etc/my.cnf";
     char files[2 * PATH_SIZE] = "";
-    struct path own;
+    struct path own = {{0}};
     (void)TEXT_COPY(own.text, s->config->option_file);
     if (own.text[0] == '\0' && s->service.group_suffix[0] != '\0') {
         return err_set(e, -ENOTSUP, "%s shares its option files with other servers, which would get the agent's "
