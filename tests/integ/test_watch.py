@@ -223,7 +223,7 @@ def test_a_chain_by_file_and_position(scene, monkeypatch):
 def test_the_dashboard_with_agents_and_the_semi_sync_of_others(scene):
     stage = Stage(scene, servers_n=3)
     group, (db1, db2, _) = stage.group, stage.cluster.servers
-    api = Api(group, alarms={"after": "1s"})
+    api = Api(group, alarms={"after": "1s"}, hooks=[{"name": "alarm", "at": "alarm", "run": "/bin/true"}])
     stage.cluster.start()
     group.start()
     group.regent("cluster", "add", stage.cluster.file(), "--watch-only")
@@ -240,7 +240,9 @@ def test_the_dashboard_with_agents_and_the_semi_sync_of_others(scene):
     group.wait_cluster(lambda c: c["state"] == "ok" and c["watch"]["candidate"], "they flow again")
     db1.kill()
     page.see("would have begun to promote")
-    page.see("not known", "td")
     look(page, "watched")
+    page.visit("/incidents")
+    page.see("which is only watched, has its incidents")
+    page.see("not known", "td")
     assert not db1.is_running() and not stage.cluster.writable()
     assert not [e for e in group.events() if e["kind"].startswith(("job.", "plan."))]

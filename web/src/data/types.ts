@@ -142,7 +142,7 @@ export interface Cluster {
     backups?: Store;
     lease?: { state: string; length_ms: number };
     /** Regent only watches it. */
-    watch?: { outlook: string };
+    watch?: { outlook: string; incidents: number };
     advice: string[];
     verification?: Verification | null;
     /** An older leader sends none of these. */

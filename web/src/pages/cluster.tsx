@@ -136,7 +136,7 @@ export function ClusterPage({ name }: { name: string }) {
             <WhatIfPanel cluster={name} />
             <HistoryPanel cluster={cluster} />
             <Rings only={cluster} />
-            <RecentIncidents cluster={name} />
+            {!cluster.watch && <RecentIncidents cluster={name} />}
         </>
     );
 }

@@ -20,6 +20,7 @@ function Card({ cluster }: { cluster: Cluster }) {
     const outlook = outlookOf(cluster, useLive().outage);
     const short = (name: string) => shortName(name, cluster.servers);
     const [worst, ...more] = problemsOf(cluster);
+    const durability = cluster.flavour === "ndb" || cluster.watch ? "" : `, ${cluster.durability}`;
     const lags = cluster.servers.flatMap((s) => (s.name === cluster.master || s.delay_s ? [] : (s.lag_ms ?? [])));
     return (
         <li class={`panel card ${conditionOf(cluster).tone}`}>
@@ -51,10 +52,7 @@ function Card({ cluster }: { cluster: Cluster }) {
                         cluster.master !== null && !cluster.watch && (cluster.ackers.map(short).join(", ") || "none"),
                     ],
                     ["Highest lag", lags.length > 0 && duration(Math.max(...lags))],
-                    [
-                        "Type",
-                        `${FLAVOURS.get(cluster.flavour)}${cluster.flavour === "ndb" || cluster.watch ? "" : `, ${cluster.durability}`}`,
-                    ],
+                    ["Type", `${FLAVOURS.get(cluster.flavour)}${durability}`],
                 ]}
             />
             <Note tone={outlook.tone}>{outlook.headline}</Note>

@@ -46,11 +46,26 @@ function List({ incidents }: { incidents: Incident[] }) {
     return <Table columns={["Incident", "Cause", "Outage", "Data loss", "Who acted", "State"]} rows={rows} />;
 }
 
+/** The list is made of what Regent did, so it lacks these. */
+function Watched() {
+    const clusters = useLive().status.clusters.filter((c) => c.watch?.incidents);
+    return (
+        <>
+            {clusters.map(({ name }) => (
+                <p key={name}>
+                    The page of <a href={linkTo("clusters", name)}>{name}</a>, which is only watched, has its incidents.
+                </p>
+            ))}
+        </>
+    );
+}
+
 export function RecentIncidents({ cluster }: { cluster?: string }) {
     const incidents = useIncidents().filter((one) => cluster === undefined || one.cluster === cluster);
     return (
         <Panel title="Recent incidents" aside={<a href={linkTo("incidents")}>All incidents</a>}>
             <List incidents={incidents.slice(0, RECENT_N)} />
+            {cluster === undefined && <Watched />}
         </Panel>
     );
 }
@@ -71,6 +86,7 @@ export function IncidentsPage() {
             </Heading>
             <section class="panel">
                 <List incidents={incidents} />
+                <Watched />
             </section>
         </>
     );
