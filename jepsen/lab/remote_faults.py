@@ -18,9 +18,9 @@ LASTS_MAX_S = 15  # Longer than any fault, shorter than the watchdog of regentd.
 LEFT_TO_REGENT_S = 150  # Longer than the wait for a repair: to start a server is Regent's job.
 MANAGER_UNIT, AGENT_UNIT = "regentd.service", "regent-agent.service"
 UNIT_PREFIX = "regent-jepsen-"
-# The shell expands the variables: after a daemon-reload, systemd 257 no longer does that in a transient unit.
-PROPERTIES = ("Type=exec", "TimeoutSec=10", "ExecStartPre=/bin/sh -ec 'eval \"$FAULT\"'",
-              "ExecStopPost=/bin/sh -ec 'eval \"$UNDO\"'")
+# No dollar sign: in a transient unit, a daemon-reload changes its meaning, in systemd 252 and in 257.
+PROPERTIES = ("Type=exec", "TimeoutSec=10", "ExecStartPre=/bin/sh -c 'printenv FAULT | sh -e'",
+              "ExecStopPost=/bin/sh -c 'printenv UNDO | sh -e'")
 
 
 class Armed(NamedTuple):
