@@ -371,7 +371,7 @@ class TestAllAnswers:
 
     def test_host_that_has_left_is_left_out(self, hosts, package):
         regent("server remove shop db3 --yes")
-        regent("member remove m3")
+        regent("member remove ops")
         hosts.site.call("down", "db3")
         hosts.site.call("down", "ops")
         said = deploy(hosts, package)
