@@ -8,6 +8,7 @@ enum {
     RETURN_MS = 4000,   /* From the last report of an agent, which reports every second, until it is connected again. */
     NEW_HOST_MS = 3000, /* The same from the beginning of a command, for an agent of which the leader keeps nothing. */
     PASSING_MS = 4500,  /* From the beginning of a command: for so long it waits for a hindrance that may pass. */
+    START_MS = 30000,   /* The same for the start of a mysqld, which writes its redo log before it misses its data. */
 };
 
 static json_t *list_entry(const struct answer_world *w, const struct fsm_cluster *cluster, uint8_t server)
@@ -93,11 +94,15 @@ static bool is_young(const struct client_request *r)
 }
 
 /* The managers try again and again to start a server that has no usable data, which is when it is to be rebuilt. */
-static bool awaits_start(const struct fsm_cluster *cluster, const struct client_request *r)
+static bool awaits_start(const struct fsm_cluster *cluster, const struct client_request *r, struct client_answer *a)
 {
-    if ((r->job.kind != JOB_REBUILD && r->job.kind != JOB_BESIDE) || !is_young(r)) return false;
+    if (r->job.kind != JOB_REBUILD && r->job.kind != JOB_BESIDE) return false;
+    if (r->number == 0 || r->number >= START_MS) return false;
     for (const struct fsm_server *s = cluster->servers; s < cluster->servers + cluster->servers_n; s++) {
-        if (text_equal(s->name, r->server)) return s->job.kind == JOB_START && fsm_job_runs(&s->job);
+        if (!text_equal(s->name, r->server) || s->job.kind != JOB_START || !fsm_job_runs(&s->job)) continue;
+        attach(a, json_pack("{s:s, s:b}", "result", fsm_code_name(FSM_BUSY), "awaits_start", 1));
+        SAY_UNCHANGED(a, CLIENT_REFUSED, "the agent of %s is starting its mysqld; try again", s->name);
+        return true;
     }
     return false;
 }
@@ -117,7 +122,7 @@ enum answer_kind answer_job(const struct answer_world *w, const struct client_re
     if (answer_awaits_reading(w, &read, &input, a)) return ANSWER_NOW;
     if (input.led_ms < ANSWER_GREETED_MS || (judges_servers && cluster->plan != 0)) return ask_again(a, cluster->name);
     if (r->job.act == JOB_ACT_BEGIN && awaits_agent(&input, r, judges_servers, a)) return ANSWER_NOW;
-    if (r->job.act == JOB_ACT_BEGIN && awaits_start(cluster, r)) return ask_again(a, cluster->name);
+    if (r->job.act == JOB_ACT_BEGIN && awaits_start(cluster, r, a)) return ANSWER_NOW;
     command->kind = CMD_JOB;
     *job = r->job;
     TEXT_COPY(job->cluster, r->cluster);

@@ -308,7 +308,10 @@ static void rebuild_waits_for_the_end_of_a_start(void **state)
     rebuild.number = 2000;
     assert_int_equal(real(rebuild), CLIENT_REFUSED);
     assert_has(answer.json, "\"result\":\"busy\"");
-    rebuild.number = 4800;
+    rebuild.number = 20000;
+    assert_int_equal(real(rebuild), CLIENT_REFUSED);
+    assert_has(answer.json, "\"awaits_start\":true");
+    rebuild.number = 30000;
     assert_both_refused(rebuild, "db4 has a job already (start)");
 }
 

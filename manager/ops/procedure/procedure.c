@@ -161,8 +161,10 @@ static bool retry(struct procedure *p, json_t *json)
     bool awaits_repair = number_at(json, "retry_epoch") != 0 || flag_at(json, "awaits_version");
     if (!awaits_reading && !awaits_repair) return false;
     /* These have time limits of their own. */
-    if (flag_at(json, "awaits_hook") || flag_at(json, "awaits_watch") || flag_at(json, "awaits_search"))
+    if (flag_at(json, "awaits_hook") || flag_at(json, "awaits_watch") || flag_at(json, "awaits_search") ||
+        flag_at(json, "awaits_start")) {
         p->progress_at = p->now;
+    }
     if (mono_since_ms(p->now, p->progress_at) > (awaits_reading ? PATIENCE_MS : REPAIR_MS)) return false;
     if (needs_reading) r->number = (uint64_t)mono_since_ms(p->now, p->stage_at) + RETRY_MS;
     else if (r->number == 0) r->number = number_at(json, "retry_epoch");
