@@ -1,6 +1,7 @@
 """Settings for all hosts of these tests, and their journals when a test fails."""
 import glob
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -16,6 +17,9 @@ from jepsen.stage.scene import build_dir  # noqa: E402
 os.environ["REGENT_HOSTS_SUITE"] = os.environ.get("SUITE", "")
 os.environ["REGENT_HOSTS_NO_SYNC"] = "1"
 os.environ["REGENT_TEST_CALM_WRITER"] = "1"
+# No sync of a host reaches the real disk anyway, and to write and delete all their packages there takes long.
+if shutil.disk_usage("/dev/shm").free >= 10 << 30:
+    os.environ.setdefault("REGENT_TEST_DIR", "/dev/shm")
 for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:  # Only KeyboardInterrupt ends pytest, with its fixtures.
     signal.signal(number, signal.default_int_handler)
 
