@@ -52,7 +52,8 @@ static enum notify_exit run_scripts(struct adapter *a)
     if (a->is_done && text_equal(old_host, host) && has_same_port) return pass_over("the old master is master again");
     if (a->file.tool == FOREIGN_MHA) adapt_mha(a);
     else adapt_orchestrator(a);
-    if (a->failure.code != 0) return notify_fail(NOTIFY_FAILED, "%s", a->failure.text);
+    if (a->failure.code != 0)
+        return notify_fail(a->is_before && !a->is_veto ? NOTIFY_NO_VETO : NOTIFY_FAILED, "%s", a->failure.text);
     printf("commands run: %u\n", a->started_n);
     return NOTIFY_SENT;
 }

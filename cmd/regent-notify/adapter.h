@@ -13,6 +13,7 @@ struct adapter {
     const char *path, *domain;
     json_t *message;
     bool is_before, is_switchover, is_done;
+    bool is_veto;
     unsigned started_n;
     char output[ADAPTER_OUTPUT_SIZE]; /* The end of what the last command has printed. */
     struct err failure;               /* The first one. */

@@ -113,12 +113,23 @@ static bool run_list(struct adapter *a, const char *name, bool has_successor)
     return run_commands(a, name, list);
 }
 
+/* orchestrator runs the list of detection once for an incident, and recovers at its next look, however that ended. */
+static bool may_move(struct adapter *a)
+{
+    if (a->is_switchover && !run_list(a, "PreGracefulTakeoverProcesses", true)) return false;
+    (void)run_list(a, "OnFailureDetectionProcesses", false);
+    struct err of_detection = a->failure;
+    a->failure = (struct err){0}; /* A veto must name its own cause. */
+    if (!run_list(a, "PreFailoverProcesses", false)) return false;
+    a->failure = of_detection;
+    return true;
+}
+
 /* To orchestrator a graceful takeover is a failover with one more list at each end. */
 void adapt_orchestrator(struct adapter *a)
 {
     if (a->is_before) {
-        if (a->is_switchover && !run_list(a, "PreGracefulTakeoverProcesses", true)) return;
-        if (run_list(a, "OnFailureDetectionProcesses", false)) (void)run_list(a, "PreFailoverProcesses", false);
+        a->is_veto = !may_move(a);
     } else if (a->is_done) {
         (void)run_list(a, "PostMasterFailoverProcesses", true);
         (void)run_list(a, "PostFailoverProcesses", true);

@@ -35,7 +35,7 @@ static const char HELP[] =
     "  --domain NAME       orchestrator's {failureClusterDomain}\n"
     "  --test              read the configuration, and run nothing\n\n"
     "Exit codes: 0 sent, 1 refused for good or a script failed, 2 wrong command line or configuration,\n"
-    "75 try again later.\n";
+    "3 a script failed that stops no move, 75 try again later.\n";
 
 static char transfer_error[CURL_ERROR_SIZE];
 

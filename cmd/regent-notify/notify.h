@@ -8,7 +8,7 @@
 #include "lib/base/must.h"
 #include "lib/json.h"
 
-enum notify_exit { NOTIFY_SENT = 0, NOTIFY_FAILED = 1, NOTIFY_USAGE = 2, NOTIFY_RETRY = 75 };
+enum notify_exit { NOTIFY_SENT = 0, NOTIFY_FAILED = 1, NOTIFY_USAGE = 2, NOTIFY_NO_VETO = 3, NOTIFY_RETRY = 75 };
 
 /* NULL: not given. */
 struct notify_options {

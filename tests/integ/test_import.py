@@ -119,7 +119,7 @@ def test_values_stay_text(scene):
 def test_failures_of_orchestrators_commands(scene):
     script, gate = Script(scene), scene.path("gate")
     config = {name.lower() + "Processes": ["echo no; exit 75", f"{script.path} {name}"] for name in LISTS}
-    for at, first in ("pre-failover", "OnFailureDetection"), ("pre-switchover", "PreGracefulTakeover"):
+    for at, first in ("pre-failover", "PreFailover"), ("pre-switchover", "PreGracefulTakeover"):
         code, said = as_orchestrator(scene, config, at=at)
         assert code == 1 and said.endswith(f"{first}Processes 1 of 2 ended with 75: no\n") and not script.take()
     assert as_orchestrator(scene, config)[0] == 1 and script.take() == [["PostMasterFailover"], ["PostFailover"]]
@@ -182,6 +182,13 @@ def test_arguments_of_mha(scene):
     assert call(at="pre-failover") == (2, [])
     scene.write("login", SECRET)
     assert call() == (1, [])
+
+
+def test_a_failed_notice_stops_no_failover(scene):
+    script = Script(scene)
+    config = {"OnFailureDetectionProcesses": ["false"], "PreFailoverProcesses": [f"{script.path} fence"]}
+    code, said = as_orchestrator(scene, config, at="pre-failover")
+    assert code == 3 and "OnFailureDetectionProcesses 1 of 1 ended" in said and script.take() == [["fence"]]
 
 
 def check_rules_that_fail(scene, cluster, login):
