@@ -1,10 +1,13 @@
 /* Whether a message is one for the scripts of another program, and how the hook ends: adapter.h. */
 #include "cmd/regent-notify/adapter.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
+#include <unistd.h>
+
+#include "config/foreign/placeholders.h"
 
 bool adapter_is_listed(const char *list, const char *name)
 {
@@ -22,15 +25,33 @@ static enum notify_exit pass_over(const char *why)
     return NOTIFY_SENT;
 }
 
+/* Only a path at the start can be judged without running the command. */
+static bool can_start(const char *key, json_t *command)
+{
+    char program[PATH_MAX];
+    const char *text = json_is_string(command) ? json_string_value(command) : "";
+    text += strspn(text, " \t\n");
+    TEXT_FORMAT(program, "%.*s", (int)strcspn(text, " \t\n;&|<>"), text);
+    if (program[0] != '/' || !placeholders_is_plain(program) || access(program, X_OK) == 0) return true;
+    (void)notify_fail(NOTIFY_USAGE, "%s: cannot execute %s: %s", key, program, strerror(errno));
+    return false;
+}
+
 static enum notify_exit list_scripts(const struct foreign *f)
 {
+    bool is_well = true;
     for (const char *const *name = foreign_script_keys(f->tool); *name != NULL; name++) {
         bool is_set = false;
-        for (const struct foreign_key *key = f->keys; key < f->keys + f->keys_n; key++)
-            is_set |= strcasecmp(key->name, *name) == 0 && json_array_size(key->value) + json_string_length(key->value);
+        for (const struct foreign_key *key = f->keys; key < f->keys + f->keys_n; key++) {
+            if (foreign_find(f, key->section, *name) != key) continue;
+            is_set |= json_array_size(key->value) + json_string_length(key->value) > 0;
+            is_well &= can_start(*name, key->value);
+            for (size_t i = 0; i < json_array_size(key->value); i++)
+                is_well &= can_start(*name, json_array_get(key->value, i));
+        }
         printf("%s: %s\n", *name, is_set ? "set" : "not set");
     }
-    return pass_over("this is a test");
+    return is_well ? pass_over("this is a test") : NOTIFY_USAGE;
 }
 
 static enum notify_exit run_scripts(struct adapter *a)

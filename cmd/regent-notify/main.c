@@ -33,7 +33,7 @@ static const char HELP[] =
     "  --cluster NAMES     only for these clusters, with commas\n"
     "  --global FILE       the global file of MHA; default /etc/masterha_default.cnf\n"
     "  --domain NAME       orchestrator's {failureClusterDomain}\n"
-    "  --test              read the configuration, and run nothing\n\n"
+    "  --test              read the configuration, look for its scripts, and run nothing\n\n"
     "Exit codes: 0 sent, 1 refused for good or a script failed, 2 wrong command line or configuration,\n"
     "3 a script failed that stops no move, 75 try again later.\n";
 

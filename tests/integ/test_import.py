@@ -191,6 +191,14 @@ def test_a_failed_notice_stops_no_failover(scene):
     assert code == 3 and "OnFailureDetectionProcesses 1 of 1 ended" in said and script.take() == [["fence"]]
 
 
+def test_a_missing_script_is_found_before_a_failover(scene):
+    for path, code in (scene.path("none"), 2), (scene.write("plain", "", 0o644), 2), (Script(scene).path, 0):
+        for tool, text in [("orchestrator", json.dumps({"PreFailoverProcesses": ["echo", f"{path} s3cret"]})),
+                           ("mha", f"[server1]\nhostname=a\nreport_script=/replaced\nreport_script={path} s3cret\n")]:
+            got, said = run("regent-notify", tool, "--test", "--config", scene.write("old", text))
+            assert got == code and (f"cannot execute {path}:" in said) == (code == 2), said
+
+
 def check_rules_that_fail(scene, cluster, login):
     wrong = {"DetectPromotionRuleQuery": ("SELECT 'yes'", "expected prefer"), "RegionPattern": ("^$(x)", "no zone"),
              "DetectRegionQuery": ("DELETE FROM shop.writes", "READ ONLY"), "DataCenterPattern": ("(.)", "one level"),
