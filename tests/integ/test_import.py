@@ -4,6 +4,7 @@ import json
 import os
 import signal
 import subprocess
+import tempfile
 
 import pytest
 from jepsen.nemesis.faults import Stage
@@ -199,6 +200,14 @@ def test_a_missing_script_is_found_before_a_failover(scene):
             assert got == code and (f"cannot execute {path}:" in said) == (code == 2), said
 
 
+def test_no_hook_names_a_file_that_the_unit_hides():
+    with tempfile.NamedTemporaryFile("w", dir="/tmp") as f:
+        print("[server1]\nhostname=a\nreport_script=/r", file=f, flush=True)
+        report, _ = imported(f.name, "--cluster", "shop")
+    assert "--config /etc/regent/shop.cnf" in report["hooks"][0]["run"]
+    assert f"cannot read {f.name}: copy it" in report["warnings"][-1]
+
+
 def check_rules_that_fail(scene, cluster, login):
     wrong = {"DetectPromotionRuleQuery": ("SELECT 'yes'", "expected prefer"), "RegionPattern": ("^$(x)", "no zone"),
              "DetectRegionQuery": ("DELETE FROM shop.writes", "READ ONLY"), "DataCenterPattern": ("(.)", "one level"),
@@ -251,7 +260,8 @@ def test_the_move(scene, command):
 
     hooks = report["hooks"] + [{**hook, "name": "mha-" + hook["at"]} for hook in second["hooks"]]
     for manager in group.managers:
-        manager.write_config(hooks=json.dumps(hooks))
+        manager.write_config(hooks=json.dumps(hooks).replace("/etc/regent/shop.cnf", app)
+                             .replace("/etc/regent/shop.json", scene.path("orc.json")))
     group.start()
     with open(path) as f:
         text = f.read().replace("/etc/regent/my.cnf", cluster.defaults_file).replace("timeout: 1s", "timeout: 3s")
@@ -272,7 +282,7 @@ def test_the_move(scene, command):
     stage.wait_whole(db3, db1)
     db4.kill()
     group.wait_cluster(lambda c: c["state"] != "ok", "db4 is missed")
-    unread, hidden = imported(app, "--credentials", cluster.defaults_file)[0]["warnings"]
+    unread, hidden, *_ = imported(app, "--credentials", cluster.defaults_file)[0]["warnings"]
     assert f"{db4.address} cannot be read" in unread and "lists no replicas" in hidden
     {"stopssh": db3.kill, "stop": db3.freeze}[command]()
     assert orc.take(4) == expected(LISTS[1:5], "", db3, db1, db4.address, epoch + 1)

@@ -1,4 +1,5 @@
 /* What an import says beside the cluster file: the hooks for regentd.yaml, the keys, and warnings. See import.h. */
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,6 +21,18 @@ static void add_path(struct import *im, struct text *run, const char *path, cons
     if (!fits) import_warn(im, "A hook cannot name %s: copy it to %s.", path, otherwise);
 }
 
+/* The manager's unit hides these folders, which a trial by hand does not show. */
+static void add_file(struct import *im, struct text *run, const char *path, const char *otherwise)
+{
+    char real[PATH_MAX];
+    if (realpath(path, real) != NULL && fnmatch("/@(home|root|tmp|var/tmp|run/user)/*", real, FNM_EXTMATCH) != 0) {
+        add_path(im, run, path, otherwise);
+        return;
+    }
+    text_add(run, otherwise);
+    import_warn(im, "A manager cannot read %s: copy it to %s.", path, otherwise);
+}
+
 static json_t *make_hooks(struct import *im)
 {
     char run[CONFIG_RUN_SIZE], program[PATH_MAX], copy[FSM_PATH_SIZE];
@@ -31,10 +44,10 @@ static json_t *make_hooks(struct import *im)
     TEXT_FORMAT(copy, "/etc/regent/%s.%s", im->spec.name, is_mha ? "cnf" : "json");
     add_path(im, &t, program, "/usr/bin/regent-notify");
     text_addf(&t, " %s --cluster %s --config ", foreign_tool_name(im->file.tool), im->spec.name);
-    add_path(im, &t, im->path, copy);
+    add_file(im, &t, im->path, copy);
     if (im->file.global != NULL) {
         text_add(&t, " --global ");
-        add_path(im, &t, im->file.global, "/etc/regent/masterha_default.cnf");
+        add_file(im, &t, im->file.global, "/etc/regent/masterha_default.cnf");
     }
     if (im->domain[0] != '\0') text_addf(&t, " --domain %s", im->domain);
     MUST(!t.cut);
