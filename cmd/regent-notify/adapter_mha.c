@@ -6,11 +6,12 @@
 #include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cmd/regent-notify/adapter.h"
 #include "lib/net/address.h"
 
-enum { EXIT_CONTINUE = 10, HOST_SIZE = 256, LIST_SIZE = 4096 };
+enum { EXIT_CONTINUE = 10, HOST_SIZE = 256, LIST_SIZE = 4096, GREETING_S = 2 };
 
 struct server {
     const struct foreign *file;
@@ -18,6 +19,7 @@ struct server {
     const char *prefix;  /* Of its options. */
     const char *host;
     char ip[HOST_SIZE], port[8];
+    bool is_host_down;
 };
 
 static const char *setting(const struct server *s, const char *name, const char *otherwise)
@@ -114,15 +116,32 @@ static void change_online(struct adapter *a, const char *step, const struct serv
     (void)call(a, text_equal(step, "stop") ? old : new, "master_ip_online_change_script", step, arguments);
 }
 
-/* MHA tries SSH to choose between the two commands. */
+/* A mysqld that hangs is as silent as a dead host, but its host still has the address. MHA too asks SSH. */
+static bool ssh_greets(const struct server *s)
+{
+    const struct timeval limit = {.tv_sec = GREETING_S};
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST};
+    const char *host = setting(s, "ssh_host", s->host);
+    struct addrinfo *found = NULL;
+    char ip[HOST_SIZE], first;
+    resolve(text_equal(host, s->host) ? s->ip : host, ip);
+    if (getaddrinfo(ip, setting(s, "ssh_port", "22"), &hints, &found) != 0) return false;
+    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    bool greets = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
+                  setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) == 0 &&
+                  connect(fd, found->ai_addr, found->ai_addrlen) == 0 && recv(fd, &first, 1, 0) == 1;
+    if (fd >= 0) close(fd);
+    freeaddrinfo(found);
+    return greets;
+}
+
 static bool stop_address(struct adapter *a, const struct server *old)
 {
-    bool is_host_up = !json_is_false(json_object_get(a->message, "old_host_answers"));
-    const char *step = is_host_up ? "stopssh" : "stop";
+    const char *step = old->is_host_down ? "stop" : "stopssh";
     json_t *arguments = json_array();
     add_place(arguments, old);
     add(arguments, "", "command", step);
-    if (is_host_up) add(arguments, "", "ssh_user", setting(old, "ssh_user", "root"));
+    if (!old->is_host_down) add(arguments, "", "ssh_user", setting(old, "ssh_user", "root"));
     add_ssh(arguments, old, true);
     return call(a, old, "master_ip_failover_script", step, arguments);
 }
@@ -200,6 +219,7 @@ void adapt_mha(struct adapter *a)
         change_online(a, "start", &old, &new); /* Also after a failure: "stop" may have made 'new' read-only. */
         return;
     }
+    old.is_host_down = a->is_done && json_is_false(json_object_get(m, "old_host_answers")) && !ssh_greets(&old);
     bool has_moved = a->is_done && stop_address(a, &old) && start_address(a, &old, &new);
     report(a, &old, has_moved ? &new : NULL);
 }

@@ -3,8 +3,10 @@ import contextlib
 import json
 import os
 import signal
+import socket
 import subprocess
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from jepsen.nemesis.faults import Stage
@@ -60,6 +62,19 @@ class Script:
 def as_orchestrator(scene, config, **message):
     return run("regent-notify", "orchestrator", "--config", scene.write("orc.json", json.dumps(config)),
                message={**MOVE, **message})
+
+
+def as_mha(path, **message):
+    return run("regent-notify", "mha", "--cluster", "shop", "--config", path, message={**MOVE, **message})
+
+
+@pytest.fixture
+def sshd():
+    """It refuses connections until a test lets it listen."""
+    with socket.socket() as s:
+        s.bind(("0.0.0.0", 0))
+        s.settimeout(20)
+        yield s
 
 
 def test_files_of_mha(scene):
@@ -151,7 +166,8 @@ def test_a_wrong_hook_is_no_veto(scene):
         assert got == code and words in said, (line, said)
 
 
-def test_arguments_of_mha(scene):
+def test_arguments_of_mha(scene, sshd):
+    port = sshd.getsockname()[1]
     script, login = Script(scene), scene.write("login", f"password={SECRET}\n")
 
     def call(stop=0, more="", **message):
@@ -170,9 +186,9 @@ def test_arguments_of_mha(scene):
         [old[0], new[0], "--new_slave_hosts=127.0.0.3", f"--conf={scene.path('shop.cnf')}",
          "--subject=shop: MySQL Master failover one(127.0.0.1:3306) to two(127.0.0.2:3306) succeeded",
          "--body=it's `done`\n"]])
-    _, (stop, _, _) = call(10, "ssh_port=2\nssh_host=127.0.0.9\nssh_options=-i key", old_host_answers=False)
+    _, (stop, _, _) = call(10, f"ssh_port={port}\nssh_host=127.0.0.9\nssh_options=-i key", old_host_answers=False)
     assert stop[3:] == ["--command=stop", "--orig_master_ssh_host=127.0.0.9", "--orig_master_ssh_ip=127.0.0.9",
-                        "--orig_master_ssh_port=2", "--ssh_options=-i key"]
+                        f"--orig_master_ssh_port={port}", "--ssh_options=-i key"]
     code, (_, report) = call(1)
     assert code == 1 and new[0] not in report and "(stopssh) ended with 1" in report[-1]
     assert call(1, at="post-switchover") == (1, [
@@ -208,6 +224,19 @@ def test_no_hook_names_a_file_that_the_unit_hides():
     assert f"cannot read {f.name}: copy it" in report["warnings"][-1]
 
 
+def test_the_host_of_a_hung_master_gives_up_the_address(scene, sshd):
+    script = Script(scene)
+    path = scene.write("shop.cnf", f"[server1]\nhostname=127.0.0.1\nssh_port={sshd.getsockname()[1]}\n"
+                                   f"master_ip_failover_script={script.path}\n")
+    sshd.listen()
+    for greeting, command in (b"SSH-2.0-test\r\n", "stopssh"), (b"", "stop"):
+        with ThreadPoolExecutor() as pool:
+            hook = pool.submit(as_mha, path, old_host_answers=False)
+            with sshd.accept()[0] as client:
+                client.sendall(greeting)
+                assert hook.result()[0] == 0 and f"--command={command}" in script.take()[0]
+
+
 def check_rules_that_fail(scene, cluster, login):
     wrong = {"DetectPromotionRuleQuery": ("SELECT 'yes'", "expected prefer"), "RegionPattern": ("^$(x)", "no zone"),
              "DetectRegionQuery": ("DELETE FROM shop.writes", "READ ONLY"), "DataCenterPattern": ("(.)", "one level"),
@@ -223,7 +252,7 @@ def check_rules_that_fail(scene, cluster, login):
 
 @pytest.mark.only_in_full
 @pytest.mark.parametrize("command", ["stopssh", "stop"])
-def test_the_move(scene, command):
+def test_the_move(scene, command, sshd):
     stage = Stage(scene, servers_n=4)
     cluster, group, (db1, db2, db3, db4) = stage.cluster, stage.group, stage.cluster.servers
     orc, mha = Script(scene, "orc"), Script(scene, "mha")
@@ -250,6 +279,7 @@ def test_the_move(scene, command):
         ("db4", "replica", "far", "never")]
     sections = "".join(f"[server{i}]\nhostname={s.host}\nport={s.port}\n" for i, s in enumerate([db4, db3, db1]))
     app = scene.write("shop.cnf", f"[server default]\nmaster_ip_failover_script={mha.path}\n"
+                                  f"ssh_port={sshd.getsockname()[1]}\n"
                                   f"master_ip_online_change_script={mha.path}\n{sections}")
     second, _ = imported(app, *login)
     assert second["servers"][2]["role"] == "master" and second["flavour"] == scene.flavour
