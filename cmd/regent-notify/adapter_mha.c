@@ -2,16 +2,20 @@
  *
  * Unlike MHA, this calls "stop" only when the master has moved. Regent fences the old master itself, and may still call
  * a move off after its pre- hooks; no script would then give that master its address back, or make it writable. */
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <netdb.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "cmd/regent-notify/adapter.h"
 #include "lib/net/address.h"
 
-enum { EXIT_CONTINUE = 10, HOST_SIZE = 256, LIST_SIZE = 4096, GREETING_S = 2 };
+enum { EXIT_CONTINUE = 10, HOST_SIZE = 256, LIST_SIZE = 4096, GREETING_S = 2, TURN_MS = 60000, TURN_POLL_MS = 50 };
 
 struct server {
     const struct foreign *file;
@@ -205,7 +209,7 @@ static bool load_defaults(struct adapter *a)
            foreign_add_defaults(&a->file, a->output, &a->failure) == 0;
 }
 
-void adapt_mha(struct adapter *a)
+static void call_scripts(struct adapter *a)
 {
     json_t *m = a->message;
     if ((a->is_switchover && !a->is_done) || !load_defaults(a)) return;
@@ -222,4 +226,17 @@ void adapt_mha(struct adapter *a)
     old.is_host_down = a->is_done && json_is_false(json_object_get(m, "old_host_answers")) && !ssh_greets(&old);
     bool has_moved = a->is_done && stop_address(a, &old) && start_address(a, &old, &new);
     report(a, &old, has_moved ? &new : NULL);
+}
+
+/* The hooks of a switchover and of a failover run side by side, and the older "start" must not have the last word.
+ * A script that hangs must not keep the clients from their master either. */
+void adapt_mha(struct adapter *a)
+{
+    int fd = open(a->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    for (int ms = 0; fd >= 0 && ms < TURN_MS; ms += TURN_POLL_MS) {
+        if (flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) break;
+        (void)poll(NULL, 0, TURN_POLL_MS);
+    }
+    call_scripts(a);
+    if (fd >= 0) close(fd);
 }

@@ -237,6 +237,18 @@ def test_the_host_of_a_hung_master_gives_up_the_address(scene, sshd):
                 assert hook.result()[0] == 0 and f"--command={command}" in script.take()[0]
 
 
+def test_the_later_move_has_the_last_word(scene):
+    script, begun = Script(scene), scene.path("begun")
+    path = scene.write("shop.cnf", f"[server default]\nmaster_ip_failover_script={script.path} later\n"
+                                   f"master_ip_online_change_script=touch {begun}; sleep 0.5; {script.path} first\n"
+                                   "[server1]\nhostname=127.0.0.1\n")
+    with ThreadPoolExecutor() as pool:
+        pool.submit(as_mha, path, at="post-switchover")
+        wait_for("stop runs", 20, lambda: os.path.exists(begun))
+        assert as_mha(path, old_master_host="127.0.0.2", master_host="127.0.0.3")[0] == 0
+    assert [call[0] for call in script.take()] == ["first", "first", "later", "later"]
+
+
 def check_rules_that_fail(scene, cluster, login):
     wrong = {"DetectPromotionRuleQuery": ("SELECT 'yes'", "expected prefer"), "RegionPattern": ("^$(x)", "no zone"),
              "DetectRegionQuery": ("DELETE FROM shop.writes", "READ ONLY"), "DataCenterPattern": ("(.)", "one level"),
