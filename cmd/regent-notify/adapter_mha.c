@@ -73,6 +73,36 @@ static void add_place(json_t *arguments, const struct server *s)
     add(arguments, s->prefix, "port", s->port);
 }
 
+/* MHA's backslashes reach the script, which either removes them or relies on them in a command of its own. */
+static void add_login(json_t *arguments, const struct server *s, const char *name, const char *otherwise)
+{
+    const char *value = setting(s, name, otherwise);
+    char *escaped = calloc(strlen(value) + 1, 2);
+    MUST(escaped != NULL);
+    for (size_t n = 0; *value != '\0'; value++) {
+        if (strchr(" !\"#$&()*,;<>?[\\]^`{|}~", *value) != NULL) escaped[n++] = '\\';
+        escaped[n++] = *value;
+    }
+    add(arguments, s->prefix, name, escaped);
+    free(escaped);
+}
+
+/* MHA puts its own first. Without them ssh refuses a host that is new to the user regent, and waits for a dead one. */
+static void add_ssh_options(json_t *arguments, const struct server *s, const char *own)
+{
+    const char *limits = s->is_host_down ? "ConnectTimeout="
+                                         : "ServerAliveInterval=60 -o ServerAliveCountMax=20 -o ConnectionAttempts=5";
+    char *all;
+    size_t n = 0;
+    MUST(asprintf(&all, "-o StrictHostKeyChecking=no -o PasswordAuthentication=no -o BatchMode=yes -o %s%s %s", limits,
+                  s->is_host_down ? setting(s, "ssh_connection_timeout", "5") : "", own) > 0);
+    for (const char *p = all; *p != '\0'; p++)
+        if (*p != '"' && *p != '\'') all[n++] = *p;
+    all[n] = '\0';
+    add(arguments, "", "ssh_options", all);
+    free(all);
+}
+
 /* Only what is unusual: many scripts refuse options that they do not know. */
 static void add_ssh(json_t *arguments, const struct server *s, bool has_options)
 {
@@ -85,7 +115,7 @@ static void add_ssh(json_t *arguments, const struct server *s, bool has_options)
         add(arguments, s->prefix, "ssh_ip", ip);
     }
     if (!text_equal(port, "22")) add(arguments, s->prefix, "ssh_port", port);
-    if (has_options && options != NULL) add(arguments, "", "ssh_options", options);
+    if (has_options && options != NULL) add_ssh_options(arguments, s, options);
 }
 
 /* Releases 'arguments'. True when MHA would continue. The key may have options of its own, so a shell reads it. */
@@ -111,12 +141,12 @@ static void change_online(struct adapter *a, const char *step, const struct serv
     add(arguments, "", "command", step);
     for (unsigned i = 0; i < 2; i++) {
         add_place(arguments, both[i]);
-        add(arguments, both[i]->prefix, "user", setting(both[i], "user", "root"));
+        add_login(arguments, both[i], "user", "root");
     }
     for (unsigned i = 0; i < 2; i++) add(arguments, both[i]->prefix, "ssh_user", setting(both[i], "ssh_user", "root"));
     for (unsigned i = 0; i < 2; i++) add_ssh(arguments, both[i], i == 0);
     MUST(json_array_append_new(arguments, json_string("--orig_master_is_new_slave")) == 0);
-    for (unsigned i = 0; i < 2; i++) add(arguments, both[i]->prefix, "password", setting(both[i], "password", ""));
+    for (unsigned i = 0; i < 2; i++) add_login(arguments, both[i], "password", "");
     (void)call(a, text_equal(step, "stop") ? old : new, "master_ip_online_change_script", step, arguments);
 }
 
@@ -157,10 +187,10 @@ static bool start_address(struct adapter *a, const struct server *old, const str
     add(arguments, "", "ssh_user", setting(new, "ssh_user", "root"));
     add_place(arguments, old);
     add_place(arguments, new);
-    add(arguments, new->prefix, "user", setting(new, "user", "root"));
+    add_login(arguments, new, "user", "root");
     add_ssh(arguments, old, true);
     add_ssh(arguments, new, false);
-    add(arguments, new->prefix, "password", setting(new, "password", ""));
+    add_login(arguments, new, "password", "");
     return call(a, new, "master_ip_failover_script", "start", arguments);
 }
 
@@ -205,8 +235,9 @@ static bool load_defaults(struct adapter *a)
 {
     const char *key = "init_conf_load_script", *script = foreign_text(&a->file, MHA_DEFAULTS, key, NULL);
     if (script == NULL) return true;
-    return adapter_run(a, &(struct adapter_command){key, "/bin/sh", script, NULL, true}) == 0 &&
-           foreign_add_defaults(&a->file, a->output, &a->failure) == 0;
+    /* MHA ignores its exit code, and most scripts move an address without a password. */
+    (void)adapter_run(a, &(struct adapter_command){key, "/bin/sh", script, NULL, true});
+    return foreign_add_defaults(&a->file, a->output, &a->failure) == 0;
 }
 
 static void call_scripts(struct adapter *a)

@@ -29,6 +29,20 @@ static void discard(void *arg, const char *bytes, size_t size)
     (void)arg, (void)bytes, (void)size;
 }
 
+/* Backslashes do not count: MHA's scripts get a password with more of them. */
+static bool shows(const char *line, const char *secret)
+{
+    for (; *line != '\0'; line++) {
+        for (const char *l = line, *s = secret;; l++, s++) {
+            l += strspn(l, "\\");
+            s += strspn(s, "\\");
+            if (*s == '\0') return true;
+            if (*l != *s) break;
+        }
+    }
+    return false;
+}
+
 /* It becomes an event, which every viewer reads; and a script that fails often repeats its arguments. */
 static const char *last_line(struct adapter *a)
 {
@@ -37,7 +51,7 @@ static const char *last_line(struct adapter *a)
     while (n > 0 && a->output[n - 1] != '\n') n--;
     for (const struct foreign_key *key = a->file.keys; key < a->file.keys + a->file.keys_n; key++) {
         if (strcasestr(key->name, "password") == NULL || json_string_length(key->value) == 0) continue;
-        if (strstr(a->output + n, json_string_value(key->value)) != NULL) return "(a line with a password)";
+        if (shows(a->output + n, json_string_value(key->value))) return "(a line with a password)";
     }
     return a->output + n;
 }

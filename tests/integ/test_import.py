@@ -13,6 +13,7 @@ from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import binary, wait_for
 
 SECRET = "s3cret!$(x) #'y"
+ESCAPED = r"s3cret\!\$\(x\)\ \#'y"
 MOVE = {"at": "post-failover", "result": "done", "cluster": "shop", "verdict": "gone", "text": "it's `done`",
         "old_master": "db1", "old_master_host": "127.0.0.1", "old_master_port": 3306, "old_host_answers": True,
         "master": "db2", "master_host": "127.0.0.2", "master_port": 3306,
@@ -182,23 +183,28 @@ def test_arguments_of_mha(scene, sshd):
     new = ["--new_master_host=two", "--new_master_ip=127.0.0.2", "--new_master_port=3306", "--new_master_user=mha"]
     assert call() == (0, [
         [*old, "--command=stopssh", "--ssh_user=root"],
-        ["--command=start", "--ssh_user=dba", *old, *new, f"--new_master_password={SECRET}"],
+        ["--command=start", "--ssh_user=dba", *old, *new, f"--new_master_password={ESCAPED}"],
         [old[0], new[0], "--new_slave_hosts=127.0.0.3", f"--conf={scene.path('shop.cnf')}",
          "--subject=shop: MySQL Master failover one(127.0.0.1:3306) to two(127.0.0.2:3306) succeeded",
          "--body=it's `done`\n"]])
-    _, (stop, _, _) = call(10, f"ssh_port={port}\nssh_host=127.0.0.9\nssh_options=-i key", old_host_answers=False)
+    _, (stop, _, _) = call(10, f"ssh_port={port}\nssh_host=127.0.0.9\nssh_options=-i 'key'", old_host_answers=False)
     assert stop[3:] == ["--command=stop", "--orig_master_ssh_host=127.0.0.9", "--orig_master_ssh_ip=127.0.0.9",
-                        f"--orig_master_ssh_port={port}", "--ssh_options=-i key"]
+                        f"--orig_master_ssh_port={port}", "--ssh_options=-o StrictHostKeyChecking=no "
+                        "-o PasswordAuthentication=no -o BatchMode=yes -o ConnectTimeout=5 -i key"]
+    assert call(more="ssh_options=-4")[1][0][-1].endswith("ConnectionAttempts=5 -4")
     code, (_, report) = call(1)
     assert code == 1 and new[0] not in report and "(stopssh) ended with 1" in report[-1]
     assert call(1, at="post-switchover") == (1, [
         [f"--command={step}", *old, "--orig_master_user=mha", *new, "--orig_master_ssh_user=root",
-         "--new_master_ssh_user=dba", "--orig_master_is_new_slave", f"--orig_master_password={SECRET}",
-         f"--new_master_password={SECRET}"] for step in ("stop", "start")])
+         "--new_master_ssh_user=dba", "--orig_master_is_new_slave", f"--orig_master_password={ESCAPED}",
+         f"--new_master_password={ESCAPED}"] for step in ("stop", "start")])
     assert len(call(result="failed")[1]) == 1 and call(at="post-switchover", result="failed") == (0, [])
     assert call(at="pre-failover") == (2, [])
     scene.write("login", SECRET)
     assert call() == (1, [])
+    os.remove(login)
+    code, (_, start, _) = call()
+    assert code == 1 and "--command=start" in start
 
 
 def test_a_failed_notice_stops_no_failover(scene):
