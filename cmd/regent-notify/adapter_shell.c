@@ -1,6 +1,7 @@
 /* Runs one command of another program's configuration: adapter.h. */
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -49,8 +50,11 @@ static const char *last_line(struct adapter *a)
     size_t n = strlen(a->output);
     while (n > 0 && strchr("\r\n", a->output[n - 1]) != NULL) a->output[--n] = '\0';
     while (n > 0 && a->output[n - 1] != '\n') n--;
+    /* bash quotes the whole command. */
+    if (fnmatch("/dev/fd/3: *: `*'", a->output + n, 0) == 0) return "the shell finds a syntax error";
     for (const struct foreign_key *key = a->file.keys; key < a->file.keys + a->file.keys_n; key++) {
-        if (strcasestr(key->name, "password") == NULL || json_string_length(key->value) == 0) continue;
+        bool is_secret = fnmatch("*@(password|secret|token)*", key->name, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+        if (!is_secret || json_string_length(key->value) == 0) continue;
         if (shows(a->output + n, json_string_value(key->value))) return "(a line with a password)";
     }
     return a->output + n;

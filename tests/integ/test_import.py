@@ -255,6 +255,12 @@ def test_the_later_move_has_the_last_word(scene):
     assert [call[0] for call in script.take()] == ["first", "first", "later", "later"]
 
 
+def test_no_event_gets_a_secret(scene):
+    assert "syntax error" in as_orchestrator(scene, {"PostFailoverProcesses": ["echo -ps3cret )"]})[1]
+    for key in "ConsulAclToken", "OAuthClientSecret":
+        assert "a password" in as_orchestrator(scene, {key: "s3cret", "PostFailoverProcesses": ["! echo s3cret"]})[1]
+
+
 def check_rules_that_fail(scene, cluster, login):
     wrong = {"DetectPromotionRuleQuery": ("SELECT 'yes'", "expected prefer"), "RegionPattern": ("^$(x)", "no zone"),
              "DetectRegionQuery": ("DELETE FROM shop.writes", "READ ONLY"), "DataCenterPattern": ("(.)", "one level"),
