@@ -67,7 +67,7 @@ static size_t pass(struct scan *s, const char *p)
 
 static void put(struct text *to, enum place place, const struct placeholder *one)
 {
-    if (one->value[strspn(one->value, place == IN_DOCUMENT ? PLAIN " " : PLAIN)] == '\0') {
+    if (one->value[strspn(one->value, place == IN_DOCUMENT ? PLAIN " []" : PLAIN)] == '\0') {
         text_add(to, one->value);
         return;
     }

@@ -261,6 +261,13 @@ def test_no_event_gets_a_secret(scene):
         assert "a password" in as_orchestrator(scene, {key: "s3cret", "PostFailoverProcesses": ["! echo s3cret"]})[1]
 
 
+def test_ipv6_in_a_quoted_document(scene):
+    script = Script(scene)
+    command = f"xargs {script.path} <<'END'\n{{replicaHosts}}\nEND\n{script.path} '{{replicaHosts}}'"
+    as_orchestrator(scene, {"PostFailoverProcesses": [command]}, replicas="[::1]:3306")
+    assert script.take() == [["[::1]:3306"]] * 2
+
+
 def check_rules_that_fail(scene, cluster, login):
     wrong = {"DetectPromotionRuleQuery": ("SELECT 'yes'", "expected prefer"), "RegionPattern": ("^$(x)", "no zone"),
              "DetectRegionQuery": ("DELETE FROM shop.writes", "READ ONLY"), "DataCenterPattern": ("(.)", "one level"),
