@@ -292,6 +292,9 @@ def test_the_move(scene, command, sshd):
     cluster.wait_caught_up(db1, cluster.servers[1:])
     login = "--credentials", scene.write("admin.cnf", "[client]\nuser=mover\npassword=s3cret\n", 0o600)
     check_rules_that_fail(scene, cluster, login)
+    older = {"MySQLHostnameResolveMethod": "none", "PromotionIgnoreHostnameFilters": ["^[^:]+$"]}
+    report, _ = imported(scene.write("older.json", json.dumps(older)), db1.address, *login)
+    assert {s.get("promote") for s in report["servers"]} == {"never"}
 
     facts = "'{command}' {failedPort} {successorPort} {countSlaves} '{lostReplicas}' {failureClusterDomain}"
     config = {"MySQLTopologyPassword": SECRET, "MySQLHostnameResolveMethod": "none",

@@ -136,7 +136,10 @@ static void take_filters(const struct server *s)
         /* An IP address is no pattern: 10.0.0.3 does not ban 10.0.0.38. */
         bool is_ip = inet_pton(AF_INET, filter, &ip) == 1 || inet_pton(AF_INET6, filter, &ip) == 1;
         bool is_equal = text_equal(filter, s->name) || text_equal(filter, s->host);
-        if (is_ip ? is_equal : match(s->im, key, filter, s->with_port, NULL)) s->spec->promote = PROMOTION_NEVER;
+        /* Releases before March 2021 match the name without the port. */
+        bool is_banned = is_ip ? is_equal : match(s->im, key, filter, s->with_port, NULL) ||
+                                            match(s->im, key, filter, s->name, NULL);
+        if (is_banned) s->spec->promote = PROMOTION_NEVER;
     }
 }
 
