@@ -316,6 +316,7 @@ def test_the_move(scene, command, sshd):
                                   f"ssh_port={sshd.getsockname()[1]}\n"
                                   f"master_ip_online_change_script={mha.path}\n{sections}")
     second, _ = imported(app, *login)
+    assert "No failover happens" in report["warnings"][-1] and "sets read_only" in second["warnings"][-1]
     assert second["servers"][2]["role"] == "master" and second["flavour"] == scene.flavour
     assert f":{db2.port} is part of the replication" in second["warnings"][0]
     assert "no server of" in run("regent", "cluster", "import", app, "--credentials",

@@ -63,11 +63,28 @@ static json_t *make_hooks(struct import *im)
     return hooks;
 }
 
+/* Where a script that was right under the old tool can stop writes. */
+static void warn_of_order(struct import *im)
+{
+    const struct foreign_key *before = foreign_find(&im->file, "", "PreFailoverProcesses");
+    if (before != NULL && json_array_size(before->value) > 0) {
+        import_warn(im, "No failover happens while one of PreFailoverProcesses fails. They run as the user regent, "
+                    "without sudo, and cannot write to /var/log: try them by a switchover.");
+    }
+    for (unsigned i = 0; i < im->file.servers_n; i++) {
+        if (foreign_text(&im->file, im->file.servers[i], "master_ip_online_change_script", NULL) == NULL) continue;
+        import_warn(im, "master_ip_online_change_script gets its stop when the new master already takes writes, and "
+                    "MHA's sample then makes that one read-only: delete what sets read_only from your copy.");
+        return;
+    }
+}
+
 json_t *import_report(struct import *im)
 {
     json_t *report = declaration_json(&im->spec);
     set_at(report, "from", json_string(foreign_tool_name(im->file.tool)));
     set_at(report, "hooks", make_hooks(im));
+    warn_of_order(im);
     import_list_keys(im, report);
     set_at(report, "warnings", json_incref(im->warnings));
     return report;
