@@ -101,6 +101,12 @@ static bool is_own_address(const struct agent *a)
     return strncmp(a->order.address, a->vip.text, len) == 0 && a->order.address[len] == ':';
 }
 
+/* W1: until Regent manages the server, the address may be that of keepalived or of a failover script. */
+static bool is_left_to_others(const struct agent *a)
+{
+    return a->order.flavour == fsm_flavour_none && vip_may_be_foreign(&a->vip);
+}
+
 void traffic_run(struct agent *a)
 {
     if (!a->report.has_vip) return;
@@ -114,6 +120,7 @@ void traffic_run(struct agent *a)
         if (is_own_address(a))
             complain(a, &(struct err){.code = -1, .text = "vip.address is the server's own: choose a free one"});
         else if (writes == TRAFFIC_YES) hold(a);
+        else if (is_left_to_others(a)) a->vip_until = MONO_NEVER;
         else if (writes == TRAFFIC_NO) release(a, a->report.is_running ? "mysqld takes no writes" : "mysqld has ended");
         else begin_keeping(a);
     }

@@ -40,16 +40,23 @@ static struct survey survey(const struct vip *vip)
     return s;
 }
 
+static int read_permanent(const struct vip *vip, bool *is_permanent, struct err *e)
+{
+    char said[64];
+    int rv = tool_read(TOOL("ip", "-4", "address", "show", "to", vip->text, "permanent"), said, sizeof said, e);
+    *is_permanent = rv == 0 && said[0] != '\0';
+    return rv;
+}
+
 int vip_init(struct vip *vip, const struct agent_config *config, struct err *e)
 {
-    char permanent[64];
+    bool is_permanent;
     vip->text = config->vip_address;
     MUST(inet_pton(AF_INET, vip->text, &vip->address) == 1);
     struct survey s = survey(vip);
     (void)TEXT_COPY(vip->interface, config->vip_interface[0] != '\0' ? config->vip_interface : s.near);
-    struct tool *t = TOOL("ip", "-4", "address", "show", "to", vip->text, "permanent");
-    if (tool_read(t, permanent, sizeof permanent, e) != 0) return err_wrap(e, e->code, "vip needs iproute2");
-    if (s.is_own || permanent[0] != '\0')
+    if (read_permanent(vip, &is_permanent, e) != 0) return err_wrap(e, e->code, "vip needs iproute2");
+    if (s.is_own || is_permanent)
         return err_set(e, -EEXIST, "vip.address %s is an address of this host already, and would stay when the master "
                        "moves: choose a free one, or end what has set it (keepalived, the network's configuration)",
                        vip->text);
@@ -63,6 +70,13 @@ int vip_init(struct vip *vip, const struct agent_config *config, struct err *e)
 bool vip_is_held(const struct vip *vip)
 {
     return survey(vip).is_held;
+}
+
+bool vip_may_be_foreign(const struct vip *vip)
+{
+    struct err e = {0};
+    bool is_permanent;
+    return vip_is_held(vip) && (read_permanent(vip, &is_permanent, &e) != 0 || is_permanent);
 }
 
 int vip_renew(const struct vip *vip, struct err *e)

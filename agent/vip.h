@@ -20,6 +20,8 @@ struct vip {
 int vip_init(struct vip *vip, const struct agent_config *config, struct err *e) MUST_CHECK;
 /* True while the host has it. */
 bool vip_is_held(const struct vip *vip);
+/* True when the host has it, and it is not seen to have a lifetime: so another program has set it. */
+bool vip_may_be_foreign(const struct vip *vip);
 /* Adds it, or gives it a new lifetime. */
 int vip_renew(const struct vip *vip, struct err *e) MUST_CHECK;
 /* Removes it. */

@@ -166,3 +166,21 @@ def test_virtual_ip_follows_the_master(lan):
         agents["db3"].write_config(vip=json.dumps(vip))
         done = inside(db3, binary("regent-agent"), "--check", "--config", agents["db3"].config)
         assert done.returncode == 1 and words in done.stderr, done.stderr
+
+
+@pytest.mark.mariadb_in_full
+def test_the_address_of_another_tool_stays_on_a_watched_cluster(lan):
+    db1 = lan.cluster.master
+    lan.cluster.start()
+    lan.group.start()
+    lan.group.regent("cluster", "add", lan.cluster.file(), "--watch-only")
+    lan.add_agents(vip=json.dumps({"address": VIP}))
+    interface = inside(db1, "ip", "-o", "address", "show", "to", db1.host).stdout.split()[1]
+    inside(db1, "ip", "address", "add", f"{VIP}/32", "dev", interface).check_returncode()  # As keepalived does.
+
+    def is_untouched():
+        return inside(db1, "ip", "address", "show", "to", VIP, "permanent").stdout
+
+    stays("it gets no lifetime", 3, is_untouched)
+    db1.kill()
+    stays("it outlives mysqld", 3, is_untouched)
