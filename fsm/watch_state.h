@@ -31,7 +31,7 @@ struct fsm_baseline {
     uint32_t server_id; /* Of the master; 0: it was never seen to work. */
     uint64_t started_s; /* Its incarnation. */
     fsm_set ackers;     /* Those that Regent would have chosen. */
-    fsm_set replicas;   /* The servers that had a source in the cluster, */
+    fsm_set replicas;   /* The servers that replicated from it, also indirectly, */
     fsm_set closed;     /* and those that were read-only. */
 };
 

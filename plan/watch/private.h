@@ -16,6 +16,9 @@ const char *watch_member_problem(const struct work *model, uint8_t server);
 /* Verdict, choice, candidate and reason, from the decision in model->update. */
 void watch_form_opinion(const struct work *real, const struct work *model, struct fsm_opinion *opinion);
 
+/* The servers that replicate from 'master', directly or not. Those of 'unread' are taken to do so. */
+fsm_set watch_find_replicas(const struct work *real, uint8_t master, fsm_set unread);
+
 /* The server that has become the master in place of the recorded one, or FSM_SERVER_NONE. */
 uint8_t watch_find_successor(const struct work *real);
 

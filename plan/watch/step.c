@@ -70,19 +70,20 @@ static void judge(struct round *r)
 
 /* --- a master that works --- */
 
-/* Without its ackers. 'master' can be read. */
+/* Without its ackers. 'master' can be read. Under the same master, a replica that is away stays one. */
 static struct fsm_baseline read_baseline(const struct work *w, uint8_t master)
 {
     struct fsm_baseline b = {0};
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct view_observation *o = evidence_asked_last(w->cluster, w->in->view, i);
+        if (o == NULL && master == w->cluster->master) b.replicas |= w->cluster->watch.baseline.replicas & FSM_BIT(i);
         if (o == NULL) continue;
-        if (o->facts.channels_n > 0) b.replicas |= FSM_BIT(i);
         if (o->facts.read_only) b.closed |= FSM_BIT(i);
         if (i != master) continue;
         b.server_id = o->facts.server_id;
         b.started_s = o->facts.started_s;
     }
+    b.replicas = watch_find_replicas(w, master, b.replicas);
     return b;
 }
 
@@ -175,6 +176,14 @@ bool watch_can_enrol(const struct plan_input *real, struct plan_update *scratch)
 {
     struct work w = {.in = real, .cluster = &real->state->clusters[real->cluster], .update = scratch};
     scratch->propose = false;
+    for (uint8_t i = 0; i < w.cluster->servers_n; i++) { /* Of two masters, the recorded one is only a guess. */
+        const struct view_observation *o = evidence_asked_last(w.cluster, real->view, i);
+        if (i == w.cluster->master || o == NULL || o->facts.read_only) continue;
+        if (o->facts.channels_n > 0 && o->facts.channels[0].io == VIEW_IO_YES) continue;
+        WORK_WHY(&w, "%s is writable beside the master %s, and does not replicate: make the one read-only that "
+                     "applications do not use", work_name(&w, i), work_name(&w, w.cluster->master));
+        return false;
+    }
     enrol_begin(&w);
     return scratch->propose;
 }

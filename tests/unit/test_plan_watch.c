@@ -261,6 +261,74 @@ static void detached_replicas_are_not_followed_by_guess(void **state)
     assert_int_equal(world_cluster(w)->master, DB1);
 }
 
+/* The other tool has left the replicas with the dead master, which starts writable. */
+static void an_old_master_with_left_replicas_is_not_followed(void **state)
+{
+    (void)state;
+    kill_server(DB1);
+    run(1000);
+    w->servers[DB2].source = -1;
+    run(3000);
+    w->servers[DB1].alive = true;
+    run(3000);
+    (void)only_opinion(CHOICE_PROMOTE, "db2", "db2");
+    cut_master_off(DB2, 3000);
+    assert_int_equal(world_cluster(w)->master, DB2);
+    promote(DB1);
+    run(2000);
+    assert_int_equal(world_cluster(w)->master, DB1);
+}
+
+static void an_old_master_that_gets_the_replicas_is_followed(void **state)
+{
+    a_quicker_tool_is_admitted(state);
+    w->servers[DB1].alive = true;
+    run(2000);
+    kill_server(DB2);
+    promote(DB1);
+    run(2000);
+    assert_int_equal(world_cluster(w)->master, DB1);
+}
+
+static void a_server_that_is_detached_first_and_opened_later_is_followed(void **state)
+{
+    (void)state;
+    w->servers[DB2].read_only = true;
+    w->servers[DB2].source = -1;
+    run(2000);
+    w->servers[DB1].read_only = true;
+    w->servers[DB2].read_only = false;
+    run(2000);
+    assert_int_equal(world_cluster(w)->master, DB2);
+}
+
+static void a_replica_that_was_away_is_followed(void **state)
+{
+    (void)state;
+    kill_server(DB2);
+    run(2000);
+    kill_server(DB1);
+    w->servers[DB2].alive = true;
+    w->servers[DB2].source = -1;
+    run(2000);
+    assert_int_equal(world_cluster(w)->master, DB2);
+}
+
+static void a_server_that_keeps_its_dead_source_is_followed_by_its_writes(void **state)
+{
+    (void)state;
+    w->servers[DB2].read_only = true;
+    run(2000);
+    kill_server(DB1);
+    w->servers[DB2].read_only = false;
+    run(2000);
+    assert_int_equal(world_cluster(w)->master, DB1);
+    w->servers[DB2].wrote_by = DB2 + 1;
+    world_write(&w->servers[DB2], 1);
+    run(2000);
+    assert_int_equal(world_cluster(w)->master, DB2);
+}
+
 static void an_old_file_is_no_incident(void **state)
 {
     (void)state;
@@ -358,6 +426,20 @@ static void it_is_enrolled_under_its_present_master(void **state)
     (void)only_opinion(CHOICE_KEEP, "", "db3");
 }
 
+static void one_of_two_masters_is_not_enrolled(void **state)
+{
+    (void)state;
+    w->servers[DB1].gtid_strict = true;
+    w->servers[DB3].source = -1;
+    w->servers[DB4].source = DB3;
+    run(2000);
+    assert_false(watch_can_enrol(&input, w->update));
+    assert_has(w->update->why, "db3 is writable beside the master db1");
+    w->servers[DB3].read_only = true;
+    run(200);
+    assert_true(watch_can_enrol(&input, w->update));
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -368,6 +450,9 @@ int main(void)
         T(the_rules_of_the_file_count), T(a_silent_master_names_the_assumption),
         T(a_restarted_master_would_be_reopened), T(a_switchover_is_no_failure), T(a_quicker_tool_is_admitted),
         T(two_that_follow_each_other_change_by_read_only), T(detached_replicas_are_not_followed_by_guess),
+        T(an_old_master_with_left_replicas_is_not_followed), T(an_old_master_that_gets_the_replicas_is_followed),
+        T(a_server_that_is_detached_first_and_opened_later_is_followed), T(a_replica_that_was_away_is_followed),
+        T(a_server_that_keeps_its_dead_source_is_followed_by_its_writes), T(one_of_two_masters_is_not_enrolled),
         cmocka_unit_test_setup_teardown(an_old_file_is_no_incident, declare, teardown),
         T(false_alarms_make_room_first_and_all_is_in_a_snapshot), T(the_state_refuses_what_could_act),
         T(it_is_enrolled_under_its_present_master), T(a_recovered_group_keeps_watching),
