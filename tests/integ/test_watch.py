@@ -11,8 +11,10 @@ from check_list import steps
 from checked_api import Api
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import ROOT, wait_for
+from test_check import check
 from test_dashboard import look, needs_browser
 from test_hooks import Hooks
+from test_traffic import lan  # noqa: F401
 
 PAGE = Path(ROOT, "docs", "start/watch.md").read_text(encoding="utf-8")
 ENTRY = re.compile(r"^[^\t\n]*\t+ *(\d+) ([A-Z][\w ]*)\t", re.M)
@@ -216,6 +218,18 @@ def test_a_chain_by_file_and_position(scene, monkeypatch):
     user.wait_watched("db2")
     user.type("cluster opinions")
     assert user.changes() == []
+
+
+@pytest.mark.both_in_full
+def test_the_account_of_the_probes_finds_replicas_or_warns(lan):  # noqa: F811
+    db1, db2, db3 = lan.cluster.servers
+    db2.port, db2.address = db1.port, f"{db2.host}:{db1.port}"
+    db2.append_option(f"port={db2.port}\nreport_port={db2.port}")
+    lan.cluster.start()
+    own = lan.cluster.defaults_file
+    _, out, err = check("--json", "cluster", "check", db1.address, "--credentials", own)
+    assert [s["address"] for s in json.loads(out)["servers"]] == [db1.address, db2.address]
+    assert "some may be missing" in err and db3.host in err
 
 
 @needs_browser

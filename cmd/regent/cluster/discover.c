@@ -2,8 +2,8 @@
  * their source. See survey.h.
  *
  * Failure modes: a replica without report_host is looked for at the hosts that receive the binary log, at the ports
- * that replicas report; an address without an answer is then dropped. A server that is found under two addresses
- * counts once. */
+ * that replicas report, or at the source's port if the account may not list them; an address without a replica of the
+ * cluster is then dropped. A server that is found under two addresses counts once. */
 #include <errno.h>
 #include <string.h>
 
@@ -11,6 +11,7 @@
 #include "cmd/regent/survey.h"
 #include "config/types.h"
 #include "lib/base/text.h"
+#include "lib/net/address.h"
 #include "model/words.h"
 
 enum { ROUNDS_MAX = 6 };
@@ -66,20 +67,29 @@ static bool is_known(const struct looked *l, uint8_t server)
     return false;
 }
 
-/* From the back, so that the place of the others stays. */
-static void drop_mistakes(struct looked *l, uint8_t first, fsm_set guessed)
-{
-    for (uint8_t i = looked_cluster(l)->servers_n; i-- > first;) {
-        bool is_wrong_guess = fsm_set_has(guessed, i) && looked_server(l, i)->outcome != VIEW_OK;
-        if (is_wrong_guess || is_known(l, i)) drop(l, i);
-    }
-}
-
 static bool has_id(const struct looked *l, uint32_t server_id)
 {
     for (uint8_t i = 0; i < looked_cluster(l)->servers_n; i++)
         if (looked_server(l, i)->facts.set && looked_server(l, i)->facts.server_id == server_id) return true;
     return false;
+}
+
+/* A host that only saves the binary log may run a server of another cluster. */
+static bool is_replica(const struct looked *l, uint8_t server)
+{
+    const struct view_observation *o = looked_server(l, server);
+    for (uint8_t i = 0; o->outcome == VIEW_OK && i < o->facts.channels_n && i < VIEW_CHANNELS_MAX; i++)
+        if (has_id(l, o->facts.channels[i].source_server_id)) return true;
+    return false;
+}
+
+/* From the back, so that the place of the others stays. */
+static void drop_mistakes(struct looked *l, uint8_t first, fsm_set guessed)
+{
+    for (uint8_t i = looked_cluster(l)->servers_n; i-- > first;) {
+        bool is_wrong_guess = fsm_set_has(guessed, i) && !is_replica(l, i);
+        if (is_wrong_guess || is_known(l, i)) drop(l, i);
+    }
 }
 
 static void add_neighbours(struct looked *l, uint8_t server, fsm_set *guessed)
@@ -99,6 +109,11 @@ static void add_neighbours(struct looked *l, uint8_t server, fsm_set *guessed)
         for (uint8_t h = 0; s->replicas[i].host[0] == '\0' && h < s->hosts_n; h++)
             add(l, s->hosts[h], s->replicas[i].port, guessed);
     }
+    char host[FSM_ADDRESS_SIZE];
+    uint16_t port;
+    if (s->replicas_n > 0 || address_split(looked_cluster(l)->servers[server].address, host, sizeof host, &port) != 0)
+        return;
+    for (uint8_t h = 0; h < s->hosts_n; h++) add(l, s->hosts[h], port, guessed);
 }
 
 static bool is_taken(const struct looked *l, uint8_t server, enum setting_id setting, const char *name)

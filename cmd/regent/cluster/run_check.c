@@ -76,6 +76,22 @@ static int look_at_file(const struct cli *cli, struct report *r, struct looked *
     return rv;
 }
 
+static void warn_of_unlisted(const struct fsm_cluster_spec *spec, const struct looked *looked)
+{
+    for (uint8_t i = 0; i < spec->servers_n; i++) {
+        const struct survey *s = &looked->surveys[i];
+        if (s->replicas_n > 0 || s->hosts_n == 0) continue;
+        char hosts[FSM_TEXT_SIZE];
+        struct text t = TEXT_ON(hosts);
+        for (uint8_t h = 0; h < s->hosts_n; h++) text_addf(&t, "%s%s", h > 0 ? ", " : "", s->hosts[h]);
+        text_mark_cut(&t);
+        fprintf(stderr, "regent: WARNING: %s lists no replicas to this account, so some may be missing: only its own "
+                "port was tried on the hosts that read its binary log (%s). Use an account with %s\n",
+                spec->servers[i].address, hosts,
+                spec->flavour == FLAVOUR_MARIADB ? "REPLICATION MASTER ADMIN" : "REPLICATION SLAVE");
+    }
+}
+
 static int look_from_address(const struct cli *cli, struct report *r, struct looked **looked, struct err *e)
 {
     static struct db_endpoint reader; /* Holds a secret. */
@@ -84,6 +100,7 @@ static int look_from_address(const struct cli *cli, struct report *r, struct loo
     declaration_begin(&r->spec, cli->write);
     if (rv == 0) *looked = look_around(&r->spec, r->address, &reader, e);
     explicit_bzero(&reader, sizeof reader);
+    if (*looked != NULL) warn_of_unlisted(&r->spec, *looked);
     return *looked != NULL ? 0 : e->code;
 }
 
