@@ -29,6 +29,7 @@ choose_packager() {
         export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none NEEDRESTART_SUSPEND=1 NEEDRESTART_MODE=l
     fi
     KEPT=/var/cache/regent/regent.$FORMAT # The last package that has worked.
+    UNFINISHED=/var/cache/regent/unfinished.$FORMAT
 }
 
 format_of() { # FILE
@@ -70,7 +71,14 @@ deb_has_file() {
         [ "$(dpkg-query --control-show "$2" md5sums)" = "$(dpkg-deb -I "$1" md5sums)" ]
 }
 
+# apt does nothing at all while a package that came as a file is half unpacked. An upgrade has another file.
+deb_unpack_again() {
+    [ "$(dpkg-query -W -f '${db:Status-Eflag}' "$(own_package)" 2>/dev/null)" = reinstreq ] || return 0
+    [ -e "$UNFINISHED" ] || dpkg --unpack "$KEPT"
+}
+
 deb_prepare() {
+    deb_unpack_again || true
     [ -z "$(dpkg --audit)" ] || dpkg --configure -a || true # After an interruption.
     apt_get 600 update || true # With a source that does not answer, the others may still have all that is needed.
     [ -z "$(dpkg --audit)" ] || deb_install --fix-broken

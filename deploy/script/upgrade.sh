@@ -12,7 +12,6 @@ NAME=$(own_package)
 SIZE=$2
 CACHE=/var/cache/regent
 LOG=$CACHE/upgrade.log
-UNFINISHED=$CACHE/unfinished.$FORMAT
 
 refuse() {
     printf '%s' "$*"
@@ -69,12 +68,12 @@ step_inspect() {
     ! pkg is_older "$new" "$old" ||
         refuse "it has $NAME $old, and the package is older, $new: an older program may not read the data of the" \
             'group. Take a newer package, or read "Going back" in docs/operate/upgrade.md'
-    same=1 unfinished=0
+    same=1 is_unfinished=0
     has_package || { same=0 && simulate; }
-    [ ! -e "$UNFINISHED" ] || unfinished=1
+    [ ! -e "$UNFINISHED" ] || is_unfinished=1
     # Clones share the machine's id, and some containers that of the boot.
     machine=$({ cat /etc/machine-id /proc/sys/kernel/random/boot_id; uname -n; } | sha256sum | cut -c -32)
-    echo "$machine $old $new $(state_of regentd) $(state_of regent-agent) $same $unfinished"
+    echo "$machine $old $new $(state_of regentd) $(state_of regent-agent) $same $is_unfinished"
 }
 
 # The package does not start a service that an earlier attempt has left down, nor any under a policy-rc.d.

@@ -168,3 +168,20 @@ class TestMysql:
 
     def test_servers_restart_after_the_removal_of_their_cluster(self, hosts):
         remove_cluster_and_follow_its_advice(hosts, wait_whole(hosts))
+
+
+def test_installation_goes_on_after_dpkg_was_killed_in_regents_package():
+    """As by a power cut. One host does its part of the step "install"."""
+    with Scene("packages") as scene:
+        hosts = BareHosts(scene, os.environ.get("SUITE", ""), os.environ["DEB"])
+        hosts.boot("ops", f"--bind-ro={hosts.deb}:/opt/regent.deb")
+        hosts.addresses |= {name: f"10.77.0.{number}" for number, name in enumerate(SERVERS, 2)}
+        hosts.site.call("put", "ops", configure(hosts, "package", hosts.answers(LAYOUT)))
+        hosts.shell("ops", "dpkg-deb -R /opt/regent.deb p; touch /run/once; "
+                           "printf '#!/bin/sh\\n! rm /run/once || kill -KILL $PPID\\n' >p/DEBIAN/preinst; "
+                           "chmod 755 p/DEBIAN/preinst; dpkg-deb -Znone -b p")
+        install = ("install -D p.deb /var/lib/regent-deploy/inbox/regent.package; "
+                   "bash package/deploy.sh --on-host ops host_install")
+        state = "dpkg-query -W -f '${db:Status-Status}' regent"
+        assert hosts.shell("ops", f"{install} || {state}") == "half-installed"
+        assert hosts.shell("ops", f"{install}; dpkg --audit; {state}") == "installed"
