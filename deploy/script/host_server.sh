@@ -15,7 +15,10 @@ server_option() {
 # The statements are its input.
 sql() { # [OPTION...]
     local socket=/run/mysqld/mysqld.sock
-    [ "$FLAVOUR" = mysql ] || socket=$(server_option socket)
+    if [ "$FLAVOUR" = mariadb ]; then
+        socket=$(server_option socket)
+        set -- --skip-ssl-verify-server-cert "$@" # Since 11.4 it would refuse a server without TLS, even at its socket.
+    fi
     "$CLIENT" --no-defaults --protocol=socket ${socket:+"--socket=$socket"} --user=root --batch --connect-timeout=5 "$@"
 }
 
