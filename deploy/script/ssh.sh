@@ -26,9 +26,16 @@ bad_call() {
     return $BAD_CALL
 }
 
+# Without a process for each word: a deployment quotes thousands. Versions of bash differ in the quotes of ${word//}.
 quote() {
     local word
-    for word in "$@"; do printf "'%s' " "$(printf '%s' "$word" | sed "s/'/'\\\\''/g")"; done
+    for word in "$@"; do
+        while [[ $word == *\'* ]]; do
+            printf "'%s'\\\\'" "${word%%\'*}"
+            word=${word#*\'}
+        done
+        printf "'%s' " "$word"
+    done
 }
 
 # ssh takes the first value of an option, so the user's come first.
