@@ -37,8 +37,9 @@ class BareHosts:
         self._base, self._packages = f"{self.suite}.fresh", (*SERVER_PACKAGES, *needed)
         self.site.call("fresh", self.suite, *self._packages, seconds=1800)
         output("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", scene.path("key"))
+        # The default exchange of keys costs each login much processor time, which all hosts share.
         self.ssh = (f"ssh -F /dev/null -i {scene.path('key')} -o UserKnownHostsFile={scene.path('known_hosts')} "
-                    "-l root")
+                    "-o KexAlgorithms=curve25519-sha256 -l root")
 
     def use_mysql(self, tree: str = "") -> None:
         """Before enter(): without a tree, Debian's MySQL is fetched."""
