@@ -21,9 +21,9 @@ from talk import FORWARDED, Talk
 OPENAPI_SCHEMA = "/usr/share/openapi-specification/schemas/v3.0/schema.*"  # JSON in Debian 12, YAML in 13.
 # The commands that the API does not have. They need files or servers beside `regent`, show secrets or rows, or repeat
 # another command.
-NOT_IN_API = ("topology|token |member (add|replace|set-address)|cluster (check|accounts|remove)|init|pki |api token|"
+NOT_IN_API = ("topology|token |member (add|replace|set-address)|cluster (check|import|accounts|remove)|init|pki |"
               "log |(backup|cluster|server) list|(?!accept)\\w+-\\w+$|ring status|channel (check|show|seed|replace)|"
-              "salvage (show|export)|verification show|state |recover|demo|version|deploy|upgrade|help")
+              "salvage (show|export)|verification show|state |recover|demo|version|deploy|upgrade|help|api token")
 
 
 def regent(*words):
