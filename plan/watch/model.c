@@ -1,7 +1,7 @@
 /* A watched cluster as it would be if Regent managed it: plan/watch.h. PURE.
  *
- * Imagined is what Regent sets, or has an operator set while the servers run. What needs a restart, other data or
- * another topology stays as it is, and so do all positions, threads and answers. */
+ * Imagined is what Regent sets, or has an operator set while the servers run. What needs other data or another
+ * topology stays as it is, and so do all positions, threads and answers. */
 #include "model/position.h"
 #include "plan/due/admit.h"
 #include "plan/errant.h"
@@ -16,6 +16,7 @@ static void imagine_settings(const struct fsm_cluster *c, uint8_t server, struct
     f->durable = f->relay_durable = true;
     f->mysql.lacks_semi_sync = f->mysql.admins_write = false;
     f->mysql.drops_relay_log = false; /* Common under other tools, and of no effect on a replica that keeps running. */
+    f->log_replica_updates = true;    /* Off by default on MariaDB, and MHA does without: each opinion would refuse. */
     f->gtid_strict |= traits_of(c)->has_gtid_domains;
     if (server == c->master) f->channels_n = f->outside_n = 0;
     else f->read_only = true;
@@ -36,7 +37,7 @@ static bool has_errant(const struct work *w, uint8_t server)
 
 const char *watch_member_problem(const struct work *w, uint8_t server)
 {
-    static const enum admit_point points[] = {ADMIT_BINLOG, ADMIT_LOG_UPDATES, ADMIT_CHANNELS, ADMIT_FILTER};
+    static const enum admit_point points[] = {ADMIT_BINLOG, ADMIT_CHANNELS, ADMIT_FILTER};
     const struct view_facts *f = facts_of(w, server);
     if (!f->set) return "the leader cannot reach it";
     if (!f->gtid_strict) return traits_of(w->cluster)->gtid_problem;

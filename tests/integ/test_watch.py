@@ -35,7 +35,7 @@ def point(server, source, by_gtid=True):
 class User:
     """Has three servers with their defaults and a general log, and types the commands of the page in their order."""
 
-    def __init__(self, scene, by_gtid=True):
+    def __init__(self, scene, by_gtid=True, logs_updates=True):
         self.stage = Stage(scene, servers_n=3)
         self.scene, self.group, self.cluster = scene, self.stage.group, self.stage.cluster
         self.commands = re.findall(r"^ {4,}regent (.*)$", PAGE, re.M)
@@ -48,7 +48,7 @@ class User:
             config, settings = Path(server.config), server.dialect.worded(server.dialect.SETTINGS)
             config.write_text(config.read_text().replace(settings, settings.split("\n\n")[-1]))
             server.append_option(f"general_log=1\ngeneral_log_file={scene.path(server.name + '.general')}")
-            server.append_option("log_slave_updates=1" if scene.flavour == "mariadb" else
+            server.append_option(f"log_slave_updates={int(logs_updates)}" if scene.flavour == "mariadb" else
                                  f"gtid_mode={'ON' if by_gtid else 'OFF'}\nenforce_gtid_consistency=ON")
             server.start()
         self.group.start()
@@ -218,6 +218,16 @@ def test_a_chain_by_file_and_position(scene, monkeypatch):
     user.wait_watched("db2")
     user.type("cluster opinions")
     assert user.changes() == []
+
+
+@pytest.mark.mariadb_in_full
+def test_replicas_that_log_no_updates_as_under_mha(scene, monkeypatch):
+    monkeypatch.chdir(scene.dir)
+    user = User(scene, by_gtid=False, logs_updates=False)
+    user.watch()
+    assert "log_slave_updates" in user.regent("cluster manage shop --credentials admin.cnf", 5)
+    user.servers["db1"].kill()
+    user.wait_opinion(choice="promote", candidate="db2")
 
 
 @pytest.mark.both_in_full
