@@ -64,3 +64,14 @@ def test_one_machine(scene):
         seen = members()
         return any(m["leader"] for m in seen) and len([m for m in seen if m["version"]]) == 3
     wait_for(lambda: f"three managers, one of which leads: {members()}", 20, is_group)
+
+
+def test_one_machine_by_the_printed_lines(scene):
+    """Later commands need no option, even while the first manager is away."""
+    said = init(scene, *(f"127.0.0.1:{scene.ports.take()}" for _ in range(3))).stdout
+    lines = [line.strip() for line in said.splitlines() if line.startswith("    ")]
+    for number in 1, 2:
+        scene.spawn(f"m{number}", lines[number].split())
+    script = "\n".join([*lines[3:], "regent cluster list"])
+    path = {"PATH": os.path.dirname(binary("regent"))}
+    wait_for(script, 30, lambda: subprocess.run(["/bin/sh", "-ec", script], env=path, timeout=30).returncode == 0)

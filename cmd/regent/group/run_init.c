@@ -283,8 +283,9 @@ static int start_here(const struct group *g, bool is_quiet, struct err *e)
         if (rv == 0 && !is_quiet) printf("    %s --config %s\n", regentd, config);
     }
     if (rv != 0 || is_quiet) return rv;
-    printf("\nThen: regent --connect %s --tls-dir %s/%s/tls member list\n", g->config.group[0].address, g->dir,
-           g->config.group[0].name);
+    printf("\nThen, in the terminal for your commands:\n\n    export REGENT_CONNECT=");
+    for (unsigned i = 0; i < g->config.group_n; i++) printf("%s%s", i > 0 ? "," : "", g->config.group[i].address);
+    printf("\n    export REGENT_TLS_DIR=%s/%s/tls\n    regent member list\n", g->dir, g->config.group[0].name);
     return 0;
 }
 
