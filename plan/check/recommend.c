@@ -380,7 +380,8 @@ void recommend_replicas(const struct checked *c)
     }
     struct check_finding skip = {.server = FSM_SERVER_NONE, .level = CHECK_UNKNOWN, .point = "skip_slave_start",
                                  .should = "in the option file of every server", .option = "skip_slave_start = 1",
-                                 .why = "the servers do not show it; please check that each has it"};
+                                 .why = "the servers do not show it; please check that each has it. Until Regent "
+                                        "manages them, type START SLAVE after the restart of a replica"};
     (void)TEXT_COPY(skip.is, traits_of(c->w->cluster)->hides_skip_start);
     if (s != NULL && !s->settings[SETTING_SKIP_START].known) c->each(c->arg, &skip);
 }
