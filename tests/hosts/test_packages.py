@@ -72,7 +72,8 @@ def refused_removal(hosts, name):
 
 def remove_cluster_and_follow_its_advice(hosts, master):
     for server in json.loads(hosts.shell("ops", "regent --json cluster remove shop"))["servers"]:
-        files = " ".join(re.findall(r"/\S+cnf", server["files"][0]))
+        for_debian = server["files"][0].partition("RHEL")[0]
+        files = " ".join(re.findall(r"/\S+cnf", for_debian))
         for key in re.findall(r"(\w+) = 1", server["files"][0]):
             hosts.shell(server["name"], f"sed -i '/^{key} = 1/d' {files}")
     for name in SERVERS:
