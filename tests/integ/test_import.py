@@ -73,7 +73,7 @@ def as_mha(path, **message):
 def sshd():
     """It refuses connections until a test lets it listen."""
     with socket.socket() as s:
-        s.bind(("0.0.0.0", 0))
+        s.bind(("127.0.0.1", 0))
         s.settimeout(20)
         yield s
 
@@ -347,7 +347,8 @@ def test_the_move(scene, command, sshd):
     stage.wait_whole(db3, db1)
     db4.kill()
     group.wait_cluster(lambda c: c["state"] != "ok", "db4 is missed")
-    unread, hidden, *_ = imported(app, "--credentials", cluster.defaults_file)[0]["warnings"]
+    warnings = imported(app, "--credentials", cluster.defaults_file)[0]["warnings"]
+    unread, hidden = (warning for warning in warnings if warning not in second["warnings"])
     assert f"{db4.address} cannot be read" in unread and "lists no replicas" in hidden
     {"stopssh": db3.kill, "stop": db3.freeze}[command]()
     assert orc.take(4) == expected(LISTS[1:5], "", db3, db1, db4.address, epoch + 1)
