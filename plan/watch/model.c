@@ -1,6 +1,6 @@
 /* A watched cluster as it would be if Regent managed it: plan/watch.h. PURE.
  *
- * Imagined is what Regent sets, or has an operator set while the servers run. What needs other data or another
+ * Imagined is what Regent sets, or has an operator set before the adoption. What needs other data or another
  * topology stays as it is, and so do all positions, threads and answers. */
 #include "model/position.h"
 #include "plan/due/admit.h"
