@@ -303,7 +303,7 @@ COMMAND(RUN(run_cluster_manage), "cluster manage", "CLUSTER", "let Regent manage
         "Stop the other failover tool first. The servers are checked in their present roles; while a point blocks a "
         "failover, the cluster stays watched (exit code 5). See docs/start/watch.md.",
         .op = CLIENT_CLUSTER_MANAGE, .role = USER_ADMIN, .needs = {P_CLUSTER},
-        .takes = {P_CREDENTIALS, P_CHECK_ONLY, P_UNCHECKED}, .example = "shop --credentials admin.cnf",
+        .takes = {P_CREDENTIALS, P_CONFIRM, P_CHECK_ONLY, P_UNCHECKED}, .example = "shop --credentials admin.cnf",
         .texts = {{P_CREDENTIALS, "option file with the login of an administrator, to create Regent's other accounts"},
                   {P_UNCHECKED, "continue although replicas are not ready: each is managed once it is"}})
 

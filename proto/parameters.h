@@ -91,6 +91,7 @@ OPTION(UNTESTED, FLAG, untested, "untested-version", NULL,
 OPTION(WATCH_ONLY, FLAG, watch_only, "watch-only", NULL,
        "change nothing on the servers, and record what Regent would have done",
        .key = "watch_only", INTO(spec.watch_only))
+OPTION(CONFIRM, FLAG, confirms, "confirm", NULL, "also vouch for the option files and units, as `cluster confirm` does")
 OPTION(DROP_SCHEMA, FLAG, drop_schema, "drop-schema", NULL, "also drop the schema regent on each server")
 OPTION(ANYWAY, FLAG, anyway, "anyway", NULL,
        "continue although Regent advises against it; its refusal says what that means", .key = "anyway", INTO(anyway))

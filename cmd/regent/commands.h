@@ -55,7 +55,7 @@ struct cli {
     enum fsm_policy policy;
     bool verbose;
     bool json, follow, dry_run, accept_loss, yes, survivor, anyway, sql, apply, one_series, untested, drop_schema;
-    bool is_down, watch_only;
+    bool is_down, watch_only, confirms;
 };
 
 struct style;

@@ -79,8 +79,8 @@ class User:
         assert self.type("cluster accounts").count(": created") == 1
         self.log_starts = {s: len(self.log(s)) for s in self.cluster.servers}
         assert "does not protect it" in self.type("cluster add")
-        self.wait_watched("db1")
         assert "cluster shop: ok, only watched" in self.type("status")
+        self.wait_watched("db1")
 
     def wait_watched(self, master):
         return self.group.wait_cluster(lambda c: c["master"] == master and c["state"] == "ok" and c["watch"] and
@@ -139,16 +139,20 @@ def assert_acts_are_refused(user):
     assert "only watched" in user.regent("verify-deployment shop", 1)
     assert "Leave --drop-schema out" in user.regent("cluster remove shop --drop-schema", 1)
     assert "stays watched: correct" in user.regent("cluster manage shop --credentials admin.cnf", 5)
-    assert "lacks Regent's other accounts" in user.regent("cluster manage shop --anyway", 5)
+    assert "lacks Regent's other accounts" in user.regent("cluster manage shop --anyway --confirm", 5)
     assert "is not checked" in user.regent("cluster manage shop --credentials missing.cnf", 1)
 
 
-def hand_over(user):
+def hand_over(user, is_one_command):
     for step in steps(user.type("cluster manage shop --dry-run", 5)):
         user.servers[step.server].type(*filter(None, [step.sql]))
         user.servers[step.server].append_option(step.option)
-    assert "regent cluster confirm shop" in user.type("cluster manage")
-    user.type("cluster confirm")
+    if is_one_command:
+        said = user.type("cluster manage")
+        assert "a failover needs no command" in said and "regent cluster confirm" not in said
+    else:
+        assert "regent cluster confirm shop" in user.regent(user.commands.pop(0).replace(" --confirm", ""))
+        user.regent("cluster confirm shop")
     user.group.wait_cluster(lambda c: c["lossless"] and (c["failover"] or {}).get("possible") and c["state"] == "ok",
                             "it is protected", 60)
     assert "watched" not in user.type("status")
@@ -157,7 +161,8 @@ def hand_over(user):
 
 @pytest.mark.only_in_full
 @pytest.mark.also_on_8_0
-def test_the_page(scene, monkeypatch):
+@pytest.mark.parametrize("is_one_command", [True, False])
+def test_the_page(scene, monkeypatch, is_one_command):
     monkeypatch.chdir(scene.dir)
     user = User(scene)
     began = time.monotonic()
@@ -180,7 +185,7 @@ def test_the_page(scene, monkeypatch):
     user.wait_watched("db3")
     assert user.changes() == [] and not any(s.has_schema("regent") for s in (db1, db2, db3))
     assert [hook["name"] for hook in user.hooks.all if user.hooks.runs(hook["name"])] == ["alarm"]
-    hand_over(user)
+    hand_over(user, is_one_command)
     protected_s = time.monotonic() - began
     print(f"watched after {watched_s:.1f} s, protected after {protected_s:.1f} s")
     assert watched_s < 120 and protected_s < 300

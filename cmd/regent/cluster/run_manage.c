@@ -8,7 +8,7 @@
 
 #include "cmd/regent/cluster/declaration.h"
 #include "cmd/regent/cluster/findings.h"
-#include "cmd/regent/run.h"
+#include "cmd/regent/follow.h"
 #include "lib/clock.h"
 
 enum { REPLICATED_MS = 10000, POLL_US = 250000 };
@@ -48,7 +48,7 @@ static enum client_code check(const struct cli *cli, const struct fsm_cluster_sp
     if (findings == NULL) return refuse(CLIENT_FAILED, "%s stays watched, and is not checked: %s", spec->name, e.text);
     bool is_blocked = findings_count(findings, FINDINGS_BLOCKING) > 0;
     if (is_blocked || cli->dry_run) show(cli, findings);
-    else if (tries_accounts) check_warn_of_boot(spec, findings);
+    else if (tries_accounts && !cli->confirms) check_warn_of_boot(spec, findings);
     json_decref(findings);
     if (!is_blocked) return CLIENT_OK;
     return refuse(CLIENT_REFUSED, "%s stays watched: correct the points that block a failover, and repeat the command",
@@ -66,6 +66,19 @@ static bool has_other_accounts(const struct fsm_cluster_spec *spec)
     return rv == 0;
 }
 
+/* The leader's answer to 'r' is not shown, because it asks for the confirmation that follows. */
+static enum client_code manage_and_confirm(const struct cli *cli, struct client_request *r)
+{
+    enum client_code code = follow(cli, END_AT_ONCE, r, NULL, NULL);
+    if (code != CLIENT_OK) return code;
+    if (!cli->json) printf("cluster %s is managed, and no other tool may change its replication\n", r->cluster);
+    r->op = CLIENT_CLUSTER_CONFIRM;
+    code = ask_change(cli, r);
+    if (code == CLIENT_OK) return code;
+    return refuse(code, "%s is managed, but a failover may need your command until: regent cluster confirm %s",
+                  r->cluster, r->cluster);
+}
+
 enum client_code run_cluster_manage(const struct cli *cli)
 {
     static struct fsm_cluster_spec spec;
@@ -79,5 +92,6 @@ enum client_code run_cluster_manage(const struct cli *cli)
     if (code != CLIENT_OK || cli->dry_run) return code;
     if (cli->credentials != NULL) code = create_accounts_of(cli, &spec);
     if (code == CLIENT_OK && !cli->anyway && has_other_accounts(&spec)) code = check(cli, &spec, true);
-    return code == CLIENT_OK ? ask_change(cli, &r) : code;
+    if (code != CLIENT_OK) return code;
+    return cli->confirms ? manage_and_confirm(cli, &r) : ask_change(cli, &r);
 }
