@@ -241,12 +241,31 @@ enum client_code run_command(const struct cli *cli)
     return clients[row].run != NULL ? clients[row].run(cli) : run_read(cli, clients[row].show);
 }
 
+/* Until the managers have read a new cluster, its status looks like that of a lost master. One that is not well by
+ * then has a problem, which the status names. */
+static void await_first_probes(const struct cli *cli, const char *cluster)
+{
+    enum { FIRST_PROBES_MS = 5000, POLL_US = 100000 };
+    struct mono deadline = mono_add_ms(clock_mono(), FIRST_PROBES_MS);
+    struct client_answer a;
+    for (bool is_over = false; !is_over && mono_before(clock_mono(), deadline);) {
+        (void)usleep(POLL_US);
+        json_t *status = ask_once_about(cli, CLIENT_STATUS, cluster, &a);
+        json_t *c = json_array_get(json_object_get(status, "clusters"), 0);
+        is_over = c == NULL || (text_equal(text_at(c, "verdict"), "ok") && text_equal(text_at(c, "state"), "ok"));
+        json_decref(status);
+    }
+}
+
 enum client_code run_cluster_add(const struct cli *cli)
 {
     struct client_request r;
     enum client_code code = take_request(cli, &r);
     if (code != CLIENT_OK) return code;
-    return !cli->anyway && !cli->watch_only && check_before_add(cli, &r.spec) ? CLIENT_REFUSED : ask_change(cli, &r);
+    if (!cli->anyway && !cli->watch_only && check_before_add(cli, &r.spec)) return CLIENT_REFUSED;
+    code = ask_change(cli, &r);
+    if (code == CLIENT_OK && cli->watch_only) await_first_probes(cli, r.spec.name);
+    return code;
 }
 
 /* --- version --- */
