@@ -104,6 +104,8 @@ struct agent {
     int64_t package_changed_at_ns; /* Its value when dpkg was last asked. */
     pid_t gauger, positioner;
     bool is_gauging_files;
+    pid_t limiter; /* Puts lifted limits back; never beside a worker. */
+    struct mono limits_at;
 };
 
 /* agent.c: forks a process that ends with the agent, and leads its own process group. As fork(). */

@@ -82,6 +82,8 @@ static void begin(struct agent *a, const struct host_order *order)
     memset(&a->shared->result, 0, sizeof(a->shared->result));
     log_info("agent.job", "token=%llu kind=%s step=%s", (unsigned long long)order->token,
              fsm_job_kind_name(order->kind), fsm_job_step_name(order->step));
+    subprocess_cancel(a->limiter);
+    a->limiter = 0;
     pid_t pid = agent_fork(a);
     if (pid == 0) work(a, order);
     if (pid > 0) a->worker = pid;

@@ -1,8 +1,7 @@
 /* The START that follows an operator's program, which may have installed a newer server. */
+#include "agent/lifted.h"
 #include "agent/program.h"
 #include "agent/task.h"
-
-#define SET_LIMITS "SET GLOBAL max_statement_time = %s, GLOBAL sql_select_limit = %s, GLOBAL max_join_size = %s"
 
 /* It does nothing when the data is of this version. What it logged would be errant transactions. */
 static int run_upgrade(const struct site *site, struct err *e)
@@ -15,18 +14,13 @@ static int run_upgrade(const struct site *site, struct err *e)
     return tool_run(&t, site->config->programs_timeout_s, e);
 }
 
-/* Under these limits mariadb-upgrade fails, or silently skips tables, and it has no option to lift them for its own
- * sessions. */
+/* Under limits of time and rows mariadb-upgrade fails, or silently skips tables, and it has no option to lift them for
+ * its own sessions. */
 static int upgrade_tables(const struct site *site, struct err *e)
 {
-    char restore[256];
-    int rv = site_sql(site, "SELECT @@GLOBAL.max_statement_time AS time, @@GLOBAL.sql_select_limit AS rows_n, "
-                            "@@GLOBAL.max_join_size AS joined_n", e);
-    if (rv != 0) return rv;
-    TEXT_FORMAT(restore, SET_LIMITS, local_cell("time"), local_cell("rows_n"), local_cell("joined_n"));
-    rv = site_sql(site, PATH(SET_LIMITS, "DEFAULT", "DEFAULT", "DEFAULT"), e);
+    int rv = lifted_begin(site, e);
     if (rv == 0) rv = run_upgrade(site, e);
-    int restored = site_sql(site, restore, rv == 0 ? e : NULL);
+    int restored = lifted_end(site, rv == 0 ? e : NULL);
     return rv != 0 ? rv : restored;
 }
 

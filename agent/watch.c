@@ -5,6 +5,7 @@
 
 #include "agent/agent_private.h"
 #include "agent/gauges.h"
+#include "agent/lifted.h"
 #include "agent/package.h"
 #include "agent/program.h"
 #include "agent/role.h"
@@ -112,6 +113,20 @@ static void watch_positions(struct agent *a)
     }
 }
 
+/* A job that was cancelled, or given up while the agent was away, is not repeated. */
+static void watch_limits(struct agent *a)
+{
+    enum { LIMITS_MS = 5000 };
+    struct err e = {0};
+    if (a->worker != 0 || a->limiter != 0 || !is_due(&a->limits_at, LIMITS_MS) || !lifted_is_noted(&a->site)) return;
+    pid_t pid = agent_fork(a);
+    if (pid > 0) a->limiter = pid;
+    if (pid != 0) return;
+    if (lifted_end(&a->site, &e) != 0)
+        log_warn("agent.limits", "text=\"the limits that were lifted for mariadb-upgrade are not back: %s\"", e.text);
+    _exit(0);
+}
+
 void watch_run(struct agent *a)
 {
     if (is_due(&a->site_at, SITE_MS)) {
@@ -123,6 +138,7 @@ void watch_run(struct agent *a)
     watch_package(a);
     watch_disk(a);
     watch_positions(a);
+    watch_limits(a);
 }
 
 void watch_ended(struct agent *a, pid_t pid, int status)
@@ -130,6 +146,8 @@ void watch_ended(struct agent *a, pid_t pid, int status)
     if (pid == a->gauger) {
         a->gauger = 0;
         if (status == 0) take_gauges(a);
+    } else if (pid == a->limiter) {
+        a->limiter = 0;
     } else if (pid == a->positioner) {
         a->positioner = 0;
         if (status == 0) {

@@ -251,6 +251,36 @@ def test_upgrade_from_mysql_8_0_to_8_4_with_the_master_killed(scene: Scene, mysq
     db1.connect("legacy", "x", tcp=True).close()
 
 
+@pytest.mark.mariadb_in_full
+def test_limits_come_back_after_an_interrupted_mariadb_upgrade(scene: Scene) -> None:
+    stage = set_up(Stage(scene, servers_n=2), "prefer-lossless", f"ln -sfn {scene.path('slow')} installed")
+    db2, agent = stage.cluster.backup, stage.agents["db2"]
+    hold, runs = scene.write("hold-upgrade", ""), scene.write("upgrades", "")
+    write_script(scene.path("slow/mariadb-upgrade"), f"echo run >>{runs}; while [ -e {hold} ]; do sleep 0.1; done")
+    os.symlink(os.path.realpath(agent.mysqld_program), scene.path(f"slow/{os.path.basename(agent.mysqld_program)}"))
+    scene.write(f"{agent.dir}/conf.d/limits.cnf", "[mysqld]\nmax_join_size = 900000\nmax_statement_time = 7.5\n")
+
+    def has_limits() -> bool:
+        return (db2.value("@@GLOBAL.max_join_size"), db2.value("@@GLOBAL.max_statement_time")) == (900000, 7.5)
+
+    def wait_run(n: int) -> None:
+        wait_for("mariadb-upgrade runs", 90, lambda: len(tail(runs).split()) == n)
+        assert not has_limits()
+
+    client = hold_at(stage, "db2")
+    release(stage, "db2")
+    wait_run(1)
+    agent.kill()
+    agent.start()
+    wait_run(2)
+    stage.group.regent("server", "cancel", "shop", "db2")
+    wait_client(stage, client, code=1)
+    wait_for("the limits are back", 30, has_limits)
+    os.remove(hold)
+    stage.group.regent("server", "start", "shop", "db2", seconds=ROLL_S)
+    assert len(tail(runs).split()) == 3 and has_limits()
+
+
 @pytest.fixture
 def install_11_8(scene: Scene) -> str:
     """The text of a program."""
