@@ -73,7 +73,7 @@ static void add_later(const struct work *w, fsm_set later, struct text *t)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(later, i)) continue;
         if (stopped_is_spared(w, i)) {
-            text_addf(t, "%s was stopped by hand, and follows %s when it is started\n", work_name(w, i),
+            text_addf(t, "%s was %s, and follows %s when it is started\n", work_name(w, i), stopped_words(w, i),
                       work_name(w, w->plan->to));
             continue;
         }

@@ -223,6 +223,12 @@ void stopped_step(struct work *w)
 
 /* --- texts --- */
 
+const char *stopped_words(const struct work *w, uint8_t server)
+{
+    bool is_recorded = w->cluster->servers[server].stopped != fsm_thread_none;
+    return is_recorded || facts_of(w, server)->stopped_ms >= LASTING_MS ? "stopped by hand" : "last seen stopped";
+}
+
 void stopped_add_recorded(const struct work *w, struct text *t)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -247,8 +253,8 @@ void stopped_add_ackers(const struct work *w, struct text *t)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(choose_ackers(w->cluster), i) || !stopped_by_hand(w, i)) continue;
-        text_addf(t, "%s: stopped by hand, but a semi-sync replica: its relay log has acknowledged writes, and "
-                     "is executed\n", work_name(w, i));
+        text_addf(t, "%s: %s, but a semi-sync replica: its relay log has acknowledged writes, and is executed\n",
+                  work_name(w, i), stopped_words(w, i));
     }
 }
 

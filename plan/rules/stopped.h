@@ -21,6 +21,9 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server);
 bool stopped_by_hand(const struct work *w, uint8_t server);
 /* The same for its applier alone. */
 bool stopped_applier_by_hand(const struct work *w, uint8_t server);
+/* How an event calls such a replica. One probe is enough to spare it, but not to blame an operator: a shutdown, or a
+ * verb between its STOP and its START, looks the same for a moment. */
+const char *stopped_words(const struct work *w, uint8_t server);
 
 /* True when it was stopped by hand, and the running plan has to leave it so; without one, a failover would. */
 bool stopped_is_spared(const struct work *w, uint8_t server);

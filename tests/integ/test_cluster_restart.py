@@ -179,6 +179,7 @@ def test_the_master_is_lost_while_a_server_is_down(scene: Scene, servers_n: int,
     stage.agents["db1"].start()
     wait_client(stage, client)
     assert sorted(ran(scene)) == list(stage.agents)
+    assert not [event for event in stage.group.events() if "stopped by hand" in str(event)]
     assert_nothing_lost(stage)
 
 

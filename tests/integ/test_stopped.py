@@ -113,6 +113,7 @@ def test_relay_log_of_a_stopped_acker_is_executed(stage):
         stop_and_drop(stage, {db2: "SQL_THREAD"})
         stage.write(20)
         stage.group.wait_cluster(lambda c: "would execute its relay log" in str(c), "status warns")
+        wait_recorded(stage, db2)
         db1.kill()
         stage.group.wait_cluster(lambda c: c["servers"][0]["read_only"] is None, "the master is not read any more")
     stage.wait_replaced()

@@ -214,6 +214,50 @@ static void a_stop_just_before_a_shutdown_is_not_recorded(void **state)
     assert_true(runs_after_restart(s));
 }
 
+static void assert_failover_says(const char *words)
+{
+    const struct fsm_command *c = &w->update->command;
+    char said[16 * FSM_EVIDENCE_SIZE];
+    struct text t = TEXT_ON(said);
+    write_and_kill_master();
+    for (int64_t end = w->now + 10000; w->now < end;) {
+        world_tick(w);
+        if (w->update->propose && c->kind == CMD_PLAN_BEGIN) text_add(&t, c->u.plan_begin.evidence);
+        if (w->update->propose && c->kind == CMD_PLAN_STEP) text_add(&t, c->u.plan_step.evidence);
+    }
+    assert_one_failover();
+    if (strstr(said, words) == NULL) fail_msg("no \"%s\" in %s", words, said);
+    assert_true((strstr(said, "by hand") != NULL) == (strstr(words, "by hand") != NULL));
+}
+
+static void a_failover_blames_no_operator_for_a_shutdown(void **state)
+{
+    (void)state;
+    struct world_server *s = begin_with_stop(DB4, 100);
+    s->alive = false;
+    s->down_at = w->now;
+    assert_failover_says("db4 was last seen stopped");
+    assert_true(runs_after_restart(s));
+}
+
+/* As a probe finds it between the STOP and the START of the plan that has made it an acker. */
+static void a_failover_blames_no_operator_for_a_moment(void **state)
+{
+    (void)state;
+    w = world_begin(4, DURABILITY_LOSSLESS);
+    w->servers[DB2].receiving = false;
+    assert_failover_says("db2: last seen stopped, but");
+}
+
+static void a_failover_names_a_stop_that_has_lasted(void **state)
+{
+    (void)state;
+    w = world_begin(4, DURABILITY_LOSSLESS);
+    w->servers[DB4].applier = false;
+    world_run(w, 2000);
+    assert_failover_says("db4 was stopped by hand");
+}
+
 static void a_former_acker_needs_only_its_applier_started(void **state)
 {
     (void)state;
@@ -392,6 +436,8 @@ int main(void)
         T(a_detach_does_not_hide_a_failed_plan), T(a_start_that_fails_at_once_ends_the_stop),
         T(a_replica_that_was_repointed_but_not_started_is_started),
         T(a_receiver_that_a_failed_detach_has_left_is_started), T(a_failed_detach_explains_no_stopped_applier),
+        T(a_failover_blames_no_operator_for_a_shutdown), T(a_failover_blames_no_operator_for_a_moment),
+        T(a_failover_names_a_stop_that_has_lasted),
     };
     return cmocka_run_group_tests_name("plan_stopped", tests, NULL, NULL);
 }
