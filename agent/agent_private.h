@@ -46,7 +46,7 @@ struct options_watch {
 struct shared {
     struct task_result result, answer;
     struct host_options options;
-    bool answer_needs_restart;
+    struct host_answer wanted; /* Of compare_wanted(). */
     char page[SEARCH_PAGE_MAX];
     struct host_gauges gauges;
     struct host_positions positions;

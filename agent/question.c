@@ -20,12 +20,10 @@ static _Noreturn void work(struct agent *a, const struct host_order *order)
 
 static _Noreturn void check_options(struct agent *a, const char *wanted)
 {
-    struct host_options found = {0};
     struct err e = {0};
     int rv = site_read(&a->site, a->config, &e);
-    if (rv == 0) rv = compare_wanted(&a->site, wanted, &found, &e);
-    TEXT_COPY_MARKED(a->shared->answer.text, rv == 0 ? found.text : e.text);
-    a->shared->answer_needs_restart = found.needs_restart;
+    if (rv == 0) rv = compare_wanted(&a->site, wanted, &a->shared->wanted, &e);
+    if (rv != 0) TEXT_COPY_MARKED(a->shared->answer.text, e.text);
     _exit(rv != 0);
 }
 
@@ -35,6 +33,7 @@ void question_take(struct agent *a, const struct host_order *order)
     if (question == 0 || question == a->question) return;
     subprocess_cancel(a->answerer);
     memset(&a->shared->answer, 0, sizeof(a->shared->answer));
+    memset(&a->shared->wanted, 0, sizeof(a->shared->wanted));
     pid_t pid = agent_fork(a);
     if (pid == 0 && order->options.question != 0) check_options(a, order->options.asked);
     if (pid == 0) work(a, order);
@@ -45,11 +44,12 @@ void question_take(struct agent *a, const struct host_order *order)
 void question_ended(struct agent *a, int status)
 {
     const struct task_result *result = &a->shared->answer;
+    const struct host_answer *wanted = &a->shared->wanted;
     struct host_answer *answer = &a->report.answer;
     a->answerer = 0;
     *answer = (struct host_answer){.question = a->question, .is_refused = WIFEXITED(status) && result->is_final};
-    answer->needs_restart = a->shared->answer_needs_restart;
-    if (status == 0) (void)TEXT_COPY(answer->outcome, result->text);
+    answer->needs_restart = wanted->needs_restart;
+    if (status == 0) (void)TEXT_COPY(answer->outcome, wanted->outcome[0] != '\0' ? wanted->outcome : result->text);
     else (void)TEXT_COPY(answer->text, WIFEXITED(status) ? result->text : "the agent's check was ended by a signal");
     a->has_news = true;
 }

@@ -78,11 +78,13 @@ struct host_question {
     char options[FSM_OPTIONS_SIZE];
 };
 
+enum { HOST_OUTCOME_SIZE = 4096 }; /* The fullest report has to fit into AGENT_MESSAGE_MAX. */
+
 struct host_answer {
     uint64_t question;
     bool is_refused;
     char text[FSM_TEXT_SIZE]; /* The refusal, or why it is not known; empty: it would, and the backup can catch up. */
-    char outcome[FSM_TEXT_SIZE]; /* What it would restore from the store, or which options would change. */
+    char outcome[HOST_OUTCOME_SIZE]; /* What it would restore from the store, or a line for each changed option. */
     bool needs_restart;
 };
 

@@ -30,7 +30,7 @@ struct comparison {
     json_t *notes, *rounded, *before, *pending;
     bool has_started_with_lines;
     bool is_first; /* Of this process. Later, what overrode an option at its start may be gone. */
-    struct host_options *found;
+    bool needs_restart;
     struct text text;
 };
 
@@ -47,8 +47,6 @@ static int begin(struct comparison *c, const struct site *site, struct err *e)
     c->rounded = part_of(c->notes, "rounded");
     c->before = part_of(c->notes, "before");
     c->pending = part_of(c->notes, "pending");
-    *c->found = (struct host_options){0};
-    c->text = TEXT_ON(c->found->text);
     return local_open(&c->session, &site->login, e);
 }
 
@@ -91,14 +89,26 @@ static void add_finding(struct comparison *c, const char *finding)
     text_addf(&c->text, "%s%s", c->text.len > 0 ? "; " : "", finding);
 }
 
-static void add_difference(struct comparison *c, const char *verb, const char *value)
+static const char *spell(const char *value)
+{
+    return value == NULL ? "its default" : value[0] != '\0' ? value : "empty";
+}
+
+static void add_restart(struct comparison *c, const char *value)
+{
+    if (!variable_needs_restart(&c->v, value)) return;
+    c->needs_restart = true;
+    text_add(&c->text, " (by a restart)");
+}
+
+/* For the status, where all share one sentence. */
+static void add_difference(struct comparison *c, const char *value)
 {
     char now[48], wanted[48];
-    bool needs_restart = variable_needs_restart(&c->v, value);
-    TEXT_COPY_MARKED(now, c->v.value[0] != '\0' ? c->v.value : "empty");
-    TEXT_COPY_MARKED(wanted, value == NULL ? "its default" : value[0] != '\0' ? value : "empty");
-    add_finding(c, PATH("%s is %s, %s %s%s", c->v.option, now, verb, wanted, needs_restart ? " (by a restart)" : ""));
-    c->found->needs_restart |= needs_restart;
+    TEXT_COPY_MARKED(now, spell(c->v.value));
+    TEXT_COPY_MARKED(wanted, spell(value));
+    add_finding(c, PATH("%s is %s, and should be %s", c->v.option, now, wanted));
+    add_restart(c, value);
 }
 
 static int read_variable(struct comparison *c, const char *option, struct err *e)
@@ -184,7 +194,7 @@ static void find_differences(struct comparison *c, json_t *values)
     {
         struct err e = {0};
         if (read_variable(c, option, &e) != 0) add_finding(c, e.text);
-        else if (!has_value(c, json_string_value(value))) add_difference(c, "and should be", json_string_value(value));
+        else if (!has_value(c, json_string_value(value))) add_difference(c, json_string_value(value));
     }
 }
 
@@ -205,7 +215,8 @@ static void set_kept(struct comparison *c, json_t *kept, struct err *e)
 
 bool compare_kept(const struct site *site, struct mysqld mysqld, json_t *kept, struct host_options *found)
 {
-    struct comparison c = {.mysqld = mysqld, .lines = text_at(kept, "lines"), .found = found};
+    *found = (struct host_options){0};
+    struct comparison c = {.mysqld = mysqld, .lines = text_at(kept, "lines"), .text = TEXT_ON(found->text)};
     struct err e = {0};
     json_t *done = json_pack("[O, I]", kept, (json_int_t)mysqld.started);
     json_t *values = json_object();
@@ -223,6 +234,7 @@ bool compare_kept(const struct site *site, struct mysqld mysqld, json_t *kept, s
     (void)json_object_update(values, json_object_get(kept, "values"));
     if (is_read && !found->has_failed) {
         find_differences(&c, values);
+        found->needs_restart = c.needs_restart;
         is_read = session_askf(&c.session, "DO 0"); /* Else the findings are those of a server that has ended. */
     }
     json_decref(values);
@@ -233,9 +245,16 @@ bool compare_kept(const struct site *site, struct mysqld mysqld, json_t *kept, s
 
 /* --- what is wanted --- */
 
-int compare_wanted(const struct site *site, const char *wanted, struct host_options *found, struct err *e)
+static void add_change(struct comparison *c, const char *value)
 {
-    struct comparison c = {.mysqld = mysqld_find(site), .lines = wanted, .found = found};
+    text_addf(&c->text, "%s is %s, and becomes %s", c->v.option, spell(c->v.value), spell(value));
+    add_restart(c, value);
+    text_add(&c->text, "\n");
+}
+
+int compare_wanted(const struct site *site, const char *wanted, struct host_answer *answer, struct err *e)
+{
+    struct comparison c = {.mysqld = mysqld_find(site), .lines = wanted, .text = TEXT_ON(answer->outcome)};
     const char *option;
     if (role_has_problem(site, false, e)) return e->code;
     json_t *value, *kept = kept_load(site), *values = help_evaluate(site, text_at(kept, "lines"), wanted, true, e);
@@ -247,8 +266,9 @@ int compare_wanted(const struct site *site, const char *wanted, struct host_opti
         const char *text = json_string_value(value);
         if (rv == 0) rv = check_memory(option, text, e);
         if (rv == 0) rv = read_variable(&c, option, e);
-        if (rv == 0 && !has_value(&c, text)) add_difference(&c, "and becomes", text);
+        if (rv == 0 && !has_value(&c, text)) add_change(&c, text);
     }
+    answer->needs_restart = c.needs_restart;
     json_decref(values);
     end(&c);
     return rv;

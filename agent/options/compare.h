@@ -10,6 +10,6 @@
 /* 'kept' is that of kept.h. False: the server cannot be read. */
 bool compare_kept(const struct site *site, struct mysqld mysqld, json_t *kept, struct host_options *found);
 /* What a change to the list 'wanted' would do, or why it would fail. Changes nothing. */
-int compare_wanted(const struct site *site, const char *wanted, struct host_options *found, struct err *e) MUST_CHECK;
+int compare_wanted(const struct site *site, const char *wanted, struct host_answer *answer, struct err *e) MUST_CHECK;
 
 #endif

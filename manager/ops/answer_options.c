@@ -1,4 +1,6 @@
 /* `cluster set`: judged by the rules, then by each agent, and only then begun. No sockets. */
+#include <string.h>
+
 #include "manager/ops/answer_private.h"
 #include "model/settable.h"
 #include "plan/options.h"
@@ -43,23 +45,41 @@ static bool do_all_agree(const struct fsm_cluster *cluster, const struct host_an
     return true;
 }
 
-/* Returns the servers that need a restart. */
-static fsm_set add_servers(const struct plan_input *input, const struct host_answer **answers, struct text *steps)
+static fsm_set find_restarted(const struct fsm_cluster *cluster, const struct host_answer **answers)
 {
-    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
-    fsm_set left = ~(fsm_set)0, restarted = 0;
-    for (uint8_t i; (i = options_choose(input, left)) != FSM_SERVER_NONE; left &= ~FSM_BIT(i)) {
-        const char *outcome = answers[i]->outcome;
-        text_addf(steps, "%s: %s\n", cluster->servers[i].name, outcome[0] != '\0' ? outcome : "it has these values");
+    fsm_set restarted = 0;
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (answers[i]->needs_restart) restarted |= FSM_BIT(i);
     }
-    text_add(steps, "each agent keeps them in its option file\n");
     return restarted;
 }
 
-static enum answer_kind give_steps(const char *steps, struct client_answer *a)
+static void add_changes(const char *server, const char *outcome, json_t *lines)
 {
-    json_t *lines = report_lines(steps);
+    char line[FSM_NAME_SIZE + sizeof ": " + HOST_OUTCOME_SIZE];
+    for (const char *rest = outcome[0] != '\0' ? outcome : "it has these values"; *rest != '\0';) {
+        size_t len = strcspn(rest, "\n");
+        TEXT_FORMAT(line, "%s: %.*s", server, (int)len, rest);
+        MUST(json_array_append_new(lines, report_string(line)) == 0);
+        rest += len + (rest[len] == '\n');
+    }
+}
+
+static json_t *list_changes(const struct plan_input *input, const struct host_answer **answers)
+{
+    json_t *lines = json_array();
+    fsm_set left = ~(fsm_set)0;
+    for (uint8_t i; (i = options_choose(input, left)) != FSM_SERVER_NONE; left &= ~FSM_BIT(i))
+        add_changes(input->state->clusters[input->cluster].servers[i].name, answers[i]->outcome, lines);
+    return lines;
+}
+
+/* Takes 'lines', which come before 'steps'. */
+static enum answer_kind give_steps(json_t *lines, const char *steps, struct client_answer *a)
+{
+    json_t *more = report_lines(steps);
+    MUST(json_array_extend(lines, more) == 0);
+    json_decref(more);
     attach(a, json_pack("{s:b, s:s, s:o}", "dry_run", 1, "result", fsm_code_name(FSM_OK), "steps", lines));
     return ANSWER_NOW;
 }
@@ -79,7 +99,7 @@ static enum answer_kind judge_servers(const struct answer_world *w, const struct
     enum fsm_code code = options_judge(&input, &why);
     if (code == FSM_OK) ask_agents(w, r, &input, c->wanted, answers);
     if (code == FSM_OK && !do_all_agree(cluster, answers, a)) return ANSWER_NOW;
-    fsm_set restarted = code == FSM_OK ? add_servers(&input, answers, &steps) : 0;
+    fsm_set restarted = code == FSM_OK ? find_restarted(cluster, answers) : 0;
     if (restarted != 0) {
         options_fill_roll(cluster, &c->roll, restarted, &roll);
         text_add(&why, "it needs a rolling restart, which cannot begin: ");
@@ -90,9 +110,10 @@ static enum answer_kind judge_servers(const struct answer_world *w, const struct
         return ANSWER_NOW;
     }
     if (!r->dry_run) return ANSWER_PROPOSE;
+    text_add(&steps, "each agent keeps them in its option file\n");
     if (restarted != 0) roll_preview(&input, &roll, &steps);
     else text_add(&steps, "no server is restarted\n");
-    return give_steps(steps_room, a);
+    return give_steps(list_changes(&input, answers), steps_room, a);
 }
 
 static enum answer_kind join(const struct answer_world *w, const struct client_request *r,
@@ -100,7 +121,7 @@ static enum answer_kind join(const struct answer_world *w, const struct client_r
 {
     if (!text_equal(change->wanted, wanted))
         return SAY_UNSAFE(a, "another change of the options of %s runs: wait for its end", r->cluster);
-    if (r->dry_run) return give_steps("this change runs already, and the command only follows it\n", a);
+    if (r->dry_run) return give_steps(json_array(), "this change runs already, and the command only follows it\n", a);
     answer_result(w, r, 0, &(struct fsm_result){.index = w->state->index, .value = change->id, .repeated = true}, a);
     return ANSWER_NOW;
 }

@@ -66,6 +66,12 @@ def test_option_is_set_at_run_time_and_taken_away(scene: Scene) -> None:
     before, processes = values(stage, "max_connections"), pids(stage)
     older = scene.write("older.yaml", regent(stage, "cluster", "show", "shop"))
     assert "no server is restarted" in change(stage, "max-connections=1K", "--dry-run")
+    many = dict.fromkeys(("wait_timeout", "interactive_timeout", "net_read_timeout", "net_write_timeout",
+                          "connect_timeout", "lock_wait_timeout", "max_connect_errors"), "777")
+    many["sql_mode"] = "ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE"
+    said = change(stage, *map("=".join, many.items()), "--dry-run")
+    for name, value in many.items():
+        assert f"db1: {name} is {stage.cluster.master.value('@@GLOBAL.' + name)}, and becomes {value}\n" in said
     assert "binary log on disk" in change(stage, "max-connections=1K", "Sync-Binlog=0", code=5)
     assert values(stage, "max_connections") == before
 
