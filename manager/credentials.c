@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "lib/base/text.h"
 #include "lib/file.h"
@@ -32,6 +33,21 @@ bool credentials_find_copy(const char *path, char copy[PATH_MAX])
         else text_addf(&t, "%%%02X", (unsigned)(unsigned char)*c);
     }
     return !t.cut;
+}
+
+bool credentials_find_seed(const char *path, const char *group, char seed[PATH_MAX])
+{
+    char copy[PATH_MAX];
+    struct text t = text_on(seed, PATH_MAX);
+    if (!credentials_find_copy(path, copy)) return false;
+    text_addf(&t, "%s.%s.next", copy, group);
+    return !t.cut;
+}
+
+bool credentials_are_rotating(const char *path, const char *group)
+{
+    char seed[PATH_MAX];
+    return credentials_find_seed(path, group, seed) && access(seed, F_OK) == 0;
 }
 
 int credentials_read(struct db_endpoint *to, const char *path, const char *group, struct err *e)

@@ -18,6 +18,11 @@ void credentials_init(const char *data_dir);
 /* Where the copy of 'path' belongs. False: there can be none. */
 bool credentials_find_copy(const char *path, char copy[PATH_MAX]);
 
+/* Likewise for the seed that `cluster accounts --rotate` keeps from its first stage to its last. */
+bool credentials_find_seed(const char *path, const char *group, char seed[PATH_MAX]);
+/* True while this manager has such a seed. */
+bool credentials_are_rotating(const char *path, const char *group);
+
 /* As db_endpoint_read(); from the copy when the file or its group is missing, or belongs to another user. */
 int credentials_read(struct db_endpoint *to, const char *path, const char *group, struct err *e) MUST_CHECK;
 /* The same from the group with a suffix, such as [regent-control]. */

@@ -345,6 +345,7 @@ void shell_world(void *arg, struct answer_world *world)
     world->reads_account = sessions_reads_account;
     world->store_account = credentials_store;
     world->reload_accounts = reload_accounts;
+    world->is_rotating = credentials_are_rotating;
     world->offer_renewal = shell_offer_renewal;
     world->agent_at = agent_at;
     world->ask_agent = ask_agent;

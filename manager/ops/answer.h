@@ -33,6 +33,7 @@ struct answer_world {
     /* Keeps an account on the disk of this manager. Returns 0, or negative errno: -EEXIST when it has another one. */
     int (*store_account)(const struct client_account *account, struct err *e);
     int (*reload_accounts)(void *ctx, uint8_t cluster, struct err *e); /* As sessions_reload(). */
+    bool (*is_rotating)(const char *defaults_file, const char *group); /* As credentials_are_rotating(), or NULL. */
     /* Hands r->renewal, if any, to the owner that 'r' names. '*used' gets its certificate, if it has one. */
     int (*offer_renewal)(void *ctx, const struct client_request *r, struct tls_identity *used, struct err *e);
     /* As agents_at(), agents_ask(), agents_search() and agents_want_positions() of manager/agents.h. */

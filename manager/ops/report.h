@@ -96,6 +96,7 @@ struct report_cluster {
     const char *broken;                /* The invariant that it breaks (plan/broken.h), or NULL. */
     const struct report_node *node;    /* The manager that reports; NULL: a leader. */
     const struct watch_outlook *outlook; /* Of a watched cluster; may be NULL. */
+    bool is_rotating;                    /* A change of its passwords has begun, and not ended. */
 };
 
 /* PURE. The state to show; fills the empty 'text' (empty only when the state is ok) with the problem, the server,

@@ -35,6 +35,7 @@ void seen_fill(const struct answer_world *w, const struct fsm_cluster *cluster, 
     const char *next = NULL;
     *out = (struct seen){.report = {.state = w->state, .cluster = cluster, .node = w->node}};
     out->report.broken = fsm_cluster_invariant(w->state, cluster);
+    out->report.is_rotating = w->is_rotating != NULL && w->is_rotating(cluster->defaults_file, cluster->group);
     if (!w->plan_input(w->ctx, fsm_cluster_index(w->state, cluster), &out->input, &next)) return;
     if (out->input.view == NULL) return;
     diagnose(cluster, out->input.view, &out->diagnosis);

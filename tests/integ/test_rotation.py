@@ -133,6 +133,23 @@ def test_command_and_master_die_at_each_stage(scene: Scene) -> None:
     assert not stage.finish_under(cluster.server(status["master"]))
 
 
+def test_status_names_an_interrupted_rotation(scene: Scene) -> None:
+    group = start(scene, 2)[0].group
+
+    def is_named() -> bool:
+        return "regent cluster accounts shop --rotate" in group.regent("status", check=False)[1]
+
+    rotate(group, "--dry-run")
+    assert not is_named()
+    with running_until(group, "2/6"):
+        pass
+    assert is_named()
+    group.regent("member", "transfer")
+    wait_for("the next leader names it too", 30, is_named)
+    assert "Continuing" in rotate(group)
+    assert not is_named()
+
+
 def test_the_command_outlasts_its_leaders(scene: Scene) -> None:
     stage, old = start(scene)
     for line in ("3/6", "    server db2"):

@@ -244,6 +244,16 @@ static void options_differ(void)
         .is_known = true, .needs_restart = true, .text = "back_log is 80, and should be 99 (by a restart)"};
 }
 
+static bool has_seed(const char *file, const char *group)
+{
+    return text_equal(file, shop->defaults_file) && text_equal(group, shop->group);
+}
+
+static void rotation_unfinished(void)
+{
+    h->world.is_rotating = has_seed;
+}
+
 static void certificate(void)
 {
     h->node.hellos_n = 1;
@@ -439,7 +449,7 @@ static void situations(void **unused)
         ROW(errant_and_reading_failed), ROW(old_master_just_started), ROW(old_master_at_version_1),
         ROW(errant_undone), ROW(failover_has_stopped_io_threads), ROW(stalled_while_replica_is_reconnected),
         ROW(disk_full_under_one_commit), ROW(advice), ROW(advice_and_manager_down), ROW(advice_and_rare_finding),
-        ROW(semi_sync_replica_down), ROW(lossless_with_one_replica),
+        ROW(semi_sync_replica_down), ROW(lossless_with_one_replica), ROW(rotation_unfinished),
     };
     char *text;
     size_t size;

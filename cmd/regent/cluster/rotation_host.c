@@ -95,9 +95,7 @@ int rotation_switch_here(json_t *order, const char *fingerprint, struct err *e)
 static const char *seed_path(json_t *order)
 {
     static char path[PATH_MAX];
-    char copy[PATH_MAX];
-    MUST(credentials_find_copy(text_at(order, "file"), copy));
-    TEXT_FORMAT(path, "%s.%s.next", copy, text_at(order, "group"));
+    MUST(credentials_find_seed(text_at(order, "file"), text_at(order, "group"), path));
     return path;
 }
 

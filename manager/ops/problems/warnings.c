@@ -133,10 +133,24 @@ static bool find_expiring_passwords(const struct report_cluster *c, struct probl
     return true;
 }
 
+/* The command runs on an operator's machine, so no manager knows whether it still does. */
+static void list_rotation(const struct problem_search *s, const struct report_cluster *c)
+{
+    struct problem p;
+    if (!c->is_rotating) return;
+    problem_clear(&p, "");
+    problem_is(&p, PROBLEM_ROTATION, "A change of Regent's passwords is unfinished, so the old ones may still work.");
+    problem_doing(&p, "Regent does not continue it by itself.");
+    problem_next(&p, "Finish it, unless its command still runs.");
+    TEXT_FORMAT(p.command, "regent cluster accounts %s --rotate", c->cluster->name);
+    s->found(s->arg, &p);
+}
+
 void problems_of_warnings(const struct problem_search *s, const struct report_cluster *c)
 {
     struct problem p;
     problem_clear(&p, "");
+    list_rotation(s, c);
     if (find_expiring_passwords(c, &p)) s->found(s->arg, &p);
     if (find_failed_hook(s, c, &p)) s->found(s->arg, &p);
     if (find_slow_failover(s, c, &p)) s->found(s->arg, &p);
