@@ -6,6 +6,7 @@
 
 #include "agent/site.h"
 
+/* Notes the values, then lifts them. Call lifted_end() also after a failure. */
 int lifted_begin(const struct site *site, struct err *e) MUST_CHECK;
 /* Sets the noted values, if there are any. After a failure the note stays. */
 int lifted_end(const struct site *site, struct err *e) MUST_CHECK;
