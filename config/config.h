@@ -44,6 +44,7 @@ struct config_hook {
     char run[CONFIG_RUN_SIZE]; /* An absolute path and arguments, with blanks between them. */
     uint32_t timeout_ms, retry_ms;
     enum config_veto veto;
+    bool yields; /* manager/hooks/yield.h */
 };
 
 struct config {

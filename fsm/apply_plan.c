@@ -275,6 +275,8 @@ enum fsm_code fsm_apply_plan_step(struct fsm_apply *a)
     uint8_t master = s.cluster->master;
     enact_set_aside(&s);
     if (row->enact != NULL) row->enact(&s);
+    /* Clients may have written since an earlier try to open. */
+    if (c->next == STEP_OPEN && s.plan->step_at[STEP_OPEN].us == 0) FSM_TEXT_SET(s.plan->coordinates, c->coordinates);
     s.plan->step = c->next;
     s.plan->step_at[c->next] = a->command->time;
     if (c->next == STEP_DONE) finish(a, &s);

@@ -380,6 +380,7 @@ struct fsm_cmd_plan_step {
     uint64_t no_tx;                      /* End of VERIFY, of ESTABLISH: the master's counter. */
     struct fsm_route route;              /* ROUTE. End of REVOKE: has, has_at. Of REPOINT: until. Since version 2. */
     char donor[FSM_NAME_SIZE];           /* SITE_FAILOVER: the other standby that has the target. Since version 3. */
+    char coordinates[FSM_COORDINATES_SIZE]; /* Before OPEN: as in struct fsm_plan. Since version 3. */
     fsm_set set_aside; /* Servers that the step leaves behind: they become QUARANTINED with 'reason'. */
     char reason[FSM_TEXT_SIZE];
     char evidence[FSM_EVIDENCE_SIZE];

@@ -340,6 +340,7 @@ struct fsm_plan {
     struct fsm_reign ended_reigns[FSM_REIGNS_MAX];
     uint8_t unproven;   /* Bit i: ended_reigns[i] was not fenced: listed as given up (loss_accepted) after OPEN. */
     char target[FSM_GTID_SIZE]; /* The position that the new master must have executed before it opens (A4). */
+    char coordinates[FSM_COORDINATES_SIZE]; /* Of 'to', before its first client; empty: unknown. Since version 3. */
     struct fsm_finding found[FSM_SERVERS_MAX];
     struct wall started;
     struct wall ended;

@@ -136,7 +136,8 @@ static const char *check_plan(const struct fsm_state *state, const struct fsm_pl
     HOLDS(plan->ended_reigns_n <= FSM_REIGNS_MAX && (plan->unproven >> plan->ended_reigns_n) == 0,
           "unproven reigns are ended reigns");
     HOLDS(is_running == (cluster->plan == plan->token), "a cluster's plan is the one that runs");
-    HOLDS(IS_TEXT(plan->target) && IS_TEXT(plan->verdict) && IS_TEXT(plan->reason), "a plan's texts end");
+    HOLDS(IS_TEXT(plan->target) && IS_TEXT(plan->verdict) && IS_TEXT(plan->reason) &&
+              IS_TEXT(plan->coordinates), "a plan's texts end");
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
         HOLDS(IS_TEXT(plan->found[i].received) && IS_TEXT(plan->found[i].executed), "a finding's texts end");
         HOLDS(!plan->found[i].set || i < cluster->servers_n, "a finding has a server");

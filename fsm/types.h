@@ -31,6 +31,7 @@ enum {
     FSM_GTID_SIZE = 512,
     FSM_EVIDENCE_SIZE = 1536,
     FSM_BY_SIZE = 120,
+    FSM_COORDINATES_SIZE = 128, /* A place in a binary log, as FILE:POSITION. */
     FSM_PATH_SIZE = 256,
     FSM_FILTERS_SIZE = 160,
     FSM_OPTIONS_SIZE = 2048, /* All options that a cluster declares for its servers. */

@@ -41,6 +41,7 @@ enum {
     FSM_VERSION_PROCEDURES = 3, /* The leader runs operations of several steps. */
     FSM_VERSION_WATCH = 3,      /* fsm/watch.c */
     FSM_VERSION_BY = 3,         /* fsm_command.by */
+    FSM_VERSION_COORDINATES = 3, /* fsm_plan.coordinates */
     FSM_VERSION_BACKUPS = 3,    /* The store, its jobs, and a backup on a semi-sync replica. */
 };
 

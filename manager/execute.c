@@ -13,6 +13,7 @@ enum { EXECUTE_PAUSE_MIN_MS = 20, EXECUTE_PAUSE_MAX_MS = 500 };
 
 /* One server's slot: the verb that runs there, or the outcome of the last one. */
 struct verb_slot {
+    char coordinates[FSM_COORDINATES_SIZE]; /* Of the last reading. */
     struct execute *owner;
     struct party_task task; /* With the last verb that was begun. */
     struct sql_party *sql;
@@ -92,7 +93,11 @@ static void slot_ended(void *slot, const struct verb_outcome *outcome, const str
     s->outcome->step = s->task.verb.step;
     s->outcome->attempts = attempts;
     s->outcome->began_at = s->task.began_at;
-    observe_note_reading(s->owner->observe, s->task.cluster, s->task.server, reading);
+    struct view_reading kept = *reading;
+    /* ATTACHED only waits, and a switchover needs what PROMOTE has read before it. */
+    if (s->task.verb.kind == VERB_ATTACHED) (void)TEXT_COPY(kept.coordinates, s->coordinates);
+    (void)TEXT_COPY(s->coordinates, kept.coordinates);
+    observe_note_reading(s->owner->observe, s->task.cluster, s->task.server, &kept);
     s->ended_at = now_of(s->owner);
     *busy_of(s) &= (fsm_set)~FSM_BIT(s->task.server);
     s->owner->changed(s->owner->changed_arg, s->task.cluster);

@@ -420,6 +420,7 @@ struct view_reading {
     struct mono asked_at;         /* When the request for these facts was sent. */
     char received[FSM_GTID_SIZE]; /* Executed, or received by any channel from the cluster. */
     char executed[FSM_GTID_SIZE]; /* Includes its own transactions after ATTACHED, REIGN_ROW, OPEN and CLOSE. */
+    char coordinates[FSM_COORDINATES_SIZE]; /* The end of its binary log after PROMOTE or REIGN_ROW; may be empty. */
     char identity[FSM_NAME_SIZE]; /* This and the rest: as in view_facts. */
     uint32_t server_id;
     uint64_t started_s;

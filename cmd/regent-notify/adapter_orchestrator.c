@@ -72,6 +72,13 @@ static bool run_commands(struct adapter *a, const char *name, const struct place
     return true;
 }
 
+/* After a later move the successor is another server than the one that these belong to. */
+static const char *find_coordinates(json_t *m)
+{
+    if (number_at(m, "epoch") != number_at(m, "new_epoch")) return NULL;
+    return json_string_value(json_object_get(m, "candidate_coordinates"));
+}
+
 static bool run_list(struct adapter *a, const char *name, bool has_successor)
 {
     json_t *m = a->message;
@@ -108,6 +115,7 @@ static bool run_list(struct adapter *a, const char *name, bool has_successor)
         {"{successorHost}", "ORC_SUCCESSOR_HOST", has_successor ? host : NULL},
         {"{successorPort}", "ORC_SUCCESSOR_PORT", has_successor ? v.successor_port : NULL},
         {"{successorAlias}", "ORC_SUCCESSOR_ALIAS", has_successor ? alias : NULL},
+        {"{successorBinlogCoordinates}", "ORC_SUCCESSOR_BINLOG_COORDINATES", find_coordinates(m)},
         {0},
     };
     return run_commands(a, name, list);

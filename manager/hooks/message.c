@@ -150,6 +150,8 @@ json_t *message_after(const struct fsm_state *state, const struct fsm_plan *plan
     put_replicas(message, c, plan->from);
     put_losses(message, c, plan->from, view);
     set_at(message, "new_epoch", json_integer((json_int_t)plan->epoch));
+    bool has_coordinates = is_done && plan->coordinates[0] != '\0';
+    set_at(message, "candidate_coordinates", has_coordinates ? report_string(plan->coordinates) : json_null());
     if (is_done) text_addf(&t, "%s: %s has replaced %s as master (%s)", kind, name_of(c, plan->to),
                            name_of(c, plan->from), plan->verdict);
     else text_addf(&t, "%s to %s has failed: %s", kind, name_of(c, plan->to), PHRASE_SHOWN(plan->reason));

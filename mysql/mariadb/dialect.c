@@ -139,6 +139,7 @@ const struct dialect dialect_mariadb = {
     .make_reign = make_reign,
     .keep_former = maria_keep_former,
     .search_holder = maria_search_holder,
+    .probes_coordinates = true,
     .place = maria_place,
     .has_forgotten = maria_has_forgotten,
     .has_written = maria_has_written,

@@ -49,13 +49,13 @@ static const char ask_ring[] = "SELECT @@GLOBAL.gtid_domain_id AS ring_domain, @
                                " ring_ignores, " PROBE_AUTO_INCREMENT;
 
 /* UNIX_TIMESTAMP() and Uptime refer to the same moment, the start of the statement. So their difference is the server's
- * start, the same number at every probe. */
+ * start, the same number at every probe. The caller ends the list. */
 static const char ask_status[] =
     "SELECT VARIABLE_NAME AS status_name, VARIABLE_VALUE AS status_value, UNIX_TIMESTAMP() AS at_s"
     " FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME IN ('UPTIME', 'THREADS_RUNNING', 'THREADS_CONNECTED',"
     " 'SLAVE_OPEN_TEMP_TABLES',"
     " 'RPL_SEMI_SYNC_MASTER_STATUS', 'RPL_SEMI_SYNC_SLAVE_STATUS', 'RPL_SEMI_SYNC_MASTER_CLIENTS',"
-    " 'RPL_SEMI_SYNC_MASTER_NO_TX', 'RPL_SEMI_SYNC_MASTER_YES_TX', 'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS');\n";
+    " 'RPL_SEMI_SYNC_MASTER_NO_TX', 'RPL_SEMI_SYNC_MASTER_YES_TX', 'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS'";
 
 /* Handled errors: no table or no schema (not enrolled), no column term (enrolled by an early version). Every other
  * error must be reported. */
@@ -71,7 +71,7 @@ void probe_mariadb_write(struct text *sql)
     text_add(sql, PROBE_VERSION);
     text_add(sql, ask_variables);
     text_add(sql, ask_status);
-    text_add(sql, "SHOW ALL SLAVES STATUS;\n");
+    text_add(sql, ");\nSHOW ALL SLAVES STATUS;\n");
     text_add(sql, events_probe);
     text_add(sql, reigns_probe);
     text_add(sql, ask_ring);
@@ -84,7 +84,8 @@ void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind, bool wi
     text_add(sql, script_question(kind));
     text_add(sql, ask_variables);
     text_add(sql, ask_status);
-    text_add(sql, "SHOW ALL SLAVES STATUS;\n");
+    /* SHOW MASTER STATUS needs a privilege that the control account lacks. */
+    text_add(sql, ", 'BINLOG_SNAPSHOT_FILE', 'BINLOG_SNAPSHOT_POSITION');\nSHOW ALL SLAVES STATUS;\n");
     if (with_events) text_add(sql, events_probe);
     text_add(sql, ask_fence);
 }

@@ -71,6 +71,7 @@ struct dialect {
     /* --- behaviour --- */
     /* An applier continues in its relay log when it is started alone, and while its channel gets another source. */
     bool keeps_relay_log;
+    bool probes_coordinates;   /* The probe of a verb shows the end of the binary log. */
     bool leaves_source_slowly; /* Switching semi-sync off on a master takes up to a second. */
     enum script_place (*place)(const struct view_facts *facts, const char *target);
     /* True when channel 'c' has no received position that can be believed, and its relay log may hold more than is

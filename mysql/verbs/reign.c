@@ -84,6 +84,34 @@ static void block_ending_dumps(struct script *s)
     script_block_and_kill(s, where);
 }
 
+/* --- the end of the binary log, for hooks: it comes with requests that are sent anyway --- */
+
+static void ask_coordinates(struct script *s)
+{
+    if (!s->dialect->probes_coordinates) text_addf(&s->sql, "%s;\n", words_for(s->facts, WORD_SHOW_BINLOG_STATUS));
+}
+
+static const char *find_value(const struct script *s, const char *status_name, const char *column)
+{
+    struct db_reader in = db_reader_of(s->result, "status_name");
+
+    for (uint32_t r = 0; in.set != NULL && r < in.set->rows_n; r++) {
+        if (db_is_name(db_text(&in, r, "status_name"), status_name)) return db_text(&in, r, "status_value");
+    }
+    return script_cell(s->result, 0, column);
+}
+
+static void keep_coordinates(struct script *s)
+{
+    const char *file = find_value(s, "BINLOG_SNAPSHOT_FILE", "File");
+    const char *position = find_value(s, "BINLOG_SNAPSHOT_POSITION", "Position");
+    struct text text = TEXT_ON(s->run->reading.coordinates);
+
+    if (file == NULL || file[0] == '\0' || position == NULL || !s->facts->read_only) return;
+    text_addf(&text, "%s:%s", file, position);
+    if (text.cut) s->run->reading.coordinates[0] = '\0';
+}
+
 /* --- PROMOTE --- */
 
 static bool is_source_set(const struct script *s)
@@ -109,6 +137,7 @@ static enum verb_next make_source(struct script *s)
     }
     if (!s->run->verb.is_async && !s->facts->durable && !MUTANT(promotes_relaxed)) make_durable(s);
     if (s->dialect->prepare_source != NULL) s->dialect->prepare_source(s);
+    ask_coordinates(s);
     script_set_semi_sync(s, WORD_REPLICA_ENABLED, "0");
     if (s->run->verb.is_async) script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
     else script_set_lossless(s);
@@ -137,6 +166,7 @@ enum verb_next script_promote(struct script *s)
         return script_fail(s, "not promoted: its IO thread runs, so it was started again after Regent had stopped it");
     }
     if (script_logs_position(s, STAGE_LOGGED)) return script_send(s);
+    keep_coordinates(s);
     if (is_source_set(s) && !script_is_applying(facts)) return script_done(s);
     if (!script_once(s, STAGE_DID)) return script_fail(s, "the settings of a master do not show after they were set");
     return make_source(s);
@@ -224,6 +254,7 @@ static enum verb_next insert_reign(struct script *s)
     text_addf(&s->sql, ", %llu, ", (unsigned long long)verb->epoch);
     text_add_sql(&s->sql, verb->master_name);
     text_addf(&s->sql, ", %llu, %s);\n", (unsigned long long)verb->token, s->dialect->reign_time);
+    ask_coordinates(s);
     return script_send(s);
 }
 
@@ -242,6 +273,7 @@ enum verb_next script_reign_row(struct script *s)
         }
         return insert_reign(s);
     }
+    keep_coordinates(s);
     if (k == 0) return script_done(s);
     if (facts->started_s != s->run->mark[MARK_STARTED] || facts->no_tx != s->run->mark[MARK_NO_TX] ||
         !facts->source_on) {

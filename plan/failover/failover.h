@@ -46,6 +46,7 @@ bool failover_replace_acker(struct work *w);
 bool failover_fail_restarted(struct work *w);
 /* Asks the new master for ATTACHED, then for REIGN_ROW. Returns the one that is due. */
 enum verb_kind failover_ask_reign_row(struct work *w);
+void failover_add_coordinates(const struct work *w, const struct view_reading *closed, struct fsm_cmd_plan_step *step);
 void failover_ask_open(struct work *w);
 /* The last verb of ESTABLISH on the new master. */
 enum verb_kind failover_proving_verb(const struct work *w);

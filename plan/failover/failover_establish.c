@@ -272,6 +272,7 @@ static void end_establish(struct work *w)
     (void)TEXT_COPY(step->target, row->executed);
     step->started_s[to] = row->started_s;
     step->no_tx = row->no_tx;
+    failover_add_coordinates(w, row, step);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (reign->epoch != w->plan->epoch || !fsm_set_has(reign->ackers, i)) continue;
         /* An acker that was replaced may still attach, in the incarnation in which it was asked to. */

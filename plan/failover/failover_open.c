@@ -2,6 +2,7 @@
  *
  * Failure modes: its acker is lost before it opens (another acker attaches first); the old master boots open meanwhile
  * (it is closed again first); the answer is lost (a probe shows that the new master is open). */
+#include "fsm/version.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/evidence.h"
@@ -9,6 +10,17 @@
 #include "plan/rules/choose.h"
 
 enum { OPEN_MS = 30000 }; /* For the candidate to open. It may be open already, so waiting is better than a new plan. */
+
+/* For the command that begins this step. If an earlier try may have opened a successor, the writes of its clients lie
+ * before these coordinates, and a reader that began there would skip them. */
+void failover_add_coordinates(const struct work *w, const struct view_reading *closed, struct fsm_cmd_plan_step *step)
+{
+    if (w->in->state->version < FSM_VERSION_COORDINATES || w->plan->from == w->plan->to) return;
+    for (uint8_t i = 0; i < w->plan->ended_reigns_n; i++) {
+        if (w->plan->ended_reigns[i].opened && w->plan->ended_reigns[i].epoch > w->cluster->epoch) return;
+    }
+    (void)TEXT_COPY(step->coordinates, closed->coordinates);
+}
 
 void failover_ask_open(struct work *w)
 {

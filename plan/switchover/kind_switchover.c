@@ -115,6 +115,7 @@ static void pass_point_of_no_return(struct work *w, fsm_set stopped)
         step->started_s[i] = work_reading(w, i, w->in->outcomes[i].kind)->started_s;
     }
     step->no_tx = candidate->no_tx;
+    failover_add_coordinates(w, candidate, step);
 }
 
 /* Each verb that ends is progress. */

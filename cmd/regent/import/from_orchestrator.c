@@ -185,15 +185,8 @@ static void take_scripts(struct import *im, const struct server *servers)
 {
     const char *key = "DetectClusterDomainQuery";
     char domain[VALUE_SIZE];
-    for (const char *const *name = foreign_script_keys(FOREIGN_ORCHESTRATOR); *name != NULL; name++) {
-        json_t *list = import_take(im, "", *name);
-        im->has_scripts |= list != NULL;
-        for (size_t i = 0; i < json_array_size(list); i++) {
-            const char *command = json_string_value(json_array_get(list, i));
-            if (strstr(command, "{successorBinlogCoordinates}") != NULL)
-                import_warn(im, "%s %zu has {successorBinlogCoordinates}, which is not filled in.", *name, i + 1);
-        }
-    }
+    for (const char *const *name = foreign_script_keys(FOREIGN_ORCHESTRATOR); *name != NULL; name++)
+        im->has_scripts |= import_take(im, "", *name) != NULL;
     if (!im->has_scripts) return;
     (void)import_take(im, "", "ProcessesShellCommand");
     if (detect(&servers[0], key, domain)) {
