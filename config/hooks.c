@@ -36,6 +36,7 @@ static const struct schema_key hook_keys[] = {
     ROW("timeout", DURATION(100, 600000), timeout_ms, "10s", "Then it is killed."),
     ROW("retry", DURATION(0, 86400000), retry_ms, "60m", "How long it is repeated after exit code 75."),
     ROW("veto", type_veto, veto, "never", "What exit code 1 of a `pre-` hook stops."),
+    ROW("yields", config_type_bool, yields, "false", "A later move kills this `post-` hook, which then runs again."),
 };
 
 const struct schema_list config_hook_list = {
@@ -58,6 +59,10 @@ int config_check_hooks(const struct config *config, const struct yaml_file *file
         const struct config_hook *hook = &config->hooks[i];
         unsigned line = yaml_node_child(yaml_node_find(file->root, "hooks"), i)->line;
 
+        if (hook->yields && hook->point != POINT_POST_FAILOVER && hook->point != POINT_POST_SWITCHOVER) {
+            return yaml_file_error(e, file->path, line, "hook %s yields at %s, expected only at post-failover or "
+                                   "post-switchover", hook->name, config_point_name(hook->point));
+        }
         if (hook->veto == VETO_NEVER || hook->point == POINT_PRE_FAILOVER) continue;
         if (hook->point != POINT_PRE_SWITCHOVER) {
             return yaml_file_error(e, file->path, line, "hook %s has a veto at %s, expected only at pre-failover or "

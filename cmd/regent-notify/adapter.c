@@ -70,12 +70,15 @@ static enum notify_exit run_scripts(struct adapter *a)
         return notify_fail(NOTIFY_USAGE, "the old or the new master is not known: move the clients yourself");
     /* A late run: the scripts would take the present master out of service. */
     bool has_same_port = number_at(a->message, "old_master_port") == number_at(a->message, "master_port");
-    if (a->is_done && text_equal(old_host, host) && has_same_port) return pass_over("the old master is master again");
+    a->has_other_master = host[0] != '\0' && !(text_equal(old_host, host) && has_same_port);
+    if (a->is_done && !a->has_other_master) return pass_over("the old master is master again");
     if (a->file.tool == FOREIGN_MHA) adapt_mha(a);
     else adapt_orchestrator(a);
     if (a->failure.code != 0)
         return notify_fail(a->is_before && !a->is_veto ? NOTIFY_NO_VETO : NOTIFY_FAILED, "%s", a->failure.text);
-    printf("commands run: %u\n", a->started_n);
+    printf("commands run: %u", a->started_n);
+    if (a->spared != NULL) printf("; the old master is not shut down: %s", a->spared);
+    putchar('\n');
     return NOTIFY_SENT;
 }
 

@@ -12,9 +12,10 @@ struct adapter {
     struct foreign file;
     const char *path, *domain;
     json_t *message;
-    bool is_before, is_switchover, is_done;
+    bool is_before, is_switchover, is_done, has_other_master;
     bool is_veto;
     unsigned started_n;
+    const char *spared; /* Why shutdown_script was left out, or NULL. */
     char output[ADAPTER_OUTPUT_SIZE]; /* The end of what the last command has printed. */
     struct err failure;               /* The first one. */
 };

@@ -1,7 +1,8 @@
 /* The scripts of MHA, with the arguments of its version 0.58: adapter.h.
  *
  * Unlike MHA, this calls "stop" only when the master has moved. Regent fences the old master itself, and may still call
- * a move off after its pre- hooks; no script would then give that master its address back, or make it writable. */
+ * a move off after its pre- hooks; no script would then give that master its address back, or make it writable.
+ * The same holds for shutdown_script, which could also take the only copy of the last writes from a failover. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -180,6 +181,30 @@ static bool stop_address(struct adapter *a, const struct server *old)
     return call(a, old, "master_ip_failover_script", step, arguments);
 }
 
+/* Only the manager's explicit null allows it. */
+static bool shut_down(struct adapter *a, const struct server *old)
+{
+    const char *step = old->is_host_down ? "stop" : "stopssh", *pid_file = setting(old, "master_pid_file", NULL);
+    json_t *why = json_object_get(a->message, "spare_old_master");
+    if (setting(old, "shutdown_script", NULL) == NULL) return true;
+    if (!json_is_null(why)) {
+        a->spared = json_is_string(why) ? json_string_value(why) : "this manager is too old to allow it";
+        return true;
+    }
+    struct server plain = *old;
+    json_t *arguments = json_array();
+    plain.prefix = "";
+    add(arguments, "", "command", step);
+    if (!old->is_host_down) add(arguments, "", "ssh_user", setting(old, "ssh_user", "root"));
+    add_place(arguments, &plain);
+    if (pid_file != NULL) add(arguments, "", "pid_file", pid_file);
+    add_ssh(arguments, &plain, true);
+    struct err before = a->failure;
+    if (!call(a, old, "shutdown_script", step, arguments)) return false;
+    a->failure = before; /* Here 10 is a success: mysqld was killed, and the host stays on. */
+    return true;
+}
+
 static bool start_address(struct adapter *a, const struct server *old, const struct server *new)
 {
     json_t *arguments = json_array();
@@ -243,7 +268,8 @@ static bool load_defaults(struct adapter *a)
 static void call_scripts(struct adapter *a)
 {
     json_t *m = a->message;
-    if ((a->is_switchover && !a->is_done) || !load_defaults(a)) return;
+    /* A switchover that fails after its point of no return has moved the master too. */
+    if ((a->is_switchover && !a->has_other_master) || !load_defaults(a)) return;
     struct server old = find_server(&a->file, "orig_master_", text_at(m, "old_master_host"),
                                     number_at(m, "old_master_port"));
     struct server new = find_server(&a->file, "new_master_", text_at(m, "master_host"), number_at(m, "master_port"));
@@ -255,7 +281,7 @@ static void call_scripts(struct adapter *a)
         return;
     }
     old.is_host_down = a->is_done && json_is_false(json_object_get(m, "old_host_answers")) && !ssh_greets(&old);
-    bool has_moved = a->is_done && stop_address(a, &old) && start_address(a, &old, &new);
+    bool has_moved = a->is_done && stop_address(a, &old) && shut_down(a, &old) && start_address(a, &old, &new);
     report(a, &old, has_moved ? &new : NULL);
 }
 

@@ -23,7 +23,7 @@ const char *foreign_tool_name(enum foreign_tool tool)
 const char *const *foreign_script_keys(enum foreign_tool tool)
 {
     static const char *const of_mha[] = {"master_ip_failover_script", "master_ip_online_change_script", "report_script",
-                                         NULL};
+                                         "shutdown_script", NULL};
     static const char *const of_orchestrator[] = {
         "PreGracefulTakeoverProcesses", "OnFailureDetectionProcesses", "PreFailoverProcesses",
         "PostMasterFailoverProcesses", "PostFailoverProcesses", "PostGracefulTakeoverProcesses",

@@ -1,6 +1,7 @@
 /* Hooks after the fact: deliveries.h. */
 #include "manager/hooks/deliveries.h"
 
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,10 +9,13 @@
 #include "fsm/restore.h"
 #include "fsm/site_move.h"
 #include "lib/clock.h"
+#include "lib/json.h"
 #include "lib/log.h"
 #include "manager/alarms/record.h"
+#include "manager/hooks/guard.h"
 #include "manager/hooks/message.h"
 #include "manager/hooks/process.h"
+#include "manager/hooks/yield.h"
 
 enum {
     QUEUE_MAX = 1024,
@@ -30,7 +34,10 @@ struct delivery {
     int64_t pause_ms;
     bool runs;
     bool is_void; /* This manager does not lead any more. */
+    bool has_yielded; /* It was killed for a later move, or may have been by its guard. */
     struct process process;
+    struct guard guard;
+    struct mono guarded_at;
 };
 
 struct deliveries {
@@ -63,6 +70,7 @@ struct deliveries *deliveries_new(const struct config *config, struct consensus 
 static void drop(struct deliveries *d, unsigned i)
 {
     subprocess_kill(&d->all[i]->process.child);
+    guard_stop(&d->all[i]->guard);
     json_decref(d->all[i]->message);
     free(d->all[i]);
     memmove(&d->all[i], &d->all[i + 1], (--d->all_n - i) * sizeof(struct delivery *));
@@ -234,7 +242,13 @@ static bool take_end(struct deliveries *d, struct delivery *one)
 {
     one->runs = false;
     d->running_n--;
+    guard_stop(&one->guard);
     if (one->is_void) return false;
+    if (one->has_yielded && one->process.child.signal == SIGKILL && !one->process.child.is_late) {
+        log_limited(LOG_LEVEL_WARN, "hook.yields", "hook=%s text=\"the master may be changing: the hook was killed, "
+                    "and runs again\"", one->hook->name);
+        return true;
+    }
     if (one->process.child.exit_code != PROCESS_EXIT_RETRY || !mono_before(clock_mono(), one->last_at)) {
         record(d, one);
         return false;
@@ -246,17 +260,63 @@ static bool take_end(struct deliveries *d, struct delivery *one)
     return true;
 }
 
+static const struct fsm_cluster *cluster_of(const struct deliveries *d, const struct delivery *one,
+                                            const struct view **view)
+{
+    const struct fsm_state *state = consensus_state(d->consensus);
+    const struct fsm_cluster *c = fsm_cluster_find(state, one->cluster);
+    *view = c != NULL ? view_of(d, fsm_cluster_index(state, c)) : NULL;
+    return c;
+}
+
+/* The news of a failed failover must not wait for one that succeeds. */
+static enum yield judge(const struct deliveries *d, const struct delivery *one)
+{
+    const struct view *view;
+    if (!one->hook->yields) return YIELD_NOT;
+    bool has_failed = text_equal(text_at(one->message, "result"), "failed");
+    if (has_failed && one->hook->point == POINT_POST_FAILOVER) return YIELD_NOT;
+    const struct fsm_cluster *c = cluster_of(d, one, &view);
+    return yield_judge(consensus_state(d->consensus), c, view);
+}
+
+static void start(struct deliveries *d, struct delivery *one)
+{
+    const struct fsm_state *state = consensus_state(d->consensus);
+    const struct view *view;
+    message_complete(one->message, one->hook, d->config->node, state);
+    if (one->hook->point == POINT_POST_FAILOVER) {
+        const struct fsm_plan *plan = cluster_of(d, one, &view) != NULL ? fsm_plan_find(state, one->cause) : NULL;
+        message_renew(one->message, state, plan, view);
+    }
+    /* Where a fork fails the clients still need their master. */
+    if (one->hook->yields) (void)guard_start(&one->guard);
+    process_start(&one->process, one->hook, one->message);
+    one->guarded_at = clock_mono();
+    one->has_yielded = false;
+    one->runs = true;
+    d->running_n++;
+}
+
 static bool run_one(struct deliveries *d, unsigned i)
 {
     struct delivery *one = d->all[i];
     if (!one->runs && one->is_void) return false;
-    if (!one->runs && may_start(d, i)) {
-        message_complete(one->message, one->hook, d->config->node, consensus_state(d->consensus));
-        process_start(&one->process, one->hook, one->message);
-        one->runs = true;
-        d->running_n++;
+    if (!one->runs && !may_start(d, i)) return true;
+    enum yield yield = judge(d, one);
+    if (!one->runs && yield == YIELD_FOR_NOW) return true;
+    if (!one->runs && yield == YIELD_FOR_GOOD) {
+        one->process = (struct process){.result = "not run: the cluster is a standby by now, or is not managed"};
+        record(d, one);
+        return false;
     }
-    return !one->runs || !process_poll(&one->process) || take_end(d, one);
+    if (!one->runs) start(d, one);
+    if (yield != YIELD_NOT) subprocess_kill(&one->process.child);
+    guard_renew(&one->guard, one->process.child.pid);
+    bool has_stalled = one->guard.pid != 0 && mono_since_ms(clock_mono(), one->guarded_at) >= GUARD_MS / 2;
+    one->has_yielded |= yield != YIELD_NOT || has_stalled;
+    one->guarded_at = clock_mono();
+    return !process_poll(&one->process) || take_end(d, one);
 }
 
 /* The next leader runs them again. */

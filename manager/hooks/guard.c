@@ -1,4 +1,4 @@
-/* The guard of a program: guard.h. A fork, which stalls the loop for a moment: only a power-off has one. */
+/* The guard of a program: guard.h. A fork, which stalls the loop for a moment, so most hooks have none. */
 #include "manager/hooks/guard.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* A process that kills a program when the manager dies or is frozen.
  *
  * A program outlives its parent, and runs on while that is frozen. One that powers off a host must not: another manager
- * leads by then, and the host may be in use again (S3). */
+ * leads by then, and the host may be in use again (S3). Nor must a hook that yields (yield.h). */
 #ifndef REGENT_MANAGER_HOOKS_GUARD_H
 #define REGENT_MANAGER_HOOKS_GUARD_H
 

@@ -5,6 +5,7 @@
 #include "fsm/site_move.h"
 #include "lib/clock.h"
 #include "lib/json.h"
+#include "manager/hooks/yield.h"
 #include "plan/evidence.h"
 
 /* Puts KEY, KEY_host and KEY_port; null without a server. */
@@ -177,4 +178,13 @@ void message_complete(json_t *message, const struct config_hook *hook, const cha
     if (c == NULL) return;
     put_server(message, "master", c, c->master);
     set_at(message, "epoch", json_integer((json_int_t)c->epoch));
+}
+
+void message_renew(json_t *message, const struct fsm_state *state, const struct fsm_plan *plan,
+                   const struct view *view)
+{
+    const char *why = yield_why_spare(state, plan, view, clock_wall());
+    set_at(message, "spare_old_master", why != NULL ? json_string(why) : json_null());
+    if (plan != NULL && json_object_get(message, "lost_replicas") != NULL)
+        put_losses(message, &state->clusters[plan->cluster], plan->from, view);
 }

@@ -16,5 +16,8 @@ json_t *message_alarm(const struct alarm *alarm, bool is_raised);
 /* Adds what is known only when the hook starts: its name, this manager, and the present master of the cluster. */
 void message_complete(json_t *message, const struct config_hook *hook, const char *manager,
                       const struct fsm_state *state);
+/* The same for the message after a plan, which is NULL if it is no longer kept: how its old master is by now. */
+void message_renew(json_t *message, const struct fsm_state *state, const struct fsm_plan *plan,
+                   const struct view *view);
 
 #endif

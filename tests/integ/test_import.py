@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
+import pymysql
 import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import binary, wait_for
@@ -88,11 +89,12 @@ def test_files_of_mha(scene):
     assert [(s["name"], s["address"], s["role"], s.get("promote") or "") for s in report["servers"]] == [
         ("a", "[::1]:3307", "master", ""), ("b", "b:3307", "replica", ""), ("d", "d:5", "backup", "prefer"),
         ("c", "c:3307", "replica", "never")]
-    assert set(left) == {"global.port", "global.no_master", "global.shutdown_script", "global.server2.no_master",
-                         "binlog1.ip"}
+    assert set(left) == {"global.port", "global.no_master", "global.server2.no_master", "binlog1.ip"}
     assert "guesses" in report["warnings"][0] and "copy it to /etc/regent/shop.cnf" in report["warnings"][1]
     printed = scene.write("shop.yaml", run("regent", "cluster", "import", app, "--global", defaults)[1])
     assert "promote: never" in run("regent", "cluster", "check", printed)[1]
+    with open(printed) as f:
+        assert f.read().count("veto: never, yields: true,\n") == 2
     assert "not replaced" in run("regent", "cluster", "import", app, "--write", printed)[1]
 
 
@@ -198,13 +200,45 @@ def test_arguments_of_mha(scene, sshd):
         [f"--command={step}", *old, "--orig_master_user=mha", *new, "--orig_master_ssh_user=root",
          "--new_master_ssh_user=dba", "--orig_master_is_new_slave", f"--orig_master_password={ESCAPED}",
          f"--new_master_password={ESCAPED}"] for step in ("stop", "start")])
-    assert len(call(result="failed")[1]) == 1 and call(at="post-switchover", result="failed") == (0, [])
+    assert len(call(result="failed")[1]) == 1 and len(call(at="post-switchover", result="failed")[1]) == 2
+    assert call(at="post-switchover", result="failed", master_host="127.0.0.1") == (0, [])
     assert call(at="pre-failover") == (2, [])
     scene.write("login", SECRET)
     assert call() == (1, [])
     os.remove(login)
     code, (_, start, _) = call()
     assert code == 1 and "--command=start" in start
+
+
+def test_shutdown_script(scene, sshd):
+    script, port = Script(scene), sshd.getsockname()[1]
+
+    def call(stop, **message):
+        path = scene.write("shop.cnf", f"[server default]\nshutdown_script=STOP={stop} {script.path} off\n"
+                                       f"master_ip_failover_script={script.path} ip\nreport_script={script.path} mail\n"
+                                       f"master_pid_file=/a b\nssh_port={port}\n[server1]\nhostname=a\nip=127.0.0.1\n")
+        code, said = as_mha(path, **message)
+        calls = script.take()
+        return code, " ".join(call[0] for call in calls), calls, said
+
+    place = ["--host=a", "--ip=127.0.0.1", "--port=3306", "--pid_file=/a b", f"--ssh_port={port}"]
+    for stop, answers, first in (10, True, ["--command=stopssh", "--ssh_user=root"]), (0, False, ["--command=stop"]):
+        code, order, calls, _ = call(stop, spare_old_master=None, old_host_answers=answers)
+        assert (code, order, calls[1][1:]) == (0, "ip off ip mail", first + place)
+    assert call(1, spare_old_master=None)[:2] == (1, "ip off mail")
+    assert call(0, spare_old_master=None, result="failed")[1] == "mail"
+    assert call(0, spare_old_master=None, master_host="127.0.0.1")[1] == ""
+    for message, why in ({"spare_old_master": "it is in use"}, "it is in use"), ({}, "this manager is too old"):
+        code, order, _, said = call(0, **message)
+        assert (code, order) == (0, "ip ip mail") and f"not shut down: {why}" in said
+
+
+def test_coordinates_are_only_those_of_the_successor(scene):
+    script, name = Script(scene), "{successorBinlogCoordinates}"
+    config = {"PostFailoverProcesses": [f"{script.path} {name} $ORC_SUCCESSOR_BINLOG_COORDINATES"]}
+    for epoch, value, expected in (2, "b.01:4", ["b.01:4"] * 2), (3, "b.01:4", [name]), (2, None, [name]):
+        as_orchestrator(scene, config, new_epoch=2, epoch=epoch, candidate_coordinates=value)
+        assert script.take() == [expected]
 
 
 def test_a_failed_notice_stops_no_failover(scene):
@@ -275,10 +309,10 @@ def check_rules_that_fail(scene, cluster, login):
              "DetectClusterAliasQuery": ("SELECT 1, 2", "shape"), "DetectInstanceAliasQuery": ("SELECT 1", "its own"),
              "DetectClusterDomainQuery": ("SELECT 'a;b'", "in DNS")}
     config = {"old: s3cret": 1, "PreventCrossRegionMasterFailover": True,
-              "PostFailoverProcesses": ["{successorBinlogCoordinates}"], **{k: v for k, (v, _) in wrong.items()}}
+              "PostFailoverProcesses": ["true"], **{k: v for k, (v, _) in wrong.items()}}
     report, left = imported(scene.write("wrong.json", json.dumps(config)), cluster.master.address, *login)
     assert not [(key, left[key]) for key, (_, words) in wrong.items() if words not in left[key]]
-    assert all(words in str(report["warnings"]) for words in ("has no zone", "not filled in", "Scripts will get"))
+    assert all(words in str(report["warnings"]) for words in ("has no zone", "Scripts will get"))
 
 
 @pytest.mark.only_in_full
@@ -354,5 +388,68 @@ def test_the_move(scene, command, sshd):
     assert orc.take(4) == expected(LISTS[1:5], "", db3, db1, db4.address, epoch + 1)
     stop, start = mha.take(2)
     assert f"--command={command}" in stop and f"--new_master_port={db1.port}" in start
+    stage.write(10)
+    group.stop()
+
+
+def check_coordinates(server, coordinates):
+    """The server's own rows, and only those, follow them. It is master for the first time."""
+    file, position = coordinates.split(":")
+    with contextlib.closing(server.connect()) as session:
+        cursor = session.cursor(pymysql.cursors.Cursor)
+        cursor.execute("SELECT @@server_id")
+        own, events = cursor.fetchone()[0], []
+        cursor.execute("SHOW BINARY LOGS")
+        for log in cursor.fetchall():
+            cursor.execute("SHOW BINLOG EVENTS IN %s", log[:1])
+            events += cursor.fetchall()
+    assert (file, int(position)) in [e[:2] for e in events]
+    assert {(e[:2] >= (file, int(position)), e[3] == own) for e in events
+            if e[2] == "Table_map" and "shop.writes" in e[5]} == {(False, False), (True, True)}
+
+
+@pytest.mark.only_in_full
+@pytest.mark.both_in_full
+def test_scripts_that_are_overtaken(scene, sshd):
+    stage = Stage(scene, servers_n=3)
+    group, (db1, db2, db3) = stage.group, stage.cluster.servers
+    orc, mha, slow, gate = Script(scene, "orc"), Script(scene, "mha"), Script(scene, "slow"), scene.path("gate")
+    app = scene.write("shop.cnf", f"[server default]\nssh_port={sshd.getsockname()[1]}\n"
+                                  f"shutdown_script=STOP=10 {mha.path}\nmaster_ip_online_change_script={slow.path} $$; "
+                                  f"until [ -e {gate} ]; do sleep 0.1; done; {mha.path}\n[server1]\nhostname=a\n")
+    config = scene.write("o.json", json.dumps({"PostFailoverProcesses": [orc.path + " {successorBinlogCoordinates}"]}))
+    hooks = imported(app)[0]["hooks"] + [
+        {"name": at, "at": at, "run": f"{binary('regent-notify')} orchestrator --config {config}"}
+        for at in ("post-switchover", "post-failover")]
+    for manager in group.managers:
+        manager.write_config(hooks=json.dumps(hooks).replace("/etc/regent/shop.cnf", app))
+    stage.set_up(timeout="3s")
+    stage.write(10)
+
+    def wait_killed(calls):
+        wait_for("the script is killed", 20, lambda: not os.path.exists(f"/proc/{calls[0][0]}/cwd"))
+
+    group.switch_over()
+    stage.write(10)
+    check_coordinates(db2, orc.take(1)[0][0])
+    first, leader = slow.take(1), group.wait_leader()
+    os.kill(leader.process.pid, signal.SIGSTOP)
+    wait_killed(first)
+    os.kill(leader.process.pid, signal.SIGCONT)
+    second = slow.take(1)
+
+    stage.wait_whole(db2, db1, 60)
+    group.regent("failover", "shop", "--to", "db3", "--yes")
+    wait_killed(second)
+    scene.write("gate", "")
+    wait_for("db2 is spared", 40, lambda: any("not shut down" in e["text"] for e in group.events()))
+    assert [(call[0], call[7]) for call in mha.take(2)] == [
+        (f"--command={step}", f"--new_master_port={db3.port}") for step in ("stop", "start")]
+    stage.write(10)
+    check_coordinates(db3, orc.take(1)[-1][0])
+
+    group.wait_ok("db3", 90)
+    db3.kill()
+    assert f"--port={db3.port}" in mha.take(1)[0]
     stage.write(10)
     group.stop()

@@ -52,7 +52,7 @@ static int add_server(struct import *im, const char *section, struct err *e)
 static void take_scripts(struct import *im, const char *section)
 {
     static const char *const arguments[] = {"user", "password", "ssh_user", "ssh_host", "ssh_port", "ssh_options",
-                                            "ssh_connection_timeout", "init_conf_load_script"};
+                                            "ssh_connection_timeout", "init_conf_load_script", "master_pid_file"};
     for (const char *const *name = foreign_script_keys(FOREIGN_MHA); *name != NULL; name++)
         im->has_scripts |= import_take(im, section, *name) != NULL;
     for (unsigned i = 0; im->has_scripts && i < ARRAY_LEN(arguments); i++) (void)import_take(im, section, arguments[i]);

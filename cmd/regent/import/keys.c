@@ -10,7 +10,6 @@
 static const struct {
     const char *names, *why;
 } reasons[] = {
-    {"shutdown_script", "it is not run: a device powers a host off (docs/operate/fencing.md)"},
     {"*Processes", "they are not run: Regent has no such event"},
     {"Recover*Filters", "Regent fails over every managed cluster: keep one watched, or pause it, to prevent that"},
     {"@(candidate_master|no_master|hostname|ip)", "MHA too reads these only in the section of a server"},

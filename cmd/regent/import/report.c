@@ -58,6 +58,7 @@ static json_t *make_hooks(struct import *im)
         json_t *hook = json_pack("{s:o, s:s, s:s, s:s, s:s}", "name", json_sprintf("%.47s-%s", im->spec.name, at), "at",
                                  at, "timeout", is_before ? "30s" : "5m", "veto", is_before ? "always" : "never", "run",
                                  run);
+        if (is_mha) set_at(hook, "yields", json_true());
         MUST(json_array_append_new(hooks, hook) == 0);
     }
     return hooks;
@@ -73,8 +74,8 @@ static void warn_of_order(struct import *im)
     }
     for (unsigned i = 0; i < im->file.servers_n; i++) {
         if (foreign_text(&im->file, im->file.servers[i], "master_ip_online_change_script", NULL) == NULL) continue;
-        import_warn(im, "master_ip_online_change_script gets its stop when the new master already takes writes, and "
-                    "MHA's sample then makes that one read-only: delete what sets read_only from your copy.");
+        import_warn(im, "master_ip_online_change_script gets its stop when the new master already takes writes, so it "
+                    "cannot veto. If it sets read_only there, as MHA's sample does, writes pause until its start.");
         return;
     }
 }
@@ -141,8 +142,9 @@ void import_print(json_t *report, const char *prefix)
             printf("%sAdd this to regentd.yaml of each manager. The user regent needs these files and your scripts "
                    "there:\n%shooks:\n", prefix, prefix);
         }
-        printf("%s  - {name: %s, at: %s, timeout: %s, veto: %s,\n%s     run: \"%s\"}\n", prefix, text_at(item, "name"),
-               text_at(item, "at"), text_at(item, "timeout"), text_at(item, "veto"), prefix, text_at(item, "run"));
+        printf("%s  - {name: %s, at: %s, timeout: %s, veto: %s,%s\n%s     run: \"%s\"}\n", prefix,
+               text_at(item, "name"), text_at(item, "at"), text_at(item, "timeout"), text_at(item, "veto"),
+               flag_at(item, "yields") ? " yields: true," : "", prefix, text_at(item, "run"));
     }
     json_array_foreach(json_object_get(report, "warnings"), i, item)
     {
