@@ -33,7 +33,8 @@ static bool give_up(struct work *w)
     const struct view_observation *m = evidence_self(w->in->view, master);
     bool is_lost = work_is_lost(w, acker, LOST_MS);
     bool is_stalled = work_step_ms(w) >= STALLED_MS && evidence_ok(w->cluster, m) && m->facts.stalled_ms >= STALLED_MS;
-    if (!is_lost && degrade_awaits_parts(w, acker)) return false;
+    /* Only waiting commits prolong the plan: a replica whose applier has stopped receives for ever. */
+    if (!is_lost && is_stalled && degrade_awaits_parts(w, acker)) return false;
     if (!is_lost && !is_stalled && work_step_ms(w) < GIVE_UP_MS) return false;
     MARK(protect_given_up);
     WORK_FAIL(w, not_protected, work_name(w, acker), work_name(w, master), repair_error(w, acker, VERB_FOLLOW),
