@@ -30,13 +30,31 @@ static bool is_master_back(const struct work *w)
     return w->plan->from != w->plan->to && work_reads(w, w->plan->from);
 }
 
-/* The candidate executes nothing: its applier hangs, or runs one long transaction. If another server has executed all
- * of it, the next plan tries that server first (choose_candidate). */
-static bool fail_idle(struct work *w, enum verb_kind kind)
+/* The candidate executes nothing: its applier hangs, or runs one long transaction. */
+static bool is_idle(const struct work *w)
 {
     const struct view_observation *seen = evidence_self(w->in->view, w->plan->to);
-    if (w->plan->by_operator || work_step_ms(w) < IDLE_MS || !evidence_ok(w->cluster, seen)) return false;
-    if (seen->facts.unmoved_ms < IDLE_MS) return false;
+    return work_step_ms(w) >= IDLE_MS && evidence_ok(w->cluster, seen) && seen->facts.unmoved_ms >= IDLE_MS;
+}
+
+/* Only the operator may give up a candidate that the operator has accepted. True when it has told how. */
+static bool advise_other(struct work *w, enum verb_kind kind)
+{
+    for (uint8_t i = 0; w->plan->by_operator && is_idle(w) && i < w->cluster->servers_n; i++) {
+        if (!can_replace_candidate(w, i)) continue;
+        MARK(operator_candidate_idle);
+        WORK_WHY(w, "%s executes nothing, and %s has it all: wait, or regent plan abort %llu and fail over to it (%s)",
+                 work_name(w, w->plan->to), work_name(w, i), (unsigned long long)w->plan->token,
+                 work_error(w, w->plan->to, kind));
+        return true;
+    }
+    return false;
+}
+
+/* If another server has executed all of it, the next plan tries that server first (choose_candidate). */
+static bool fail_idle(struct work *w, enum verb_kind kind)
+{
+    if (w->plan->by_operator || !is_idle(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!can_replace_candidate(w, i)) continue;
         WORK_FAIL(w, other_is_ready, work_name(w, w->plan->to), PHRASE_NUMBER(IDLE_MS / 1000), work_name(w, i),
@@ -71,7 +89,7 @@ void failover_apply(struct work *w)
     work_target(work_ask(w, to, VERB_APPLY), w->plan->found[to].received);
     if (work_is_done(w, to, VERB_APPLY)) {
         (void)work_advance(w, w->plan->holder != FSM_SERVER_NONE ? STEP_CATCH_UP : STEP_PROMOTE);
-    } else if (!failover_fail_if_stuck(w, VERB_APPLY) && !fail_idle(w, VERB_APPLY)) {
+    } else if (!failover_fail_if_stuck(w, VERB_APPLY) && !fail_idle(w, VERB_APPLY) && !advise_other(w, VERB_APPLY)) {
         describe_applying(w);
     }
 }
@@ -173,6 +191,7 @@ void failover_catch_up(struct work *w)
     struct verb *v = has_logged_target(w) ? work_ask(w, to, VERB_CATCH_UP) : NULL;
     work_source(w, v, w->plan->holder);
     work_target(v, w->plan->target);
+    if (advise_other(w, VERB_CATCH_UP)) return;
     if (work_is_lost(w, to, FAILOVER_LOST_MS)) (void)failover_fail_if_stuck(w, VERB_CATCH_UP);
     else if (failover_is_moving(w) || !awaits_holder(w)) work_wait_for(w, to, VERB_CATCH_UP);
     else WORK_WHY(w, "%s still executes what %s needs", work_name(w, w->plan->holder), work_name(w, to));

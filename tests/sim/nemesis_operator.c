@@ -1,7 +1,10 @@
 /* The operator on call, who looks at each cluster once a second, and the plot that needs one. See nemesis.h.
  *
- * The operator releases the brake, mostly at once. In some clusters the operator also does maintenance: asks for it,
- * restarts the server when it is granted, and ends it or lets it expire. In others one master after the other dies. */
+ * The operator releases the brake, mostly at once, and aborts a plan when Regent advises that. In some clusters the
+ * operator also does maintenance: asks for it, restarts the server when it is granted, and ends it or lets it expire.
+ * In others one master after the other dies. */
+#include <string.h>
+
 #include "plan/maintenance.h"
 #include "tests/sim/nemesis_private.h"
 #include "tests/sim/site.h"
@@ -121,6 +124,14 @@ static void kill_next(struct on_call *o, const struct fsm_cluster *c)
     restart(o, c->master, true);
 }
 
+static bool is_advised_to_abort(const struct on_call *o, const struct fsm_cluster *c)
+{
+    const struct manager *leader = world_leader(o->n->world);
+    if (c->plan == 0) return false;
+    const struct driver_decision *last = driver_update(leader->driver, fsm_cluster_index(manager_state(leader), c));
+    return last && strstr(last->why, "regent plan abort");
+}
+
 static void look(void *arg)
 {
     struct on_call *o = arg;
@@ -130,6 +141,10 @@ static void look(void *arg)
     if (c->is_braked && (o->n->is_over || rng_chance(&o->rng, o->kills_n > 0 ? 50000 : 600000))) {
         o->command.kind = CMD_ACK;
         (void)TEXT_COPY(o->command.u.ack.cluster, c->name);
+        ask(o);
+    } else if (is_advised_to_abort(o, c)) {
+        o->command.kind = CMD_PLAN_END;
+        o->command.u.plan_end = (struct fsm_cmd_plan_end){c->plan, PLAN_STATE_ABORTED, true, "aborted by an operator"};
         ask(o);
     } else if (o->maintenance && find_window(c) != FSM_SERVER_NONE) {
         maintain(o, c, find_window(c));

@@ -212,6 +212,10 @@ static void a_candidate_that_progresses_is_waited_for(void **state)
     assert_fails();
     plan->by_operator = true;
     assert_stays();
+    assert_null(strstr(update.why, "abort"));
+    TEXT_COPY(h->view.managers[0].servers[DB3].facts.executed, "0-11-1234");
+    assert_stays();
+    assert_non_null(strstr(update.why, "db3 has it all: wait, or regent plan abort "));
 }
 
 static void sessions_ended_for_their_locks_are_events(void **state)
