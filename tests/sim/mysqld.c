@@ -227,8 +227,7 @@ struct mysqld_options mysqld_options(uint32_t server_id)
         .read_only = true, .skip_slave_start = true, .binlog = true, .log_replica_updates = true, .gtid_strict = true,
         .wait_no_slave = true, .after_sync = true, .source_timeout_ms = 4294967295u, .kill_conn_timeout_s = 1,
         .slave_net_timeout_s = 4, .sync_binlog = 1, .flush_log = 1, .sync_relay_log = 1, .max_connections = 100,
-        .fsync_us = 300, .fsync_jitter_us = 400, .statement_us = 60, .boot_ms = 150, .delays_read_only = true,
-        .trx_bytes = 20000};
+        .fsync_us = 300, .fsync_jitter_us = 400, .statement_us = 60, .boot_ms = 150, .trx_bytes = 20000};
 }
 
 struct mysqld_options mysqld_options_of(enum fsm_flavour flavour, uint32_t server_id)

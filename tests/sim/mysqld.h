@@ -42,7 +42,6 @@ struct mysqld_options {
     bool relay_log_recovery; /* MySQL: a boot discards the relay log. */
     bool binlog, log_replica_updates, gtid_strict, wait_no_slave, after_sync;
     bool ignores_duplicates; /* MariaDB: gtid_ignore_duplicates. */
-    bool delays_read_only;   /* MariaDB: FACTS.md, "Known errors of the model". */
     uint64_t source_timeout_ms;
     uint32_t kill_conn_timeout_s, slave_net_timeout_s;
     uint32_t sync_binlog, flush_log, sync_relay_log; /* 1: durable. */

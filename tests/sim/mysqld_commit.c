@@ -295,7 +295,7 @@ bool read_only_begin(struct session *s, bool on)
     if (m->read_only_waiter) return false;
     m->read_only_waiter = s;
     read_only_look(m);
-    return (is_mysql(m) || !m->now.delays_read_only) && !m->read_only_waiter;
+    return !m->read_only_waiter;
 }
 
 bool read_only_shows_super(const struct mysqld *m)

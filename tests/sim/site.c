@@ -193,7 +193,6 @@ static void take_domain(const struct site *site, struct mysqld_options *options)
     bool is_ring = site->world->options.topology == TOPOLOGY_RING;
     options->domain_id = is_ring || draw_flag(cluster, "own_domain", 400000) ? site->index + 1 : 0;
     options->ignores_duplicates = is_ring || draw_flag(cluster, "ignores_duplicates", 500000);
-    options->delays_read_only = false;
 }
 
 /* Master and backup begin in different zones, and may be promoted: a cluster file that says otherwise is wrong. */
