@@ -112,6 +112,16 @@ bool config_address_is_loopback(const char *address)
     return inet_pton(AF_INET6, host, &v6) == 1 && memcmp(&v6, &in6addr_loopback, sizeof v6) == 0;
 }
 
+bool config_share_host(const char *a, const char *b)
+{
+    char host_a[HOST_SIZE], host_b[HOST_SIZE];
+    uint16_t port;
+
+    if (address_split(a, host_a, sizeof host_a, &port) != 0) return false;
+    if (address_split(b, host_b, sizeof host_b, &port) != 0) return false;
+    return text_equal(host_a, host_b) && !config_address_is_loopback(a);
+}
+
 static int refuse_repeated(const struct yaml_file *file, const char *what, const struct yaml_node *node,
                            const struct yaml_node *before, struct err *e)
 {

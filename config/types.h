@@ -51,6 +51,8 @@ bool config_address_equal(const char *a, const char *b);
 
 /* True for 127.0.0.0/8, ::1 and "localhost". 'address' is right. */
 bool config_address_is_loopback(const char *address);
+/* True when both addresses spell their host alike. Not on loopback, where each port stands for a host of its own. */
+bool config_share_host(const char *a, const char *b);
 
 /* Refuses two entries of the list with equal "name" or, if they have one, "address".
  * Returns 0 or -EINVAL with 'e' set. */

@@ -6,7 +6,6 @@
 #include "config/types.h"
 #include "lib/clock.h"
 #include "lib/log.h"
-#include "lib/net/address.h"
 #include "manager/hooks/device.h"
 
 enum {
@@ -115,15 +114,6 @@ static void compare(struct check *check, const struct view_observation *o)
               FAILED_AGAIN_MS);
 }
 
-static bool is_own_host(const struct config *config, const char *address)
-{
-    char own[FSM_ADDRESS_SIZE], its[FSM_ADDRESS_SIZE];
-    uint16_t port;
-    if (address_split(config_own_address(config), own, sizeof own, &port) != 0) return false;
-    if (address_split(address, its, sizeof its, &port) != 0) return false;
-    return text_equal(own, its) && !config_address_is_loopback(address); /* On one machine the hosts are pretended. */
-}
-
 static void begin(struct device_checks *d, struct check *check, const struct view_observation *o)
 {
     struct slot *slot = d->slots;
@@ -135,7 +125,8 @@ static void begin(struct device_checks *d, struct check *check, const struct vie
         return;
     }
     check->view.shares_host =
-        text_equal(slot->run.device.manager, d->config->node) || is_own_host(d->config, check->address);
+        text_equal(slot->run.device.manager, d->config->node) ||
+        config_share_host(config_own_address(d->config), check->address);
     check->started_s = o->outcome == VIEW_OK ? o->facts.started_s : 0;
     check->off_at = MONO_NEVER;
     check->slot = slot;

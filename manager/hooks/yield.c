@@ -36,22 +36,13 @@ enum yield yield_judge(const struct fsm_state *state, const struct fsm_cluster *
     return awaits_plan(state, c, view) ? YIELD_FOR_NOW : YIELD_NOT;
 }
 
-/* As for a device: on one machine the hosts are pretended. */
-static bool is_same_host(const char *a, const char *b)
-{
-    char hosts[2][FSM_ADDRESS_SIZE];
-    uint16_t port;
-    if (!evidence_address(a, hosts[0], &port) || !evidence_address(b, hosts[1], &port)) return false;
-    return text_equal(hosts[0], hosts[1]) && !config_address_is_loopback(a);
-}
-
 /* Without the leader, or a majority, nothing would run the rest of the hook, which moves the clients. */
 static bool has_needed_manager(const struct fsm_state *state, const struct view *view, const char *address)
 {
     unsigned there_n = 0, others_n = 0;
     for (uint8_t m = 0; m < view->managers_n; m++) {
         const struct fsm_member *member = fsm_member_named(state, view->managers[m].name);
-        bool is_there = member != NULL && is_same_host(member->address, address);
+        bool is_there = member != NULL && config_share_host(member->address, address);
         if (is_there && m == view->self) return true;
         there_n += is_there && evidence_heard(view, m);
         others_n += !is_there && evidence_heard(view, m);
@@ -72,6 +63,6 @@ const char *yield_why_spare(const struct fsm_state *state, const struct fsm_plan
     if (old->maintenance) return "it is in maintenance";
     if (o != NULL && o->facts.read_only) return "it answers, and is read-only";
     if ((now.us - plan->step_at[STEP_REPOINT].us) / 1000 > SHUT_DOWN_MS) return "the failover is over 10 minutes old";
-    if (is_same_host(old->address, c->servers[c->master].address)) return "its host has the new master too";
+    if (config_share_host(old->address, c->servers[c->master].address)) return "its host has the new master too";
     return has_needed_manager(state, view, old->address) ? "its host has a manager that is needed" : NULL;
 }
