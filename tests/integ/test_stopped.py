@@ -107,17 +107,20 @@ def test_earlier_plan_does_not_explain_a_later_stop(stage):
 
 
 @pytest.mark.only_in_full
-def test_relay_log_of_a_stopped_acker_is_executed(stage):
+@pytest.mark.parametrize("awaits_record", [False, True])
+def test_relay_log_of_a_stopped_acker_is_executed(stage, awaits_record):
     db1, db2, *_ = stage.cluster.servers
     with stage.group.paused():
         stop_and_drop(stage, {db2: "SQL_THREAD"})
         stage.write(20)
         stage.group.wait_cluster(lambda c: "would execute its relay log" in str(c), "status warns")
-        wait_recorded(stage, db2)
+        if awaits_record:
+            wait_recorded(stage, db2)
         db1.kill()
         stage.group.wait_cluster(lambda c: c["servers"][0]["read_only"] is None, "the master is not read any more")
     stage.wait_replaced()
-    assert "db2: stopped by hand, but a semi-sync replica" in str(stage.group.events())
+    wordings = ["stopped by hand"] if awaits_record else ["stopped by hand", "last seen stopped"]
+    assert any(f"db2: {words}, but a semi-sync replica" in str(stage.group.events()) for words in wordings)
     assert stage.finish_under(db2) == []
 
 

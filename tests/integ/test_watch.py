@@ -139,7 +139,8 @@ def assert_acts_are_refused(user):
     assert "only watched" in user.regent("verify-deployment shop", 1)
     assert "Leave --drop-schema out" in user.regent("cluster remove shop --drop-schema", 1)
     assert "stays watched: correct" in user.regent("cluster manage shop --credentials admin.cnf", 5)
-    assert "lacks Regent's other accounts" in user.regent("cluster manage shop --anyway --confirm", 5)
+    for options in ("--anyway", "--anyway --confirm"):
+        assert "lacks Regent's other accounts" in user.regent(f"cluster manage shop {options}", 5)
     assert "is not checked" in user.regent("cluster manage shop --credentials missing.cnf", 1)
 
 
