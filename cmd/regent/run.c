@@ -241,8 +241,8 @@ enum client_code run_command(const struct cli *cli)
     return clients[row].run != NULL ? clients[row].run(cli) : run_read(cli, clients[row].show);
 }
 
-/* Until the managers have read a new cluster, its status looks like that of a lost master. One that is not well by
- * then has a problem, which the status names. */
+/* Until the managers have read a new cluster, its status looks like that of a lost master. The wait is limited,
+ * because the cluster may have a real problem. */
 static void await_first_probes(const struct cli *cli, const char *cluster)
 {
     enum { FIRST_PROBES_MS = 5000, POLL_US = 100000 };

@@ -37,13 +37,14 @@ static bool is_idle(const struct work *w)
     return work_step_ms(w) >= IDLE_MS && evidence_ok(w->cluster, seen) && seen->facts.unmoved_ms >= IDLE_MS;
 }
 
-/* Only the operator may give up a candidate that the operator has accepted. True when it has told how. */
+/* Regent never replaces the candidate of a manual failover, so it only suggests a better one. True if there is one. */
 static bool advise_other(struct work *w, enum verb_kind kind)
 {
     for (uint8_t i = 0; w->plan->by_operator && is_idle(w) && i < w->cluster->servers_n; i++) {
         if (!can_replace_candidate(w, i)) continue;
         MARK(operator_candidate_idle);
-        WORK_WHY(w, "%s executes nothing, and %s has it all: wait, or regent plan abort %llu and fail over to it (%s)",
+        WORK_WHY(w, "%s executes nothing, and Regent waits for it; to fail over to %s, which is ahead, first run "
+                    "regent plan abort %llu (%s)",
                  work_name(w, w->plan->to), work_name(w, i), (unsigned long long)w->plan->token,
                  work_error(w, w->plan->to, kind));
         return true;

@@ -215,7 +215,7 @@ static void a_candidate_that_progresses_is_waited_for(void **state)
     assert_null(strstr(update.why, "abort"));
     TEXT_COPY(h->view.managers[0].servers[DB3].facts.executed, "0-11-1234");
     assert_stays();
-    assert_non_null(strstr(update.why, "db3 has it all: wait, or regent plan abort "));
+    assert_non_null(strstr(update.why, "to db3, which is ahead, first run regent plan abort "));
 }
 
 static void sessions_ended_for_their_locks_are_events(void **state)
