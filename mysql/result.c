@@ -6,11 +6,12 @@
 
 #include "lib/base/text.h"
 
-bool db_is_name(const char *a, const char *b)
+inline bool db_is_name(const char *a, const char *b)
 {
-    /* Fast paths: most different names differ in their first letter or length; most equal names have equal case. */
-    if (((*a ^ *b) & ~0x20) != 0) return false;
-    return strcmp(a, b) == 0 || (strlen(a) == strlen(b) && strcasecmp(a, b) == 0);
+    /* Most different names differ in their first two letters. */
+    if (((a[0] ^ b[0]) & ~0x20) != 0) return false;
+    if (a[0] != '\0' && b[0] != '\0' && ((a[1] ^ b[1]) & ~0x20) != 0) return false;
+    return strcasecmp(a, b) == 0;
 }
 
 const char *db_read(struct db_reader *reader, unsigned r, const char *name)

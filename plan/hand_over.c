@@ -95,12 +95,11 @@ static uint8_t better_placed(const struct fsm_cluster *cluster, const struct vie
     return HAND_OVER_NONE;
 }
 
-/* True when the other manager, as leader, would replace or open the master by what it sees. */
+/* True when the other manager, as leader, would replace or open the master by what it sees. 'scratch' is a copy
+ * of the view. */
 static bool would_begin(const struct plan_input *in, uint8_t manager, struct view *scratch, struct plan_update *update)
 {
     struct plan_input as = *in;
-    *scratch = *in->view;
-    scratch->managers[scratch->self].heard = true;
     scratch->self = manager;
     as.view = scratch;
     plan_step(&as, update);
@@ -114,6 +113,8 @@ uint8_t plan_hand_over_to_begin(const struct plan_input *in, struct view *scratc
     if (c->paused || c->epoch == 0 || c->plan != 0 || !has_lost(c, in->view, ~(fsm_set)0)) return HAND_OVER_NONE;
     plan_step(in, update);
     if (update->propose || (!update->diagnosis.acts && !fsm_reign_is_superseded(c))) return HAND_OVER_NONE;
+    *scratch = *in->view;
+    scratch->managers[scratch->self].heard = true;
     for (uint8_t m = 0; m < in->view->managers_n; m++) {
         if (m == in->view->self || !evidence_heard(in->view, m) || !would_begin(in, m, scratch, update)) continue;
         MARK(hand_over_who_would_begin);

@@ -119,7 +119,7 @@ static void cut_mark(void)
     static const char *const marks[] = {"<=>", "<>", "<=", ">=", "!="};
     size_t size = 1;
     for (size_t i = 0; i < ARRAY_LEN(marks) && size == 1; i++)
-        if (strncmp(cut.at, marks[i], strlen(marks[i])) == 0) size = strlen(marks[i]);
+        if (*cut.at == marks[i][0] && strncmp(cut.at, marks[i], strlen(marks[i])) == 0) size = strlen(marks[i]);
     if (!strchr("<>=!(),;:.+-*@&", *cut.at)) not_understood("a character", cut.at, cut.sql);
     add_token(TOKEN_MARK, cut.at, size);
     cut.at += size;

@@ -34,9 +34,7 @@ int value_compare(const struct value *a, const struct value *b)
 
 static bool are_equal(const struct value *a, const struct value *b)
 {
-    if (a->kind == VALUE_TEXT && b->kind == VALUE_TEXT)
-        return strcmp(a->text, b->text) == 0 ||
-               (strlen(a->text) == strlen(b->text) && strcasecmp(a->text, b->text) == 0);
+    if (a->kind == VALUE_TEXT && b->kind == VALUE_TEXT) return db_is_name(a->text, b->text);
     return value_compare(a, b) == 0;
 }
 
