@@ -39,7 +39,7 @@ struct run {
     struct told failures[FAILURES_MAX];
     unsigned failures_n;
     uint64_t done_n, violations_n, with_failover_n, with_change_n;
-    uint64_t by_code_n[RUN_CRASH + 1];
+    uint64_t by_code_n[RUN_CRASH + 1], by_trait_n[WORLD_TRAITS_N];
     struct world_stats sum;
     int64_t cpu_us;
     int64_t shortest_us;
@@ -152,6 +152,7 @@ static void note_told(struct run *r, const struct told *t)
     r->sum.probes += s->probes;
     r->sum.digest ^= s->digest; /* Of all seeds, in any order. */
     r->cpu_us += t->cpu_us;
+    for (unsigned i = 0; i < WORLD_TRAITS_N; i++) r->by_trait_n[i] += s->traits[i];
     r->with_failover_n += s->failovers > 0;
     r->with_change_n += s->leader_changed_in_plan;
     if (r->shortest_us == 0 || s->simulated_us < r->shortest_us) r->shortest_us = s->simulated_us;
@@ -238,6 +239,16 @@ static int compare_failures(const void *a, const void *b)
     return x->seed < y->seed ? -1 : x->seed > y->seed;
 }
 
+static void tell_mix(const struct run *r)
+{
+    static const char *const names[WORLD_TRAITS_N] = {
+        [HAS_MARIADB] = "MariaDB", [HAS_MYSQL] = "MySQL", [HAS_LIVENESS] = "liveness", [HAS_AGENTS] = "agents",
+        [HAS_LEASES] = "leases", [HAS_RING] = "a ring", [HAS_SITES] = "sites"};
+    for (unsigned i = 0; i < WORLD_TRAITS_N; i++)
+        printf("%s %llu with %s", i == 0 ? "mix:" : ",", (unsigned long long)r->by_trait_n[i], names[i]);
+    putchar('\n');
+}
+
 static void tell(struct run *r)
 {
     const struct run_options *o = r->options;
@@ -260,6 +271,7 @@ static void tell(struct run *r)
         fprintf(stderr, "speed: %lld simulated seconds a CPU second on one core\n",
                 (long long)(r->sum.simulated_us / r->cpu_us));
     printf("digest: %016llx\n", (unsigned long long)r->sum.digest);
+    tell_mix(r);
     printf("sim: %llu seeds, %llu simulated seconds, %llu failovers, %llu faults, %llu violations",
            (unsigned long long)r->done_n, (unsigned long long)(r->sum.simulated_us / SIM_S),
            (unsigned long long)r->sum.failovers, (unsigned long long)r->sum.faults,

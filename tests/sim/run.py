@@ -277,7 +277,9 @@ def exit_cases():
     """Exit code, arguments, words of the output. Managers alone, since they are quick."""
     alone = ["--seed", "2", "--clusters", "0"]
     calm = ["--seed", "2", "--line", "world clusters=none managers=3 faults=listed heals=1s"]
-    cases = [(0, [*alone, "--quiet"], "0 violations")]
+    cases = [(0, [*alone, "--quiet"], "0 violations"),
+             (0, ["--mixed", "--seeds", "2", "--until", "1", "--line", "world topology=sites agents=yes"],
+              "1 with MariaDB, 1 with MySQL, 2 with liveness, 2 with agents, 0 with leases, 0 with a ring, 2 with")]
     cases += [(2, args, what) for args, what in (
         (["--nonsense", "1"], "unknown option --nonsense"), (["--seed"], "its value is missing: --seed"),
         (["--minutes", "1h"], "not a number for --minutes, or none in its range: 1h"),

@@ -66,7 +66,8 @@ sim: deps
 # No part of any test: its seeds come from the clock. make names the simulator's exit code ("Error 3").
 hunt: deps
 	@$(MAKE) --no-print-directory -j2 B=build SAN=0 CC=gcc build/regent-sim
-	@build/regent-sim --from $$(date +%s)000 --minutes $(MINUTES) --mixed --minimise
+	@build/regent-sim --from $$(date +%s)00000 --mixed --minimise \
+	    $(if $(filter file,$(origin SEEDS)),--minutes $(MINUTES),--seeds $(SEEDS))
 sim-soak: MINUTES = $(shell awk 'BEGIN { print $(HOURS) * 60 }')
 sim-soak: hunt
 # Part of make test-full. KEEP=1: each rare mark without a scenario gets one in tests/sim/marks/.

@@ -233,6 +233,7 @@ static void take_flavour(struct site *site, struct line *line)
     const struct world_options *options = &site->world->options;
     struct rng rng = line_rng(line, "flavour");
     bool is_mysql = options->has_flavour ? options->flavour == FLAVOUR_MYSQL : rng_chance(&rng, 333333);
+    if (options->is_mixed && !options->has_flavour) is_mysql = site->world->seed % 2 == 1;
     if (topology_is_linked(site->world) && site->index > 0) is_mysql = site->world->sites[0].flavour == FLAVOUR_MYSQL;
     site->flavour = line_word(line, "flavour", "mariadb,mysql", is_mysql) == 1 ? FLAVOUR_MYSQL : FLAVOUR_MARIADB;
     site->stops_by_kill = site->flavour == FLAVOUR_MYSQL && draw_flag(line, "stops_by_kill", 800000);

@@ -306,9 +306,22 @@ static void live(struct world *w)
     if (run_until(w, heals_us + HEALED_US) && settle(w)) check_end(w->check);
 }
 
+static void note_traits(struct world *w)
+{
+    bool *traits = w->stats.traits;
+    for (unsigned i = 0; i < w->sites_n; i++)
+        traits[w->sites[i].flavour == FLAVOUR_MYSQL ? HAS_MYSQL : HAS_MARIADB] = true;
+    traits[HAS_LIVENESS] = w->options.checks_live;
+    traits[HAS_AGENTS] = w->options.has_agents;
+    traits[HAS_LEASES] = w->options.has_leases;
+    traits[HAS_RING] = w->options.topology == TOPOLOGY_RING;
+    traits[HAS_SITES] = w->options.topology == TOPOLOGY_SITES;
+}
+
 void world_run(struct world *world)
 {
     int64_t start_us = sim_now_us(world->sim);
+    note_traits(world);
     live(world);
     note_marks(world);
     world->stats.ended_us = world_time_us(world);

@@ -33,12 +33,16 @@ struct world_options {
     bool heals_all;    /* Every manager and server heals, not only a core. */
     bool checks_live;  /* L1 to L3 in the liveness phase, too. */
     int pretended;     /* Each seed ends so, before its first fault: an enum world_verdict, or WORLD_CRASH; 0: not. */
-    bool is_mixed;     /* The seed draws the topology, has_agents, has_leases and heals_all. */
+    bool is_mixed;     /* The seed draws the topology, has_agents, has_leases and heals_all; an odd one has MySQL. */
     int64_t until_us;  /* The run ends so long after the faults have begun, without the checks of the end; 0: no. */
     const char *until_mark; /* Or when it has reached this mark; NULL: no. */
 };
 
+/* What a world has; a run counts its seeds by these. */
+enum world_trait { HAS_MARIADB, HAS_MYSQL, HAS_LIVENESS, HAS_AGENTS, HAS_LEASES, HAS_RING, HAS_SITES, WORLD_TRAITS_N };
+
 struct world_stats {
+    bool traits[WORLD_TRAITS_N];
     int64_t simulated_us;
     int64_t ended_us; /* After the faults have begun. */
     uint64_t events, failovers, faults, writes, acks, probes, leader_changes, restores;
