@@ -9,7 +9,8 @@ A second one counts from the fault to the first write of a client that waits at 
     first_write_ms p50= floor_ms p50= ratio=
 The floor is a failover after a kill without managers (floor.py); such runs take turns with the others. A silent master
 cannot be told from a slow one before detect.timeout, so there the floor includes it. In "chained+kill" the replicas
-follow the backup (replicas_from). With PHASES=1 a further line has the median of each phase.
+follow the backup (replicas_from). "kill" is also compared with the safe floor. With PHASES=1 a further line has the
+median of each phase.
 A false-alarm scenario (ALARM_SECONDS, default 30, with the writer running) has two more lines: the longest gap in as
 long a time without a disturbance (usual_ms); the epoch before and after, and the row of the diagnosis that says why the
 master was left alone.
@@ -103,7 +104,7 @@ def run_fault(scenario, rows):
 
 
 def bench_fault(scenario, runs, rows):
-    outages, lost, took, firsts, floors = [], 0, {}, [], []
+    outages, lost, took, firsts, floors, safe_floors = [], 0, {}, [], [], []
     for i in range(runs):
         start = time.monotonic()
         with part():
@@ -117,11 +118,16 @@ def bench_fault(scenario, runs, rows):
                  f" ({time.monotonic() - start:.0f} s)")
             silence_ms = 0 if scenario.endswith("kill") else DETECT_TIMEOUT_MS
             floors.append(silence_ms + floor_ms(FLAVOUR, scenario == "chained+kill", rows))
+            if scenario == "kill":
+                safe_floors.append(floor_ms(FLAVOUR, False, rows, is_safe=True))
     if outages:
         print(figures(scenario, outages, lost), flush=True)
     if floors:
         first, floor = percentile(firsts, 50), percentile(floors, 50)
         print(f"    first_write_ms p50={first:.0f} floor_ms p50={floor:.0f} ratio={ratio(first, floor)}", flush=True)
+    if safe_floors:
+        safe = percentile(safe_floors, 50)
+        print(f"    safe_floor_ms p50={safe:.0f} ratio={ratio(first, safe)}", flush=True)
     if took and os.environ.get("PHASES") == "1":
         print("    phases_ms p50", describe({name: percentile(ms, 50) for name, ms in took.items()}), flush=True)
 

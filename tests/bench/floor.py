@@ -2,8 +2,12 @@
 
 A script that is connected already waits until the killed master's socket closes. It then promotes the backup and
 attaches an acker, on both servers at once. It proves nothing, and records nothing.
+
+The safe floor has the least that a safe failover adds: the order of its steps, the time between two refusals, a token on
+both servers, the first row of the epoch, and one local sync for each of three decisions. It checks nothing either.
 """
 import contextlib
+import os
 import select
 import threading
 import time
@@ -16,6 +20,7 @@ from verdict import count_lost, expect, preparing
 
 EAGER_TABLE = "shop.eager"
 ACKNOWLEDGE = "SET GLOBAL rpl_semi_sync_slave_enabled=1"
+REFUSALS_APART_S = 0.003
 
 
 class EagerClient:
@@ -52,8 +57,7 @@ def _runner(server):
 def _promote(run, dialect):
     run("STOP SLAVE IO_THREAD")
     run(f"SELECT {dialect.WAIT_FOR_POSITION}('{run(dialect.CHANNELS)[dialect.RECEIVED]}', 5)", "STOP SLAVE",
-        "SET GLOBAL rpl_semi_sync_slave_enabled=0", "SET GLOBAL rpl_semi_sync_master_enabled=1",
-        "SET GLOBAL read_only=0")
+        "SET GLOBAL rpl_semi_sync_slave_enabled=0", "SET GLOBAL rpl_semi_sync_master_enabled=1")
 
 
 def _prepare_plain(cluster):
@@ -80,27 +84,69 @@ def _prepare_chained(cluster):
     return attach
 
 
-def _fail_over(scene, is_chained, rows):
+def _at_once(first, second):
+    other = threading.Thread(target=first)
+    other.start()
+    second()
+    other.join()
+
+
+def _prepare_fastest(cluster, attach):
+    at_backup = _runner(cluster.backup)
+
+    def promote_and_open():
+        _promote(at_backup, cluster.backup.dialect)
+        at_backup("SET GLOBAL read_only=0")
+
+    return lambda: _at_once(attach, promote_and_open)
+
+
+def _prepare_safe(cluster, attach, log):
+    at_backup, at_acker = _runner(cluster.backup), _runner(cluster.servers[2])
+    cluster.master.sql("CREATE TABLE shop.floor (id INT PRIMARY KEY)")
+    cluster.wait_caught_up(cluster.master, cluster.servers[1:])
+    for run in at_backup, at_acker:
+        run(f"SET GLOBAL {cluster.backup.dialect.CLOSED}=0", "SET GLOBAL read_only=1", "SET sql_log_bin=0")
+    revoke = ("INSERT INTO shop.floor VALUES (1)", "STOP SLAVE IO_THREAD")
+
+    def decide():
+        os.pwrite(log.fileno(), b"1", 0)
+        os.fdatasync(log)
+
+    def steps():
+        time.sleep(REFUSALS_APART_S)
+        decide()
+        _at_once(lambda: at_acker(*revoke), lambda: at_backup(*revoke))
+        decide()
+        _promote(at_backup, cluster.backup.dialect)
+        attach()
+        at_backup("SET sql_log_bin=1", "INSERT INTO shop.floor VALUES (2)")
+        decide()
+        at_backup("SET GLOBAL read_only=0")
+
+    decide()
+    return steps
+
+
+def _fail_over(scene, is_chained, rows, log):
     cluster = Cluster(scene)
     cluster.start()
     attach = _prepare_chained(cluster) if is_chained else _prepare_plain(cluster)
+    steps = _prepare_safe(cluster, attach, log) if log else _prepare_fastest(cluster, attach)
     client, writer = EagerClient(cluster), Writer(cluster, only=cluster.master)
-    at_backup, watch = _runner(cluster.backup), cluster.master.connect()
+    watch = cluster.master.connect()
     wait_for(f"the writer has {rows} rows", 60, lambda: writer.acknowledged_n() >= rows)
-    attaching = threading.Thread(target=attach)
     fault_us = time.monotonic_ns() // 1000
     cluster.master.kill()
     select.select([watch._sock], [], [], 10)
-    attaching.start()
-    _promote(at_backup, cluster.backup.dialect)
-    attaching.join()
+    steps()
     return client.first_write_ms(fault_us)
 
 
-def floor_ms(flavour, is_chained, rows):
+def floor_ms(flavour, is_chained, rows, is_safe=False):
     """From the kill to the first acknowledged write. 'is_chained': the next acker follows the backup already."""
-    with preparing(), Scene("floor", flavour=flavour) as scene:
-        return _fail_over(scene, is_chained, rows)
+    with preparing(), Scene("floor", flavour=flavour) as scene, open(scene.path("decisions"), "wb") as log:
+        return _fail_over(scene, is_chained, rows, log if is_safe else None)
 
 
 def acker_floor_ms():
