@@ -63,8 +63,8 @@ SETTING(uint32_t, write_timeout_ms, 90, 2, "detect", "write_timeout",
         DURATION(FSM_WRITE_TIMEOUT_MIN_MS, FSM_WRITE_TIMEOUT_MAX_MS), "30s",
         "How long commits may hang before the master is replaced. Choose more than your storage's longest pause.")
 SETTING(uint32_t, refused_ms, 91, 2, "detect", "refused", DURATION(FSM_REFUSED_MIN_MS, 600000), "",
-        "How long a master must refuse connections; at most `detect.timeout`. If unset, milliseconds suffice. Behind "
-        "a proxy, choose more than its restart takes.")
+        "How long a master must refuse connections; at most `detect.timeout`. If unset, milliseconds suffice; but "
+        "behind a proxy or tunnel, which Regent recognises, it is `detect.timeout`.")
 
 SETTING_PART(fence.ruled_out, "fence", "suffice", type_layers, "",
              "The [fences](../operate/fencing.md#which-layers-suffice) that a failover may rely on.")

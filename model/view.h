@@ -432,6 +432,7 @@ enum { VIEW_READERS_MAX = FSM_SERVERS_MAX + 8 };
 /* The sessions to which a master sends its binary log, the youngest first. */
 struct view_readers {
     bool denied; /* The account lacks PROCESS: it sees no sessions but its own. */
+    bool has_proxy; /* This manager reaches that master through a proxy or tunnel. */
     uint8_t server, n;
     struct view_reader {
         uint64_t session;

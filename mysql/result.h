@@ -43,6 +43,7 @@ struct db_result {
                           waits for a name server that does not answer. */
     bool cut;          /* A bound was hit: the result is incomplete and must not be trusted. */
     uint32_t far_ms;   /* Round trip of the session to a server in another region (lib/net/round_trip.h), else 0. */
+    uint16_t own_port; /* Of this end of the session's TCP connection; 0: not known. */
     char error[DB_ERROR_SIZE]; /* For people; never to be parsed. */
     uint16_t sets_n; /* Sets of the statements that succeeded; with DB_ERROR: those before the failing one. */
     struct db_set sets[DB_SETS_MAX]; /* The last field: the simulator clears only what is before it. */

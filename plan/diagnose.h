@@ -7,6 +7,8 @@
 
 /* A master is gone when a majority of the managers was refused twice, so far apart; or all of them. */
 enum { DIAGNOSE_REFUSED_MS = 20, DIAGNOSE_ALL_REFUSED_MS = 3 };
+/* What takes the place of both: detect.refused, or its default behind a proxy. 0: nothing does. */
+uint32_t diagnose_refused_ms(const struct fsm_cluster *cluster, const struct view *view);
 
 /* Rows in the order in which they are tried; the first that matches is the verdict.
  * X(id, name, acts, what it means) -- 'acts': the verdict calls for a plan. BLOCKED and UNUSABLE do so only when

@@ -62,6 +62,19 @@ static void on_watch_closed(uv_handle_t *handle)
 
 /* --- the session --- */
 
+static uint16_t own_port(int fd)
+{
+    union {
+        struct sockaddr any;
+        struct sockaddr_in v4;
+        struct sockaddr_in6 v6;
+    } own = {0};
+    socklen_t size = sizeof own;
+    if (getsockname(fd, &own.any, &size) != 0) return 0;
+    if (own.any.sa_family == AF_INET) return ntohs(own.v4.sin_port);
+    return own.any.sa_family == AF_INET6 ? ntohs(own.v6.sin6_port) : 0;
+}
+
 /* libuv makes the socket non-blocking, and the duplicate shares that flag with the client library's socket. The flag is
  * restored, since the library's behaviour with a non-blocking socket under TLS differs by version. */
 static void begin_watch(struct db_conn *conn)
@@ -76,6 +89,7 @@ static void begin_watch(struct db_conn *conn)
     (void)fcntl(conn->fd, F_SETFL, flags);
     watch->conn = conn;
     watch->far_ms = round_trip_allowance_ms(round_trip_ms(conn->fd));
+    watch->own_port = own_port(conn->fd);
     watch->poll.data = watch;
     conn->watch = watch;
     conn->handles_n++;
@@ -200,6 +214,7 @@ static void end_job(struct db_conn *conn)
     if (!job->abandoned) {
         conn->hung_n = 0;
         job->reply->result.far_ms = conn->watch != NULL ? conn->watch->far_ms : 0;
+        job->reply->result.own_port = conn->watch != NULL ? conn->watch->own_port : 0;
         finish(conn, &job->reply->result);
     }
     db_job_free(job);

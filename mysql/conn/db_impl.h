@@ -91,6 +91,7 @@ struct db_watch {
     uv_poll_t poll;
     struct db_conn *conn;
     uint32_t far_ms; /* As in db_result. */
+    uint16_t own_port;
     int events; /* That it waits for; 0: it is stopped. */
 };
 

@@ -68,7 +68,7 @@ static struct wait wait_until_open(const struct work *w, uint8_t to, enum bound 
         late &= ~fsm_set_one(one.server);
         all = longer(all, one);
     }
-    all.ms += STEPS_MS + w->cluster->refused_ms;
+    all.ms += STEPS_MS + diagnose_refused_ms(w->cluster, w->in->view);
     if (all.ms > VIEW_UNBOUNDED_MS) all.ms = VIEW_UNBOUNDED_MS;
     return all;
 }

@@ -5,18 +5,18 @@
 #include "plan/evidence.h"
 #include "plan/unit.h"
 
-enum { REFUSED_MS = 40, SPAN_MS = 20, LED_MS = 60000, ECONNREFUSED_AT_MASTER = 2003 };
+enum { LOST_MS = 20, LED_MS = 60000, ECONNREFUSED_AT_MASTER = 2003 };
 
 /* Changes an observation to what a probe would see if the master's process had ended. */
-static void end_process(struct view_observation *o)
+static void end_process(struct view_observation *o, int64_t span_ms)
 {
     o->outcome = VIEW_REFUSED;
     o->age_ms = 1;
     o->took_ms = 1;
     o->refused_n = 3;
-    o->refused_span_ms = SPAN_MS;
-    o->failing_ms = REFUSED_MS;
-    if (o->alive_age_ms >= 0 && o->alive_age_ms < 2 * REFUSED_MS) o->alive_age_ms = 2 * REFUSED_MS;
+    o->refused_span_ms = span_ms;
+    o->failing_ms = LOST_MS + span_ms;
+    if (o->alive_age_ms >= 0 && o->alive_age_ms < 2 * o->failing_ms) o->alive_age_ms = 2 * o->failing_ms;
 }
 
 /* Changes a follower to one that was just read and has lost the master. */
@@ -78,10 +78,11 @@ static const char *brief_of(const struct plan_update *update)
 
 static void imagine(const struct fsm_cluster *cluster, struct view *view)
 {
+    uint32_t refused_ms = diagnose_refused_ms(cluster, view);
     for (uint8_t m = 0; m < view->managers_n; m++) {
         for (uint8_t i = 0; i < cluster->servers_n; i++) {
             struct view_observation *o = &view->managers[m].servers[i];
-            if (i == cluster->master) end_process(o);
+            if (i == cluster->master) end_process(o, refused_ms != 0 ? refused_ms : DIAGNOSE_REFUSED_MS);
             else lose_master(cluster, o);
         }
     }
@@ -91,6 +92,7 @@ void foresee_copy_view(struct view *copy, const struct view *view, uint8_t serve
 {
     copy->managers_n = view->managers_n;
     copy->self = view->self;
+    copy->readers = view->readers;
     memcpy(copy->own_users, view->own_users, servers_n * sizeof(copy->own_users[0]));
     for (uint8_t m = 0; m < view->managers_n; m++) {
         copy->managers[m].heard = view->managers[m].heard;

@@ -66,11 +66,18 @@ static bool is_refused(const struct fsm_cluster *cluster, const struct view_obse
     return o->outcome == VIEW_REFUSED && o->refused_n >= REFUSED_N && o->refused_span_ms >= span_ms;
 }
 
+uint32_t diagnose_refused_ms(const struct fsm_cluster *cluster, const struct view *view)
+{
+    if (cluster->refused_ms != 0) return cluster->refused_ms;
+    /* A proxy refuses while it restarts, and accepts for a dead master: its refusals say no more than silence. */
+    return view->readers.has_proxy && view->readers.server == cluster->master ? cluster->timeout_ms : 0;
+}
+
 /* Time between the refusals that count. A majority waits for a manager that might contradict it. When all managers of
  * the group agree, no such report is left to wait for. */
 static int64_t refused_span_ms(const struct fsm_cluster *cluster, const struct view *view)
 {
-    if (cluster->refused_ms != 0) return cluster->refused_ms;
+    if (diagnose_refused_ms(cluster, view) != 0) return diagnose_refused_ms(cluster, view);
     for (uint8_t m = 0; m < view->managers_n; m++) {
         const struct view_observation *o = &view->managers[m].servers[cluster->master];
         if (!evidence_heard(view, m) || !is_refused(cluster, o, DIAGNOSE_ALL_REFUSED_MS)) return DIAGNOSE_REFUSED_MS;

@@ -162,9 +162,10 @@ void diagnosis_change(const struct fsm_cluster *cluster, const struct view *view
     } else if (row == DIAGNOSIS_PROMOTED) {
         promoted_report_change(cluster, view, t);
     } else if (row == DIAGNOSIS_WAITING) {
+        uint32_t refused_ms = diagnose_refused_ms(cluster, view);
         text_addf(t, "%u managers are refused twice, %u ms apart, or get no answer for %u ms; and a replica confirms "
                      "that it has lost the master", evidence_majority(view),
-                  cluster->refused_ms != 0 ? cluster->refused_ms : DIAGNOSE_REFUSED_MS, cluster->timeout_ms);
+                  refused_ms != 0 ? refused_ms : DIAGNOSE_REFUSED_MS, cluster->timeout_ms);
     } else {
         text_addf(t, "%u of %u managers are refused by the master or cannot reach it for %u ms, and no replica still "
                      "hears it", evidence_majority(view), view->managers_n, cluster->timeout_ms);

@@ -738,6 +738,20 @@ static void test_names(void **state)
 
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void test_refusals_of_a_proxy_need_the_timeout(void **state)
+{
+    (void)state;
+    w->view->readers = (struct view_readers){.server = DB1, .has_proxy = true};
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) refuse(m, 15, 299);
+    receivers(VIEW_IO_CONNECTING, 310, 0);
+    assert_row(WAITING);
+    w->view->readers.server = DB2; /* An earlier master. */
+    assert_row(GONE);
+    w->view->readers.server = DB1;
+    w->state->clusters[0].refused_ms = 20;
+    assert_row(GONE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -752,6 +766,7 @@ int main(void)
         T(test_alarm), T(test_minority), T(test_receivers_alive), T(test_waiting), T(test_blind), T(test_paused),
         T(test_gone_needs_a_majority), T(test_gone_needs_two_refusals_apart), T(test_one_receiver_vetoes),
         T(test_gone_comes_sooner_when_all_managers_are_refused), T(test_gone_waits_as_long_as_the_cluster_file_says),
+        T(test_refusals_of_a_proxy_need_the_timeout),
         T(test_follower_read_before_the_refusals_is_no_proof), T(test_unreadable_follower_does_not_veto),
         T(test_newer_answer_contradicts), T(test_old_attempts_count_for_nothing), T(test_silent_needs_the_timeout),
         T(test_heartbeat_vetoes), T(test_silence_must_be_seen_now), T(test_silent_with_lost_connections),

@@ -100,10 +100,20 @@ static void a_master_that_cannot_be_replaced_has_a_reason(void **arg)
     world_free(w);
 }
 
+static void a_wait_for_refusals_prevents_no_failover(void **arg)
+{
+    (void)arg;
+    begin(DURABILITY_LOSSLESS);
+    w->state->clusters[0].refused_ms = 700;
+    assert_true(foresee().is_possible);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_backup_would_take_over),
+        cmocka_unit_test(a_wait_for_refusals_prevents_no_failover),
         cmocka_unit_test(the_missing_acker_is_named),
         cmocka_unit_test(a_dead_master_is_no_question),
         cmocka_unit_test(a_master_that_cannot_be_replaced_has_a_reason),
