@@ -52,12 +52,17 @@ static void on_handed_over(void *arg, int status, uint64_t index)
     }
 }
 
+static void transfer(struct hand_over *h, uint64_t id)
+{
+    h->busy = raft_node_transfer(consensus_node(h->consensus), id, on_handed_over, h) == 0;
+    h->not_before = mono_add_ms(clock_mono(), HAND_OVER_PAUSE_MS);
+}
+
 static void hand_over_to(struct hand_over *h, const struct fsm_cluster *cluster, const struct view_manager *to)
 {
     log_warn("hand_over", "cluster=%s to=%s text=\"%s needs a server that %s reaches and this manager does not\"",
              cluster->name, to->name, cluster->plan != 0 ? "the running plan" : "a plan that is due", to->name);
-    h->busy = raft_node_transfer(consensus_node(h->consensus), to->id, on_handed_over, h) == 0;
-    h->not_before = mono_add_ms(clock_mono(), HAND_OVER_PAUSE_MS);
+    transfer(h, to->id);
 }
 
 /* No other leader would run its plans either. */
@@ -187,6 +192,28 @@ static void settle(struct hand_over *h)
     compare_from(h, mono_add_ms(now, h->busy ? HAND_OVER_KEPT_MS : 0));
 }
 
+/* Not while a plan runs, whose clients would wait for the hand-over. */
+static void yield_failover(struct hand_over *h, uint8_t cluster)
+{
+    const struct fsm_state *state = consensus_state(h->consensus);
+    const struct driver_decision *decision = driver_update(h->driver, cluster);
+    if (!state->clusters[cluster].used || !decision || !decision->diagnosis.suspicious) return;
+    if (decision->diagnosis.acts) return; /* Its failover is being proposed, or cannot begin. */
+    const struct view *view = observe_view(h->observe, cluster);
+    const struct view_manager *to = view ? nearest_for_failover(&state->clusters[cluster], view) : NULL;
+    if (!to) return;
+    for (uint8_t c = 0; c < fsm_places_end(state); c++) {
+        if (state->clusters[c].used && state->clusters[c].plan != 0) return;
+    }
+    uint64_t ids[RAFT_NODE_MEMBERS_MAX];
+    for (unsigned i = 0, ids_n = far_voters(h, ids); i < ids_n; i++) {
+        if (ids[i] != to->id) continue;
+        log_warn("hand_over", "cluster=%s to=%s text=\"the master does not answer, and %s is nearer to its replicas\"",
+                 state->clusters[cluster].name, to->name, to->name);
+        transfer(h, to->id);
+    }
+}
+
 void hand_over_run(struct hand_over *h)
 {
     const struct fsm_state *state = consensus_state(h->consensus);
@@ -199,6 +226,7 @@ void hand_over_run(struct hand_over *h)
         bool is_urgent = false;
         clusters_n += state->clusters[c].used;
         uint8_t to = better_leader(h, c, &is_urgent);
+        if (to == HAND_OVER_NONE) yield_failover(h, c);
         if (!is_due(h, c, to, is_urgent)) continue;
         const struct view *view = observe_view(h->observe, c);
         hand_over_to(h, &state->clusters[c], &view->managers[to]);

@@ -10,7 +10,7 @@
  *
  * Between regions the leadership also settles on the manager that is nearest to the servers (plan/nearest.h). A leader
  * that was handed its office, for any reason, keeps it for HAND_OVER_KEPT_MS: an operator has had a reason, and two
- * managers cannot pass it back and forth. Loop thread only. */
+ * managers cannot pass it back and forth. Only a master that fails ends that time. Loop thread only. */
 #ifndef REGENT_MANAGER_HAND_OVER_H
 #define REGENT_MANAGER_HAND_OVER_H
 

@@ -75,3 +75,31 @@ const struct nearest_manager *nearest_choose(const struct nearest *nearest, cons
     int64_t gain_ms = own->least_ms - best->least_ms;
     return nearest->looks_n >= LOOKS_MIN && gain_ms >= GAIN_MIN_MS && 3 * gain_ms >= own->least_ms ? best : NULL;
 }
+
+static bool reaches_the_same(const struct fsm_cluster *cluster, const struct view *view, uint8_t m)
+{
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (evidence_reached(cluster, view, i) && !evidence_ok(cluster, &view->managers[m].servers[i])) return false;
+    }
+    return true;
+}
+
+const struct view_manager *nearest_for_failover(const struct fsm_cluster *cluster, const struct view *view)
+{
+    if (cluster->paused || cluster->epoch == 0 || cluster->plan != 0) return NULL;
+    if (cluster->master >= cluster->servers_n || cluster->backup >= cluster->servers_n) return NULL;
+    const struct view_observation *master = evidence_self(view, cluster->master);
+    if (!evidence_fails(cluster, master) || !evidence_reached(cluster, view, cluster->backup)) return NULL;
+    if (master->failing_ms >= cluster->timeout_ms) return NULL; /* A master that stays away moves it only once. */
+    const struct view_manager *best = NULL;
+    int64_t best_ms = evidence_self(view, cluster->backup)->far_ms / 2;
+    for (uint8_t m = 0; best_ms > 0 && m < view->managers_n; m++) {
+        const struct view_manager *other = &view->managers[m];
+        int64_t ms = other->servers[cluster->backup].took_ms - other->transit_ms;
+        if (m == view->self || !evidence_heard(view, m) || ms >= best_ms) continue;
+        if (!evidence_fails(cluster, &other->servers[cluster->master]) || !reaches_the_same(cluster, view, m)) continue;
+        best = other;
+        best_ms = ms;
+    }
+    return best;
+}

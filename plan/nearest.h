@@ -35,4 +35,8 @@ bool nearest_is_calm(const struct fsm_cluster *cluster, const struct view *view)
 /* The nearest of the managers with these ids, if it is clearly nearer than this one, else NULL. */
 const struct nearest_manager *nearest_choose(const struct nearest *nearest, const uint64_t *ids, unsigned ids_n);
 
+/* When the master has just failed far from this manager: the manager that has lost it too, and is much nearer to the
+ * backup. NULL: there is none. A hand-over costs three round trips, the statements of a failover some fifteen. */
+const struct view_manager *nearest_for_failover(const struct fsm_cluster *cluster, const struct view *view);
+
 #endif

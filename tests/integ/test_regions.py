@@ -42,5 +42,6 @@ def test_the_group_fits_itself_to_its_regions(scene):
     stage.fault("kill")
     stage.write(20)
     stage.wait_replaced(60)
+    assert stage.region_of(stage.group.wait_leader()) == "C"
     assert stage.finish()[2] == []
     stage.group.stop()

@@ -358,6 +358,29 @@ static void a_plan_or_a_lost_master_keeps_the_leader(void **state)
     free(h);
 }
 
+static void a_far_leader_leaves_a_failover_to_a_near_manager(void **state)
+{
+    struct handmade *h = handmade_new();
+    const struct fsm_cluster *c = &h->state.clusters[0];
+    uint32_t *far_ms = &h->view.managers[0].servers[c->backup].far_ms;
+    (void)state;
+    look(NULL, h, 0, (const int64_t[]){151, 81, 1});
+    *far_ms = 150;
+    lose(h, 0, c->master, 10);
+    assert_null(nearest_for_failover(c, &h->view)); /* The near one still reads the master. */
+    lose(h, 2, c->master, 10);
+    assert_ptr_equal(nearest_for_failover(c, &h->view), &h->view.managers[2]);
+    *far_ms = 0;
+    assert_null(nearest_for_failover(c, &h->view));
+    *far_ms = 150;
+    lose(h, 0, c->master, c->timeout_ms);
+    assert_null(nearest_for_failover(c, &h->view));
+    lose(h, 0, c->master, 10);
+    lose(h, 2, 3, 10);
+    assert_null(nearest_for_failover(c, &h->view));
+    free(h);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -375,6 +398,7 @@ int main(void)
         cmocka_unit_test(an_unfinished_failover_is_due),
         cmocka_unit_test(only_a_clearly_nearer_manager_is_chosen),
         cmocka_unit_test(slow_probes_are_no_distance),
+        cmocka_unit_test(a_far_leader_leaves_a_failover_to_a_near_manager),
         cmocka_unit_test(the_nearest_must_reach_all_that_the_leader_reaches),
         cmocka_unit_test(a_plan_or_a_lost_master_keeps_the_leader),
     };
