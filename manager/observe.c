@@ -626,6 +626,19 @@ void observe_suspect(struct observe *observe, uint8_t cluster, bool suspicious)
     }
 }
 
+/* When the replicas may be asked again for the verdict: a moment after the last answer, which mostly completes it. A
+ * further probe would then delay the failover. MONO_NEVER: one is still asked. */
+static struct mono ask_again_at(const struct observe_cluster *cl)
+{
+    struct mono last = cl->servers[cl->master].refused_first;
+    for (uint8_t i = 0; i < cl->servers_n; i++) {
+        if (i == cl->master || cl->view.managers[cl->view.self].servers[i].outcome != VIEW_OK) continue;
+        if (cl->servers[i].running) return MONO_NEVER;
+        if (mono_before(last, cl->servers[i].ended_at)) last = cl->servers[i].ended_at;
+    }
+    return mono_add_ms(last, DIAGNOSE_ALL_REFUSED_MS);
+}
+
 /* After the master's first refusal, brings forward the probes that the verdict "gone" needs: of the master again, and
  * at the leader of the replicas, which testify only by a probe that began after the refusals of a majority. */
 static void hurry_verdict(const struct observe *o, struct observe_cluster *cl, struct mono now)
@@ -648,7 +661,7 @@ static void hurry_verdict(const struct observe *o, struct observe_cluster *cl, s
         struct observe_server *s = &cl->servers[i];
         if (s == master || cl->view.managers[cl->view.self].servers[i].outcome != VIEW_OK) continue;
         if (mono_before(s->started_at, soon)) s->due_at = mono_earlier(s->due_at, soon);
-        else if (has_time) s->due_at = mono_earlier(s->due_at, mono_add_ms(s->ended_at, DIAGNOSE_ALL_REFUSED_MS));
+        else if (has_time) s->due_at = mono_earlier(s->due_at, ask_again_at(cl));
     }
 }
 
@@ -668,6 +681,14 @@ static fsm_set hold_probes(struct observe_cluster *cl, const struct fsm_plan *pl
     return is_replacing ? ~fsm_set_one(plan->from) : ~(fsm_set)0;
 }
 
+static struct mono probe_due_at(const struct observe_cluster *cl, uint8_t server)
+{
+    struct mono due_at = cl->servers[server].due_at;
+    if (!is_left_to_leader(cl, server)) return due_at;
+    struct mono left_until = mono_add_ms(cl->servers[cl->master].failing_since, OBSERVE_IN_PLAN_MS);
+    return mono_before(due_at, left_until) ? left_until : due_at;
+}
+
 static void cluster_run(struct observe *o, struct observe_cluster *cl, const struct fsm_plan *plan, struct mono now)
 {
     struct observe_rest *rest = &o->rests[cl->cluster];
@@ -679,8 +700,8 @@ static void cluster_run(struct observe *o, struct observe_cluster *cl, const str
     for (uint8_t i = 0; i < cl->servers_n; i++) {
         struct observe_server *s = &cl->servers[i];
         if (s->running || fsm_set_has(held, i)) continue;
-        if (!mono_before(now, s->due_at)) probe_start(o, s, now);
-        if (!s->running) next = mono_earlier(next, s->due_at);
+        if (!mono_before(now, probe_due_at(cl, i))) probe_start(o, s, now);
+        if (!s->running) next = mono_earlier(next, probe_due_at(cl, i));
     }
     if (held == 0) next = mono_earlier(next, observe_ping(cl, now));
     if (plan == NULL) next = mono_earlier(next, observe_knock(cl, now));
