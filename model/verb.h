@@ -161,6 +161,7 @@ struct verb {
     uint64_t source_log_pos;
     uint8_t k;                     /* ATTACHED, OPEN, PROTECT; 0: degraded, semi-sync off. */
     uint8_t spares_n;              /* PROTECT: ackers that are attached beyond 'k'. */
+    bool is_source_silent;         /* REVOKE: a STOP would wait for the old master. */
     bool ends_dumps;               /* PROMOTE: the connections of its stopped replicas are ended. */
     bool has_lost;                 /* ATTACHED, PROTECT: servers attached beyond 'k' are lost. */
     uint8_t outside_n;             /* Channels of the server from outside of the cluster: */

@@ -24,6 +24,8 @@ enum {
     STAGE_RESUMED = 1u << 7,
     STAGE_LOGGED = 1u << 20, /* REJOIN uses the bits between. */
     STAGE_STRICT = 1u << 21,
+    STAGE_KILLED = 1u << 22,
+    STAGE_PAUSED = 1u << 23,
 };
 
 /* True when the applier of the only channel can be started without its receiver. */
@@ -86,11 +88,10 @@ static bool is_to_revoke(const struct script *s, const struct view_channel *chan
     return true;
 }
 
-static enum verb_next stop_receivers(struct script *s)
+static void add_stop_receivers(struct script *s)
 {
     bool is_single = script_channels(s->facts) == 1;
 
-    script_block(s);
     for (unsigned c = 0; c < script_channels(s->facts); c++) {
         const struct view_channel *channel = &s->facts->channels[c];
         if (channel->io == VIEW_IO_NO || !is_to_revoke(s, channel)) continue;
@@ -100,7 +101,43 @@ static enum verb_next stop_receivers(struct script *s)
         if (MUTANT(start_both)) script_on_channel(s, "START", channel->name, "SQL_THREAD");
     }
     script_set_semi_sync(s, WORD_REPLICA_ENABLED, "0");
+}
+
+static enum verb_next stop_receivers(struct script *s)
+{
+    script_block(s);
+    add_stop_receivers(s);
     return script_send(s);
+}
+
+/* True when the server has one channel, and both of its threads run. */
+static bool replicates_plainly(const struct view_facts *facts)
+{
+    const struct view_channel *channel = &facts->channels[0];
+
+    return facts->channels_n == 1 && facts->outside_n == 0 && channel->applier && channel->io != VIEW_IO_NO;
+}
+
+/* The facts are from before the lock, so they decide only to stop a receiver. The script judges by the next ones. */
+void script_revoke_with_takeover(struct script *s)
+{
+    if (s->run->verb.is_source_silent || MUTANT(keep_receiving)) return;
+    if (replicates_plainly(s->facts)) add_stop_receivers(s);
+}
+
+/* MariaDB: as an acker's receiver ends, it logs in to its master, and waits a second for a silent one. The signal of a
+ * STOP ends that wait, if it has begun by then (RP-24). So the receiver is killed a moment before. */
+static enum verb_next kill_receiver(struct script *s)
+{
+    enum { LOGIN_BEGINS_MS = 5 };
+
+    if (script_once(s, STAGE_KILLED)) {
+        MARK(verb_kills_receiver);
+        script_block_and_kill(s, "COMMAND = 'Slave_IO'");
+        return script_send(s);
+    }
+    s->run->stage |= STAGE_PAUSED;
+    return script_pause(s, LOGIN_BEGINS_MS);
 }
 
 static enum verb_next switch_flag_off(struct script *s)
@@ -119,6 +156,9 @@ enum verb_next script_revoke(struct script *s)
         const struct view_channel *channel = &s->facts->channels[c];
         if (channel->io != VIEW_IO_NO && is_to_revoke(s, channel)) is_receiving = !MUTANT(keep_receiving);
     }
+    bool would_wait = is_receiving && s->run->verb.is_source_silent && (s->run->stage & STAGE_PAUSED) == 0;
+    /* The process list does not show which of several channels a receiver has. */
+    if (would_wait && replicates_plainly(s->facts)) return kill_receiver(s);
     if (is_receiving && script_once(s, STAGE_STOPPED)) return stop_receivers(s);
     if (is_receiving) return script_poll(s, "the IO thread to stop");
     if (s->facts->replica_enabled) return switch_flag_off(s);

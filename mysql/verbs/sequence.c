@@ -235,6 +235,7 @@ static enum verb_next take_over(struct script *s)
 {
     s->run->phase = PHASE_TAKEOVER;
     script_take_session(s);
+    if (s->run->verb.kind == VERB_REVOKE) script_revoke_with_takeover(s);
     return script_send(s);
 }
 

@@ -44,6 +44,8 @@ bool script_logs_position(struct script *s, unsigned stage);
 
 script_fn script_revoke, script_apply, script_catch_up, script_promote, script_follow, script_attached,
     script_reign_row, script_open, script_protect, script_count, script_clear, script_tune, script_stop_being_source;
+/* In the plain case, adds the statements of REVOKE to the request of a takeover. */
+void script_revoke_with_takeover(struct script *s);
 script_fn script_fail_replay; /* UNDO: ends the verb, since the account may not replay events. */
 script_fn script_send_start_applier; /* Of the first channel. */
 script_fn script_grace, script_settle;

@@ -140,7 +140,8 @@ static void ask_followers(struct work *w, struct revoke *r)
         if (!fsm_set_has(r->ackers, i) && !is_optional) continue;
         r->asked |= FSM_BIT(i);
         if (!fsm_set_has(r->asked, old_master(w)) && reject_is_awaited(w, i)) continue;
-        (void)work_ask(w, i, next_verb(w, i));
+        struct verb *v = work_ask(w, i, next_verb(w, i));
+        if (v != NULL) v->is_source_silent = reject_would_wait(w, i);
     }
 }
 

@@ -24,11 +24,16 @@ static bool is_silent(const struct work *w)
     return outcome == VIEW_TIMED_OUT || outcome == VIEW_UNREACHABLE || is_cut_off_replicas;
 }
 
+bool reject_would_wait(const struct work *w, uint8_t server)
+{
+    return is_silent(w) && slow_channel(w->in, server) != NULL;
+}
+
 bool reject_is_awaited(struct work *w, uint8_t server)
 {
     const struct host_report *agent = jobs_agent(w, server);
     if (agent == NULL || !agent->can_reject || agent->reject_token == w->plan->token) return false;
-    if (!is_silent(w) || slow_channel(w->in, server) == NULL) return false;
+    if (!reject_would_wait(w, server)) return false;
     const struct verb_outcome *asked = &w->in->outcomes[server];
     const struct host_view *host = w->in->hosts[server];
     if (asked->kind != VERB_none && asked->token == w->plan->token) return false;

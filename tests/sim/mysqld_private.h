@@ -411,6 +411,7 @@ struct channel {
     enum io io;
     bool is_stopping;      /* STOP was asked; io is still shown as it was. */
     bool sql;              /* The applier runs. */
+    bool io_is_killed;     /* So a STOP ends it at once (RP-24). */
     bool sql_is_stopping;
     bool is_killed;        /* The applier, within its commit. */
     bool is_applying;      /* One transaction is in the commit. */

@@ -133,6 +133,7 @@ static void begin_stop(struct channel *c)
 {
     struct mysqld *m = c->m;
     c->is_stopping = true;
+    c->io_is_killed = false;
     sim_cancel(m->sim, &c->retry);
     bool must_kill = !is_mysql(m) && c->was_semi && c->thread_id != 0 && c->source != SIM_WORLD;
     int64_t us = work_us(m, 300, 1500);
@@ -522,6 +523,7 @@ bool mysqld_promote(struct mysqld *m)
 bool replica_stop(struct channel *c, bool io, bool sql)
 {
     if (io && c->io != IO_NO && !c->is_stopping) begin_stop(c);
+    if (io && c->io != IO_NO && c->io_is_killed) receiver_ended(c);
     if (sql && c->sql && !c->is_applying) applier_stopped(c);
     if (sql && c->sql) c->sql_is_stopping = true;
     return (!io || c->io == IO_NO) && (!sql || !c->sql);
@@ -539,7 +541,8 @@ bool replica_kill(struct mysqld *m, uint64_t id)
         bool is_sql = c->sql && id == replica_thread_id(c, false);
         if (!is_io && !is_sql) continue;
         c->is_killed |= is_sql;
-        (void)replica_stop(c, is_io, is_sql);
+        (void)replica_stop(c, is_io && !c->is_stopping, is_sql);
+        c->io_is_killed |= is_io && !is_mysql(m);
         commit_look_soon(m);
         return true;
     }

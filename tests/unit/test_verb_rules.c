@@ -163,7 +163,7 @@ static void test_revoke_switches_the_flag_off_in_the_same_request(void **state)
     struct verb v = a_verb(VERB_REVOKE);
 
     done(&v);
-    assert_int_equal(model.blocks, 2);
+    assert_int_equal(model.blocks, 1); /* With the takeover. */
     assert_string_equal(model.s.replica_enabled, "0");
     as_revoked();
     model.s.replica_enabled = "1"; /* No receiver runs, but the flag is on. */
