@@ -8,10 +8,14 @@
 
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "manager/execute_answer.h"
 #include "manager/execute_party.h"
 #include "mysql/verb.h"
 
-enum { WARM_MS = 1000 };
+enum {
+    WARM_MS = 1000,
+    SHARED_MS = 50, /* For so long after its arrival, the last answer of a verb can be the first one of the next. */
+};
 
 struct sql_party {
     const struct party_task *task;
@@ -31,6 +35,9 @@ struct sql_party {
     struct mono wake_at;
     uint64_t lock_token; /* The control session holds regent.control under this token; 0: it does not. */
     uint64_t cascades_started_s; /* Of struct verb_run, from one verb to the next. */
+    struct db_result *answer;    /* The last one of the verb before, or NULL; */
+    enum verb_kind answered;     /* that verb, */
+    struct mono answered_at;     /* and its end. */
 };
 
 struct sql_party *party_sql_new(const struct party_task *task)
@@ -43,6 +50,7 @@ struct sql_party *party_sql_new(const struct party_task *task)
 
 void party_sql_free(struct sql_party *s)
 {
+    free(s->answer);
     free(s->run);
     free(s);
 }
@@ -88,6 +96,22 @@ static void forget_run(struct sql_party *s)
     s->wake_at = MONO_NEVER;
 }
 
+static void forget_answer(struct sql_party *s)
+{
+    free(s->answer);
+    s->answer = NULL;
+}
+
+static void keep_answer(struct sql_party *s, const struct db_result *result)
+{
+    MUST(s->answer == NULL);
+    if (result == NULL || s->run->outcome.state != VERB_STATE_DONE) return;
+    if (s->lock_token != s->task->verb.token || !verb_shares_answer(s->task->verb.kind, VERB_none)) return;
+    s->answer = execute_copy_answer(result);
+    s->answered = s->task->verb.kind;
+    s->answered_at = now_of(s);
+}
+
 static void end(struct sql_party *s)
 {
     struct verb_outcome outcome = s->run->outcome;
@@ -119,6 +143,7 @@ bool party_sql_is_ending(const struct sql_party *s)
 
 void party_sql_leave(struct sql_party *s)
 {
+    forget_answer(s);
     if (s->lock_token == 0) return;
     s->session = PORT_CONTROL;
     MARK(verb_lock_given_back);
@@ -128,6 +153,7 @@ void party_sql_leave(struct sql_party *s)
 void party_sql_hangup(struct sql_party *s)
 {
     if (s->lock_token != 0) MARK(verb_lock_lost);
+    forget_answer(s);
     s->lock_token = 0;
 }
 
@@ -146,6 +172,7 @@ static void advance(struct sql_party *s, const struct db_result *result)
     s->send_aside = next == VERB_SEND_SECOND_SESSION;
     if (next == VERB_END) {
         MUST(s->run->outcome.state != VERB_STATE_RUNNING && s->run->outcome.state != VERB_STATE_IDLE);
+        keep_answer(s, result);
         end(s);
         return;
     }
@@ -158,14 +185,34 @@ static void warmed(void *arg, const struct db_result *result)
     (void)result; /* REIGN_ROW connects again, and reports what fails. */
 }
 
-/* Logs in for the reign row while the acker attaches. Not earlier: a takeover ends the other sessions. */
+/* Logs in for the reign row while the acker attaches, or while a switchover promotes. Not earlier: a takeover ends
+ * the other sessions. */
 static void warm_reign_session(const struct sql_party *s)
 {
     const struct party_task *task = s->task;
     char error[VIEW_ERROR_SIZE] = "";
     struct port_request request = {task->cluster, task->server, PORT_REIGN, "SELECT 1", WARM_MS, warmed, NULL, error};
-    if (task->verb.kind != VERB_ATTACHED || task->verb.step != STEP_ESTABLISH || task->verb.k == 0) return;
+    bool attaches = task->verb.kind == VERB_ATTACHED && task->verb.step == STEP_ESTABLISH;
+    bool promotes = task->verb.kind == VERB_PROMOTE && task->verb.step == STEP_PROMOTE;
+    if ((!attaches && !promotes) || task->verb.k == 0) return;
     if (s->run->locked) (void)task->ports->servers.query(task->ports->ctx, &request);
+}
+
+static void prepare_run(struct sql_party *s, const char *user, const char *password)
+{
+    const struct verb *verb = &s->task->verb;
+    const struct ports *p = s->task->ports;
+    verb_begin(s->run, verb, p->consensus.state(p->ctx)->clusters[s->task->cluster].flavour, user, password);
+    s->run->own = p->servers.own_accounts(p->ctx, s->task->cluster);
+    s->run->locked = s->session == PORT_CONTROL && s->lock_token == verb->token && verb->token != 0;
+    s->run->cascades_started_s = s->cascades_started_s;
+}
+
+/* No other leader has changed the server since, or the guard will say so (S3). */
+static bool has_fresh_answer(const struct sql_party *s)
+{
+    if (s->answer == NULL || s->lock_token != s->task->verb.token) return false;
+    return verb_shares_answer(s->answered, s->task->verb.kind) && mono_since_ms(now_of(s), s->answered_at) < SHARED_MS;
 }
 
 void party_sql_begin(struct sql_party *s)
@@ -184,11 +231,16 @@ void party_sql_begin(struct sql_party *s)
              "log");
         return;
     }
-    verb_begin(s->run, verb, p->consensus.state(p->ctx)->clusters[s->task->cluster].flavour, user, password);
-    s->run->own = p->servers.own_accounts(p->ctx, s->task->cluster);
-    s->run->locked = s->session == PORT_CONTROL && s->lock_token == verb->token && verb->token != 0;
-    s->run->cascades_started_s = s->cascades_started_s;
+    prepare_run(s, user, password);
     warm_reign_session(s);
+    bool is_shared = has_fresh_answer(s);
+    s->send = is_shared && verb_start_from(s->run, s->answer);
+    forget_answer(s);
+    if (s->send) {
+        s->cascades_started_s = s->run->cascades_started_s;
+        return;
+    }
+    if (is_shared) prepare_run(s, user, password);
     advance(s, NULL);
 }
 

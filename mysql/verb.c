@@ -26,6 +26,28 @@ enum verb_next verb_next(struct verb_run *run, const struct db_result *result)
     return next;
 }
 
+/* Clients wait for these. Each second verb needs no other facts than the first has read, and checks them again after it
+ * has acted. */
+bool verb_shares_answer(enum verb_kind done, enum verb_kind next)
+{
+    static const enum verb_kind pairs[][2] = {
+        {VERB_DRAIN, VERB_REVOKE},  {VERB_REVOKE, VERB_PROMOTE},     {VERB_APPLY, VERB_PROMOTE},
+        {VERB_REVOKE, VERB_FOLLOW}, {VERB_ATTACHED, VERB_REIGN_ROW}, {VERB_REIGN_ROW, VERB_OPEN},
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(pairs); i++) {
+        if (pairs[i][0] == done && (pairs[i][1] == next || next == VERB_none)) return true;
+    }
+    return false;
+}
+
+bool verb_start_from(struct verb_run *run, const struct db_result *answer)
+{
+    if (verb_next(run, NULL) != VERB_SEND || verb_next(run, answer) != VERB_SEND) return false;
+    run->reading = (struct view_reading){0};
+    return true;
+}
+
 void verb_positions(const struct verb_run *run, fsm_position_fn *each, void *arg)
 {
     each(arg, run->verb.target);

@@ -79,6 +79,13 @@ void verb_begin(struct verb_run *run, const struct verb *verb, enum fsm_flavour 
 /* 'result' is that of the last VERB_SEND; NULL at the first call, after VERB_WAIT and VERB_SEND_SECOND_SESSION. */
 enum verb_next verb_next(struct verb_run *run, const struct db_result *result);
 
+/* True when 'next' may begin with the last answer of 'done'; for VERB_none: when any verb may. */
+bool verb_shares_answer(enum verb_kind done, enum verb_kind next);
+
+/* In place of the first verb_next(): takes that answer as the verb's first reading. True: as VERB_SEND. False: the
+ * answer leads to no request, and '*run' must be prepared again; so no verb ends by a reading older than itself (A4). */
+bool verb_start_from(struct verb_run *run, const struct db_result *answer);
+
 /* Calls 'each' for each position that the run holds (manager/sweep.h). */
 void verb_positions(const struct verb_run *run, fsm_position_fn *each, void *arg);
 

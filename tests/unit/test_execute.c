@@ -465,6 +465,39 @@ static void a_close_restores_max_connections(void **state)
     assert_true(is_restored);
 }
 
+/* True when the first request of PROMOTE acts, and does not only read. */
+static bool promotes_at_once(const char *target)
+{
+    struct verb v = verb_of(VERB_PROMOTE, 1, 20);
+    TEXT_COPY(v.target, target);
+    ask(v);
+    assert_int_equal(outcome(1)->state, VERB_STATE_RUNNING);
+    return strstr(f->requests[f->requests_n - 1].sql, "STOP SLAVE") != NULL;
+}
+
+static void a_fresh_answer_serves_the_next_verb(void **state)
+{
+    (void)state;
+    revoke_with_takeover();
+    fake_pass(f, 49);
+    assert_true(promotes_at_once("0-1-100"));
+}
+
+static void an_old_answer_does_not(void **state)
+{
+    (void)state;
+    revoke_with_takeover();
+    fake_pass(f, 50);
+    assert_false(promotes_at_once("0-1-100"));
+}
+
+static void no_verb_ends_by_the_answer_of_another(void **state)
+{
+    (void)state;
+    revoke_with_takeover();
+    assert_false(promotes_at_once("0-1-999"));
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -482,6 +515,9 @@ int main(void)
         T(cancelling_forgets_everything),
         T(a_reading_enters_the_view_and_outlasts_its_server),
         T(the_lock_of_a_plan_serves_its_next_verb),
+        T(a_fresh_answer_serves_the_next_verb),
+        T(an_old_answer_does_not),
+        T(no_verb_ends_by_the_answer_of_another),
         T(a_verb_that_is_done_is_not_done_again),
         T(a_lock_whose_session_hung_up_is_taken_again),
         T(a_lock_of_a_lost_session_is_taken_again),
