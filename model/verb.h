@@ -113,6 +113,18 @@ struct verb_route {
     bool drains;        /* UNROUTE: the relay log is executed first. */
 };
 
+/* MySQL: the semi-sync plugins at the last probe. Their settings are read much faster by name than by a search. */
+struct verb_plugins {
+    bool are_loaded;
+    bool has_master, has_slave; /* As in view_mysql. */
+};
+
+static inline struct verb_plugins verb_plugins_of(const struct view_facts *facts)
+{
+    const struct view_mysql *my = &facts->mysql;
+    return (struct verb_plugins){facts->set && !my->lacks_semi_sync, my->has_master_plugin, my->has_slave_plugin};
+}
+
 struct verb {
     enum verb_kind kind;
     uint8_t cluster;
@@ -132,6 +144,7 @@ struct verb {
     char link[FSM_NAME_SIZE];      /* CUT, LINK, UNLINK: the whole name of a link. */
     uint8_t source_cluster;        /* LINK, ROUTE: its replication account logs in. */
     struct verb_route route;
+    struct verb_plugins plugins;
     bool has_filters;              /* The cluster declares filters, */
     bool has_gaps;                 /* which leave gaps in the binary logs of its replicas (fsm/filters.h). */
     bool is_in_standby;            /* The master of its cluster is a head, and stays read-only. */

@@ -106,7 +106,8 @@ bool script_needs_events(const struct verb_run *run)
 {
     enum verb_kind kind = run->verb.kind;
 
-    if (kind == VERB_FREEZE) return !run->has_parked_events;
+    /* The step before PROMOTE has parked them. */
+    if (kind == VERB_FREEZE) return !run->has_parked_events && run->verb.step != STEP_PROMOTE;
     return kind == VERB_CLOSE || kind == VERB_FETCH_TAIL || kind == VERB_REJOIN || kind == VERB_CLEAR ||
            kind == VERB_THAW;
 }

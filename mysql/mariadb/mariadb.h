@@ -11,7 +11,7 @@ extern const struct dialect dialect_mariadb;
 void probe_mariadb_write(struct text *sql);
 /* Writes the questions of the probe whose answers a verb of this kind needs. A failover waits for each of its requests,
  * so the questions that no verb needs are left to the probes. */
-void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind, bool with_events);
+void probe_mariadb_write_for_verb(struct text *sql, const struct verb *verb, bool with_events);
 void probe_mariadb_write_binlog(struct text *sql);
 extern const char probe_mariadb_commits[];
 extern const char probe_mariadb_readers[];

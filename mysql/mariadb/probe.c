@@ -78,10 +78,10 @@ void probe_mariadb_write(struct text *sql)
     text_add(sql, ask_fence);
 }
 
-void probe_mariadb_write_for_verb(struct text *sql, enum verb_kind kind, bool with_events)
+void probe_mariadb_write_for_verb(struct text *sql, const struct verb *verb, bool with_events)
 {
     text_add(sql, PROBE_VERSION);
-    text_add(sql, script_question(kind));
+    text_add(sql, script_question(verb->kind));
     text_add(sql, ask_variables);
     text_add(sql, ask_status);
     /* SHOW MASTER STATUS needs a privilege that the control account lacks. */

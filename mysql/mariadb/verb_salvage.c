@@ -81,7 +81,7 @@ static enum verb_next ask_page(struct script *s)
         text_addf(&s->sql, " FROM %llu", (unsigned long long)log->pos);
     }
     text_addf(&s->sql, " LIMIT %u, %u;\n", log->skip, log->rows);
-    probe_mariadb_write_for_verb(&s->sql, s->run->verb.kind, script_needs_events(s->run));
+    probe_mariadb_write_for_verb(&s->sql, &s->run->verb, script_needs_events(s->run));
     MUST(!s->sql.cut);
     return VERB_SEND;
 }

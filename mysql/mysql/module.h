@@ -29,7 +29,7 @@ enum { MY_PROCEDURES_VERSION = 3 };
 void probe_mysql_write(struct text *sql);
 void probe_mysql_write_again(const struct view_facts *last, struct text *sql);
 void probe_mysql_write_binlog(struct text *sql);
-void probe_mysql_write_for_verb(struct text *sql, enum verb_kind kind, bool with_events);
+void probe_mysql_write_for_verb(struct text *sql, const struct verb *verb, bool with_events);
 bool probe_mysql_is_answered(const struct db_result *result);
 enum view_outcome probe_mysql_read(const struct db_result *result, struct view_facts *facts, struct text *error);
 

@@ -75,14 +75,19 @@ static const char mark_session[] = "SET @regent = IFNULL(IS_USED_LOCK(" MY_PROBE
                                    " GET_LOCK(" MY_PROBE_LOCK("CONNECTION_ID()") ", 0));\n";
 
 /* A search copies all variables of the server, which takes a third of the time of a probe. */
-static void name_semi_sync(const struct view_facts *last, struct text *sql)
+static void ask_semi_sync(struct verb_plugins plugins, struct text *sql)
 {
     static const enum word words[] = {WORD_SOURCE_ENABLED,  WORD_SOURCE_TIMEOUT, WORD_WAIT_POINT,
                                       WORD_WAIT_NO_REPLICA, WORD_WAIT_COUNT,     WORD_REPLICA_ENABLED};
 
+    if (!plugins.are_loaded) {
+        text_add(sql, search_semi_sync);
+        return;
+    }
     text_add(sql, "SELECT @@GLOBAL.offline_mode AS offline_mode");
     for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        const char *name = words_for(last, words[i]);
+        bool is_older = words[i] == WORD_REPLICA_ENABLED ? plugins.has_slave : plugins.has_master;
+        const char *name = words_of_mysql(words[i], !is_older);
         text_addf(sql, ", @@GLOBAL.%s AS %s", name, name);
     }
     text_add(sql, ";\n");
@@ -92,8 +97,7 @@ static void name_semi_sync(const struct view_facts *last, struct text *sql)
 static void write_with(struct text *sql, const struct view_facts *last, const char *question)
 {
     text_addf(sql, PROBE_VERSION "%s%s", mark_session, ask_variables);
-    if (last != NULL && !last->mysql.lacks_semi_sync) name_semi_sync(last, sql);
-    else text_add(sql, search_semi_sync);
+    ask_semi_sync(last != NULL ? verb_plugins_of(last) : (struct verb_plugins){0}, sql);
     text_addf(sql, "%s%sSELECT " PROBE_AUTO_INCREMENT "%s%s%s", ask_status, ask_heartbeats, question, ask_fence,
               ask_procedure);
 }
@@ -113,13 +117,15 @@ void probe_mysql_write_binlog(struct text *sql)
     write_with(sql, NULL, "SHOW " MY_SINCE(80200, "BINARY LOG", "MASTER") " STATUS;\n");
 }
 
-void probe_mysql_write_for_verb(struct text *sql, enum verb_kind kind, bool with_events)
+void probe_mysql_write_for_verb(struct text *sql, const struct verb *verb, bool with_events)
 {
+    enum verb_kind kind = verb->kind;
+
     text_add(sql, PROBE_VERSION);
     text_add(sql, script_question(kind));
     if (kind == VERB_CLOSE) text_add(sql, "SELECT IS_USED_LOCK('regent.close') AS barred_by;\n");
     text_add(sql, ask_variables);
-    text_add(sql, search_semi_sync);
+    ask_semi_sync(verb->plugins, sql);
     text_add(sql, ask_status);
     if (kind == VERB_TUNE) text_add(sql, ask_heartbeats);
     text_add(sql, ask_fence);

@@ -30,7 +30,7 @@ enum {
 
 /* probe.c: members of flavour_ndb and its dialect. */
 void ndb_write_probe(struct text *sql);
-void ndb_write_probe_for_verb(struct text *sql, enum verb_kind kind, bool with_events);
+void ndb_write_probe_for_verb(struct text *sql, const struct verb *verb, bool with_events);
 bool ndb_is_answered(const struct db_result *result);
 enum view_outcome ndb_read_probe(const struct db_result *result, struct view_facts *facts, struct text *error);
 /* A number in the answer to NDB_ASK_ENGINE; 'missing' when there is none of that name. */

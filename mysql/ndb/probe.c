@@ -42,12 +42,14 @@ static const char ask_workers[] =
 void ndb_write_probe(struct text *sql)
 {
     text_addf(sql, PROBE_VERSION NDB_ASK_ENGINE "%s%s%s%s", ask_applied, ask_settings, ask_nodes, ask_workers);
-    probe_mysql_write_for_verb(sql, VERB_none, false);
+    probe_mysql_write_for_verb(sql, &(struct verb){.kind = VERB_none}, false);
 }
 
 /* Only ROUTE needs the data nodes: a link must be dropped while they are away. */
-void ndb_write_probe_for_verb(struct text *sql, enum verb_kind kind, bool with_events)
+void ndb_write_probe_for_verb(struct text *sql, const struct verb *verb, bool with_events)
 {
+    enum verb_kind kind = verb->kind;
+
     text_add(sql, "ROLLBACK;\n"); /* An earlier verb may have failed in its transaction. */
     if (kind == VERB_ROUTE) {
         text_addf(sql, NDB_ASK_ENGINE "%sSELECT epoch AS decided_epoch_0, start_pos AS decided_source_0, end_pos AS"
@@ -62,7 +64,7 @@ void ndb_write_probe_for_verb(struct text *sql, enum verb_kind kind, bool with_e
                       " COMMAND <> 'Daemon' AND IFNULL(STATE, '') NOT LIKE 'Replica has read all relay log%' AND"
                       " IFNULL(STATE, '') <> 'Waiting for an event from Coordinator';\n");
     }
-    probe_mysql_write_for_verb(sql, kind, with_events);
+    probe_mysql_write_for_verb(sql, verb, with_events);
 }
 
 uint64_t ndb_engine_number(const struct db_result *result, const char *name, uint64_t missing)

@@ -31,7 +31,7 @@ struct dialect {
     const char *reign_format, *reign_time; /* Of the reign row: a session setting with its comma, and an expression. */
     struct dialect_sessions sessions;
     /* The part of the probe that a verb of this kind needs. A failover waits for each of its requests. */
-    void (*write_probe)(struct text *sql, enum verb_kind kind, bool with_events);
+    void (*write_probe)(struct text *sql, const struct verb *verb, bool with_events);
     /* Gets each answer first. True: it was to a request of the module's own, and '*next' is the verb's next step. */
     bool (*takes_answer)(struct script *s, enum verb_next *next);
     script_fn *install_guards; /* Called for facts.mysql.lacks_guards. */

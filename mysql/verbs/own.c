@@ -9,7 +9,7 @@ enum verb_next script_ask_own(struct script *s, struct undo *u)
         return script_fail(s, "name or password of the replication account are too long");
     }
     undo_write(u, &s->sql);
-    s->dialect->write_probe(&s->sql, s->run->verb.kind, script_needs_events(s->run));
+    s->dialect->write_probe(&s->sql, &s->run->verb, script_needs_events(s->run));
     MUST(!s->sql.cut);
     s->run->secret = true;
     s->run->stage |= OWN_STAGE_ASKED;

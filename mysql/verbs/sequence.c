@@ -70,7 +70,7 @@ static enum verb_next send_probe(const struct script *s, unsigned phase)
 
     run->secret = false;
     run->phase = phase;
-    s->dialect->write_probe(&sql, run->verb.kind, script_needs_events(run));
+    s->dialect->write_probe(&sql, &run->verb, script_needs_events(run));
     MUST(!sql.cut);
     return VERB_SEND;
 }
@@ -281,6 +281,10 @@ enum verb_next script_next(const struct dialect *dialect, struct verb_run *run, 
     if ((result->connected || result->session_lost) && !run->asks_source) run->locked = false;
     if (result->status == DB_LOST || result->status == DB_TIMED_OUT || result->status == DB_CANCELED) {
         return end_unknown(run, result);
+    }
+    if (run->phase == PHASE_READ && run->verb.plugins.are_loaded && probe_is_outdated(result)) {
+        run->verb.plugins.are_loaded = false;
+        return send_probe(&s, PHASE_READ);
     }
     if (run->phase == PHASE_SCRIPT && dialect->takes_answer(&s, &next)) return next;
     bool has_failed = result->status == DB_ERROR && !probe_is_answered(run->flavour, result);

@@ -63,7 +63,7 @@ void script_guard_aside(struct script *s)
 enum verb_next script_send(struct script *s)
 {
     text_add(&s->sql, s->dialect->end);
-    s->dialect->write_probe(&s->sql, s->run->verb.kind, script_needs_events(s->run));
+    s->dialect->write_probe(&s->sql, &s->run->verb, script_needs_events(s->run));
     if (s->sql.cut) return script_fail(s, "a statement of this step does not fit: names or password too long");
     return VERB_SEND;
 }

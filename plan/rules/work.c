@@ -188,6 +188,7 @@ struct verb *work_ask_again(struct work *w, uint8_t server, enum verb_kind kind)
     (void)TEXT_COPY(v->identity, s->identity);
     (void)TEXT_COPY(v->cluster_name, w->cluster->name);
     outside_name(facts_of(w, server), v);
+    v->plugins = verb_plugins_of(facts_of(w, server));
     v->is_for_ring = facts_of(w, server)->ring.ignores_duplicates;
     if (kind == VERB_CLEAR || kind == VERB_THAW) events_exclude_foreign(w, v);
     return v;

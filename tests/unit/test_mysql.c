@@ -469,6 +469,20 @@ static void test_golden_versions(void **state)
     }
 }
 
+static void test_a_verb_searches_when_a_plugin_is_gone(void **state)
+{
+    struct verb verb = {.kind = VERB_REVOKE, .deadline_ms = 1000, .plugins = {.are_loaded = true, .has_slave = true}};
+
+    (void)state;
+    verb_begin(&run, &verb, FLAVOUR_MYSQL, "", "");
+    assert_int_equal(verb_next(&run, NULL), VERB_SEND);
+    assert_non_null(strstr(run.sql, "@@GLOBAL.rpl_semi_sync_source_enabled"));
+    assert_non_null(strstr(run.sql, "@@GLOBAL.rpl_semi_sync_slave_enabled"));
+    assert_int_equal(verb_next(&run, failed(answer(), 1193)), VERB_SEND);
+    assert_null(strstr(run.sql, "@@GLOBAL.rpl_semi_sync"));
+    assert_int_equal(verb_next(&run, failed(answer(), 1193)), VERB_END);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -486,6 +500,7 @@ int main(void)
         cmocka_unit_test_setup(test_link_beside_another_channel_gets_one_worker, reset),
         cmocka_unit_test_setup(test_failed_start_restores_the_workers_and_keeps_its_error, reset),
         cmocka_unit_test_setup(test_count_must_show, reset),
+        cmocka_unit_test_setup(test_a_verb_searches_when_a_plugin_is_gone, reset),
         cmocka_unit_test_setup(test_enrolment_refuses_before_it_writes, reset),
         cmocka_unit_test_setup(test_golden_enrolment, reset),
         cmocka_unit_test_setup(test_golden_versions, reset),

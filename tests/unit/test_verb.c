@@ -205,7 +205,7 @@ static void test_golden(void **state)
     struct text t = TEXT_ON(probe);
 
     transcript = TEXT_ON(transcript_room);
-    probe_mariadb_write_for_verb(&t, VERB_CLOSE, true);
+    probe_mariadb_write_for_verb(&t, &(struct verb){.kind = VERB_CLOSE}, true);
     text_addf(&transcript, "The probe, which ends every request (that for events only with CLOSE and CLEAR):\n%s\n\n",
               probe);
     enrol_and_revoke();

@@ -226,7 +226,7 @@ static void transcribe_request(bool is_aside)
     static char copy[VERB_SQL_SIZE], probe[PROBE_SQL_SIZE];
     struct text t = TEXT_ON(probe);
 
-    probe_mariadb_write_for_verb(&t, run.verb.kind, script_needs_events(&run));
+    probe_mariadb_write_for_verb(&t, &run.verb, script_needs_events(&run));
     strcpy(copy, run.sql);
     char *end = strstr(copy, probe);
     assert_true((end != NULL) == !is_aside); /* Every request ends with the probe, one that is sent aside has none. */
