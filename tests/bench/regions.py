@@ -9,7 +9,7 @@
     local       the master is killed, and all managers are beside it: what the next four are compared with
     near        the same with regions; the manager beside the servers leads
     far         another one was elected; the fault comes when the leadership has settled (settled_s)
-    held        an operator has given the leadership to the farthest manager
+    held        an operator has given the leadership to the farthest manager, which hands the failover over
     replica     as near, and one replica is in the farthest region, from where it has to testify
     quiet       elections and failovers while nothing fails, with jitter and loss
     election    from SIGKILL, and from SIGSTOP, of the leader until another one has applied its first entry; beside
