@@ -141,7 +141,8 @@ static void capture(const struct verb *v, const char *what, char *sql)
 
     verb_begin(&run, v, FLAVOUR_MARIADB, "u", "p");
     run.left_ms = v->deadline_ms;
-    session_begin(&DB2->control, DB2, "regent-control", "control-secret");
+    run.locked = DB2->locked && DB2->locked_token == v->token;
+    if (!run.locked) session_begin(&DB2->control, DB2, "regent-control", "control-secret");
     enum verb_next next = verb_next(&run, NULL);
     while (next == VERB_SEND && strstr(run.sql, what) == NULL) {
         next = verb_next(&run, session_run(&DB2->control, run.sql));
@@ -150,12 +151,44 @@ static void capture(const struct verb *v, const char *what, char *sql)
     strcpy(sql, run.sql);
 }
 
+/* The request of a session that has the lock already. */
 static void capture_revoke(char *sql, uint32_t deadline_ms)
 {
-    struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
+    struct verb apply = rig_verb(VERB_APPLY, DB2, RIG_TOKEN), v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
 
+    rig_do(DB2, &apply);
     v.deadline_ms = deadline_ms;
     capture(&v, "STOP SLAVE", sql);
+    assert_null(strstr(sql, "GET_LOCK"));
+}
+
+/* S3: a takeover that is refused also leaves out the STOP that comes with it. */
+static void test_guard_of_stop_with_takeover(void **state)
+{
+    (void)state;
+    static char sql[VERB_SQL_SIZE];
+    static char before[2048];
+    struct verb v = rig_verb(VERB_REVOKE, DB2, RIG_TOKEN);
+
+    v.deadline_ms = 300;
+    capture(&v, "STOP SLAVE", sql);
+    snprintf(before, sizeof(before), "%s", state_of(DB2));
+    nap_ms(350);
+    assert_int_equal(session_run(&DB2->control, sql)->code, 30005);
+    assert_unchanged(DB2, before);
+    v.deadline_ms = 60000;
+    capture(&v, "STOP SLAVE", sql);
+    assert_non_null(strstr(sql, "GET_LOCK"));
+    rig_sql(DB2, "SET sql_log_bin=0; UPDATE regent.fence SET identity='stranger'");
+    assert_int_equal(session_run(&DB2->control, sql)->code, 30004);
+    rig_sql(DB2, "SET sql_log_bin=0; UPDATE regent.fence SET identity='identity-of-2', token=101");
+    assert_int_equal(session_run(&DB2->control, sql)->code, 30002);
+    rig_sql(DB2, "SET sql_log_bin=0; UPDATE regent.fence SET token=100, term=6");
+    assert_int_equal(session_run(&DB2->control, sql)->code, 30002);
+    assert_string_equal(rig_channel(DB2, "Slave_IO_Running"), "Yes");
+    rig_sql(DB2, "SET sql_log_bin=0; UPDATE regent.fence SET token=99");
+    assert_int_equal(session_run(&DB2->control, sql)->status, DB_OK);
+    assert_string_equal(rig_channel(DB2, "Slave_IO_Running"), "No");
 }
 
 static void test_guard_on_the_server(void **state)
@@ -896,6 +929,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(test_failover, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_stale_token_changes_nothing, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_guard_on_the_server, rig_start_enrolled, rig_stop),
+        cmocka_unit_test_setup_teardown(test_guard_of_stop_with_takeover, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_frozen_server_wakes_late, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_takeover_ends_the_old_session, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_unapplied_relay_log, rig_start_enrolled, rig_stop),
