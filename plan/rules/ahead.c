@@ -36,7 +36,11 @@ bool ahead_seems(const struct work *w, uint8_t server)
 bool ahead_of_master(const struct work *w, uint8_t server)
 {
     if (!ahead_seems(w, server)) return false;
-    return evidence_is_after(open_master(w), evidence_self(w->in->view, server)->age_ms);
+    const struct view_observation *master = open_master(w), *o = evidence_self(w->in->view, server);
+    if (evidence_is_after(master, o->age_ms)) return true;
+    /* The two may always be probed at the same moments. Then an earlier answer with the same position counts. */
+    if (!evidence_is_after(master, o->facts.unmoved_ms) || errant_is_in(w, o->facts.executed)) return false;
+    return position_is_ahead_of(w->cluster->flavour, o->facts.executed, &master->facts);
 }
 
 bool ahead_set_aside(struct work *w)

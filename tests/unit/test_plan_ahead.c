@@ -78,6 +78,24 @@ static void test_a_younger_reading_of_a_replica_is_no_proof(void **state)
     if (step_once()->propose) fail_msg("%s", w->update->why);
 }
 
+/* Both are probed at the same moments, so no reading of the master follows the last one of the replica. */
+static void test_a_position_that_was_read_before_is_proof(void **state)
+{
+    (void)state;
+    static const struct { const char *executed; int64_t before_ms; bool is_ahead; } cases[] = {
+        {"0-1-1519", 1, true}, {"0-1-1519", 0, false}, {"0-1-1510", 1000, false},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct view_observation *own = w->view->managers[w->view->self].servers;
+        read_positions("0-1-1510", "0-1-1519", -5);
+        (void)TEXT_COPY(own[DB2].facts.executed, cases[i].executed);
+        own[DB2].facts.unmoved_ms = evidence_asked_ms(&own[DB1]) + cases[i].before_ms;
+        const struct plan_update *u = step_once();
+        bool is_quarantined = u->propose && u->command.kind == CMD_SERVER_STATE;
+        if (is_quarantined != cases[i].is_ahead) fail_msg("case %zu: %s", i, u->why);
+    }
+}
+
 /* It has everything and much more by number, and yet its acknowledgements are worth nothing. */
 static void test_its_acknowledgements_prove_nothing(void **state)
 {
@@ -109,6 +127,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(test_a_replica_ahead_of_a_reset_log_is_quarantined),
         T(test_a_younger_reading_of_a_replica_is_no_proof),
+        T(test_a_position_that_was_read_before_is_proof),
         T(test_its_acknowledgements_prove_nothing),
         T(test_only_the_masters_own_transactions_count),
     };
