@@ -224,7 +224,8 @@ void check_after_event(struct check *check)
 
 void check_calm(struct check *check)
 {
-    for (unsigned i = 0; i < check->world->sites_n; i++) check_site_calm(&check->sites[i]);
+    for (unsigned i = 0; i < check->world->sites_n; i++)
+        if (!check->world->sites[i].is_late) check_site_calm(&check->sites[i]);
     char buffer[FSM_TEXT_SIZE];
     struct text why = TEXT_ON(buffer);
     if (topology_is_linked(check->world) && !check_linked_works(check, &why))

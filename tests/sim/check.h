@@ -35,6 +35,9 @@ struct site *check_primary(const struct check *check);
 bool check_meddle(struct check *check, struct site *site, const struct mysqld *stranger);
 /* An operator has just opened 'server': it must have all rows, and stay open from now on. */
 void check_promoted(struct check *check, struct site *site, uint8_t server);
+/* A person has just made a replica writable; has dropped the table in which a server keeps its greatest token. */
+void check_replica_opened(struct check *check, struct site *site, uint8_t server);
+void check_fence_dropped(struct check *check, struct site *site, uint8_t server);
 /* A person is about to write on a server that is not the master. */
 void check_before_errant(struct check *check, const struct site *site, const struct mysqld *m);
 /* An agent is about to cut the binary log of 'server' after 'target'; to replace its data (true: that has the last copy

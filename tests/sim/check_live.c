@@ -464,11 +464,23 @@ static bool could_have_master(const struct check_site *cs, const struct fsm_clus
     return could_go_on(cs, c);
 }
 
+/* The servers are still as the operator has set them up. After a restart they are not, and the operator is told. */
+static bool could_be_enrolled(const struct check_site *cs)
+{
+    struct mysqld *master = cs->site->servers[0], *backup = cs->site->servers[1];
+    if (!cs->site->is_late || is_led_half_deaf(cs)) return false;
+    if (!is_up(cs, 0) || !mysqld_is_open(master) || mysqld_has_filter(master)) return false;
+    if (cs->site->durability == DURABILITY_ASYNC) return true;
+    return is_up(cs, 1) && mysqld_has_acker(master, backup) && mysqld_follows(backup, mysqld_node(master)) &&
+           mysqld_can_follow(backup, master) && !mysqld_has_filter(backup);
+}
+
 static void check_master_opens(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
 {
     const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
     bool waits = plan && is_excused(cs, c, plan);
     bool is_amiss = c->epoch != 0 && !has_open_master(cs, c) && !waits && (plan || could_have_master(cs, c));
+    if (c->epoch == 0) is_amiss = could_be_enrolled(cs);
     if (!lasts(cs, &cs->no_master_since_us, is_amiss, MASTER_US) || (plan && is_young_leader(cs))) return;
     struct word word;
     if (ask(cs, &word))
@@ -569,15 +581,26 @@ static bool is_below_backup(const struct check_site *cs, const struct fsm_cluste
            is_receiving;
 }
 
+/* The enrolment has missed it. */
+static bool could_be_admitted(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    const struct mysqld *m = cs->site->servers[server], *master = cs->site->servers[c->master];
+    if (!cs->site->is_late || !is_up(cs, c->master) || mysqld_has_filter(m)) return false;
+    return mysqld_follows(m, mysqld_node(master)) && mysqld_can_follow(m, master);
+}
+
 /* How a server that runs is out of its place; NULL: it is not. A receiver that tries is the network's. */
 static const char *find_astray(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
 {
     const struct mysqld *m = cs->site->servers[server];
     bool is_receiving = false;
-    if (server == c->master) return NULL; /* L1 */
+    if (server == c->master) /* The rest is L1. */
+        return cs->is_lossless && mysqld_has_filter(m) ? "does not log all data, and is called lossless" : NULL;
     /* A server whose waiting clients have taken all connections cannot be closed (docs/operate/rare-failures.md). */
     if (mysqld_is_open(m)) return mysqld_is_full(m) ? NULL : "is writable, and not the master";
+    if (c->servers[server].state == SERVER_NEW && could_be_admitted(cs, c, server)) return "is ready, and no member";
     if (c->servers[server].state != SERVER_MEMBER) return NULL;
+    if (mysqld_has_filter(m)) return "leaves data out, and is not quarantined";
     bool is_set = mysqld_source(m, &is_receiving) == mysqld_node(cs->site->servers[c->master]);
     if (is_below_backup(cs, c, server) && runs(cs, c->backup)) return NULL;
     return is_set && is_receiving ? NULL : find_promise(cs, server);

@@ -68,6 +68,7 @@ struct check_site {
     enum fsm_step step; /* Of the running plan. */
     uint64_t opens[CLUSTER_SERVERS_MAX]; /* Token of the plan whose committed step OPEN named it last. */
     fsm_set promoted_by_hand;
+    fsm_set opened_by_hand; /* Replicas, until they are closed again. */
     struct meddling meddled[CLUSTER_SERVERS_MAX]; /* As masters. */
     fsm_set flagged_by_hand; /* Replicas whose semi-sync flag an operator has switched on. */
     bool loss_accepted; /* An operator has; S2 says nothing of this site any more. */

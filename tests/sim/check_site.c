@@ -136,12 +136,19 @@ void check_promoted(struct check *check, struct site *site, uint8_t server)
     cs->was_proven[server] = false;
 }
 
+void check_replica_opened(struct check *check, struct site *site, uint8_t server)
+{
+    check->sites[site->index].opened_by_hand |= FSM_BIT(server);
+}
+
 static void check_open(struct check_site *cs)
 {
     unsigned first = CLUSTER_SERVERS_MAX;
     for (unsigned i = 0; i < cs->site->servers_n; i++) {
         const struct mysqld *m = cs->site->servers[i];
         bool is_open = mysqld_is_open(m);
+        if (!is_open) cs->opened_by_hand &= ~FSM_BIT(i);
+        if (cs->opened_by_hand & FSM_BIT(i)) continue; /* L2 demands that it is closed again. */
         if (is_open && !cs->was_open[i] && cs->cluster != FSM_CLUSTERS_MAX) {
             SIM_TRACE(sim_of(cs), mysqld_node(m), "is open");
             check_sites_opening(cs, i);
@@ -302,6 +309,12 @@ static void on_change(void *arg, struct mysqld *m, uint64_t token, uint64_t term
     check_kept(cs, i);
     check_first_change(cs, token);
     check_brakes_change(cs, i, token);
+}
+
+void check_fence_dropped(struct check *check, struct site *site, uint8_t server)
+{
+    struct check_site *cs = &check->sites[site->index];
+    cs->token[server] = cs->term[server] = 0;
 }
 
 /* --- following ---------------------------------------------------------------------------------------------------- */

@@ -26,6 +26,7 @@ struct db_conn {
     struct sim_stream *stream;
     char *sql; /* To be sent when the session is ready. */
     bool is_fresh, is_canceled, is_closing;
+    bool was_mute; /* When it last hung up, the server had accepted the connection and not greeted. */
     db_done_fn *done; /* NULL: no request is outstanding. */
     void *done_arg;
     sim_event deadline, connect_deadline;
@@ -66,6 +67,7 @@ static void finish_with(struct db_conn *conn, enum db_status status, const char 
     static struct db_result result; /* Large; only its head is set. */
     result.status = status;
     result.session_lost = true;
+    result.is_mute = status == DB_TIMED_OUT && conn->was_mute;
     (void)TEXT_COPY(result.error, text);
     finish(conn, &result);
 }
@@ -77,6 +79,7 @@ static void hang_up(struct db_conn *conn)
     sim_cancel(m->sim, &conn->connect_deadline);
     if (conn->stream && lives) sim_stream_close(conn->stream);
     conn->stream = NULL;
+    conn->was_mute = conn->stage == STAGE_LOGIN;
     conn->stage = STAGE_NONE;
 }
 
@@ -175,7 +178,8 @@ static void connect_now(struct db_conn *conn)
     struct manager *m = conn->manager;
     conn->stage = STAGE_CONNECTING;
     conn->is_fresh = true;
-    conn->stream = sim_connect(m->sim, m->node, world_node_named(m->world, conn->endpoint.host), &ops, conn);
+    sim_node named = world_node_named(m->world, conn->endpoint.host), other = m->world->misdirected[named];
+    conn->stream = sim_connect(m->sim, m->node, other != SIM_WORLD ? other : named, &ops, conn);
     int64_t within_us = (int64_t)(conn->endpoint.connect_timeout_ms + 999) / 1000 * SIM_S; /* libmariadb: whole s. */
     conn->connect_deadline = sim_after(m->sim, m->node, within_us ? within_us : SIM_S, on_connect_deadline, conn);
 }

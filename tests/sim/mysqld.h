@@ -42,6 +42,8 @@ struct mysqld_options {
     bool relay_log_recovery; /* MySQL: a boot discards the relay log. */
     bool binlog, log_replica_updates, gtid_strict, wait_no_slave, after_sync;
     bool ignores_duplicates; /* MariaDB: gtid_ignore_duplicates. */
+    bool resolves_names;     /* skip_name_resolve is off. */
+    bool filters_binlog, filters_channels; /* binlog_ignore_db, replicate_ignore_db: a schema that no client writes. */
     uint64_t source_timeout_ms;
     uint32_t kill_conn_timeout_s, slave_net_timeout_s;
     uint32_t sync_binlog, flush_log, sync_relay_log; /* 1: durable. */
@@ -124,6 +126,24 @@ bool mysqld_promises_unsynced(const struct mysqld *m);
 void mysqld_purge(struct mysqld *m, uint64_t keep_n);
 /* Reports to 'source', in the name of 'acker', how far the acker has received its binlog (FACTS.md SS-21). */
 void mysqld_acknowledge(struct mysqld *source, const struct mysqld *acker);
+
+/* --- by people, and by its surroundings (mysqld_meddle.c) ------------------------------------------------------- */
+
+/* KILL of all sessions of 'user'; NULL: of all but the clients. */
+void mysqld_end_sessions(struct mysqld *m, const char *user);
+/* Its name server is silent for so long. A server that resolves names greets no new session until then. */
+void mysqld_delay_names(struct mysqld *m, int64_t for_us);
+/* replicate_ignore_db, at once and in the option file. */
+void mysqld_filter_channels(struct mysqld *m);
+/* True when it leaves data out of its binlog, or of what it applies. */
+bool mysqld_has_filter(const struct mysqld *m);
+/* Another group of managers stores its token; a person drops the table that has it. */
+void mysqld_store_token(struct mysqld *m, uint64_t token);
+void mysqld_drop_fence(struct mysqld *m);
+/* STOP SLAVE, then RESET SLAVE ALL. */
+void mysqld_remove_channel(struct mysqld *m);
+/* SET GLOBAL read_only = 0, which on MySQL also ends super_read_only. */
+void mysqld_open(struct mysqld *m);
 
 /* --- by its agent (mysqld_copy.c) ------------------------------------------------------------------------------- */
 

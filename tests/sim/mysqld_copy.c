@@ -38,8 +38,7 @@ void mysqld_take_copy(struct mysqld *m, const struct mysqld_copy *copy)
         (void)log_append(&m->log, &t, 0);
     }
     m->log.purged_n = m->log.synced_n = m->flushed_n = m->log.n; /* A copy has no binary logs. */
-    m->fence = (struct mysqld_fence){0};
-    m->has_fence = m->has_term = m->has_fence_row = false;
+    mysqld_drop_fence(m);
     m->has_reign = copy->has_reign;
     m->undone_after = m->undone_until = (struct pos){0};
     m->break_code = 0;

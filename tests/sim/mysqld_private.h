@@ -511,6 +511,7 @@ struct mysqld {
     uint32_t slow_us;
     int64_t hangs_until_us; /* mysqld_hang_log() */
     bool is_log_full;
+    int64_t names_at_us; /* mysqld_delay_names() */
 
     mysqld_changed_fn *on_change;
     void *on_change_arg;

@@ -227,7 +227,7 @@ static const char *const channel_names[CHANNEL_COLUMNS_N] = {
     "Skip_Counter"};
 
 /* In the same places, as far as MySQL has them. */
-enum { AT_GTID_MODE = 15, AT_RECEIVED, AT_EXECUTED, AT_UUID, MYSQL_COLUMNS_N = 28 };
+enum { AT_GTID_MODE = 15, AT_RECEIVED, AT_EXECUTED, AT_UUID, AT_IGNORE_DB = 22, MYSQL_COLUMNS_N = 28 };
 static const char *const mysql_channel_names[MYSQL_COLUMNS_N] = {
     "Channel_Name", "Source_Host", "Source_User", "Source_Port", "Source_Log_File", "Read_Source_Log_Pos",
     "Replica_IO_Running", "Replica_SQL_Running", "Relay_Log_Space", "Seconds_Behind_Source", "Last_IO_Errno",
@@ -295,7 +295,8 @@ void show_binlog(struct session *s)
     struct text t = TEXT_ON(file);
     text_add(&t, "binlog.");
     text_add_u64(&t, s->m->log.file_n, 6);
-    const char *cells[] = {copy(s, file), number_text(s, s->m->log.file_pos), "", ""};
+    const char *cells[] = {copy(s, file), number_text(s, s->m->log.file_pos), "",
+                           s->m->now.filters_binlog ? "billing" : ""};
     set->cells = memcpy(reply_text(s, sizeof(cells)), cells, sizeof(cells));
 }
 
@@ -333,6 +334,7 @@ static void show_channel(struct session *s, const struct channel *c, const char 
         is_mysql(m) ? set_text(s, &c->before, &c->received) : copy(s, pos_text(m, 3, &c->received)),
         number_text(s, c->heartbeats), period_text(s, c), "0", doing_text(c), "", "", "", "", "", "", "", "", "", "",
         "0"};
+    if (m->now.filters_channels) cells[AT_IGNORE_DB] = "billing";
     if (is_mysql(m)) {
         cells[AT_GTID_MODE] = c->gtid ? "1" : "0";
         cells[AT_EXECUTED] = copy(s, pos_text(m, 0, &m->log.executed));

@@ -306,7 +306,9 @@ static void take_login(struct session *s, const struct wire_login *login)
         (void)TEXT_COPY(s->reply->result.error, code == 1040 ? "Too many connections" : "Access denied");
     }
     s->is_busy = true;
-    s->event = sim_after(s->m->sim, s->m->node, work_us(s->m, 50, 300), login_event, s);
+    int64_t lookup_us = s->m->now.resolves_names ? s->m->names_at_us - sim_now_us(s->m->sim) : 0;
+    if (lookup_us < 0) lookup_us = 0;
+    s->event = sim_after(s->m->sim, s->m->node, work_us(s->m, 50, 300) + lookup_us, login_event, s);
 }
 
 static void take_kill(struct session *s, const struct peer_message *message)

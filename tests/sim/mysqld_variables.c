@@ -156,7 +156,7 @@ struct value system_value(struct session *s, enum system name)
     case SYSTEM_KILL_CONN: return number(m->kill_conn_timeout_s);
     case SYSTEM_NET_TIMEOUT: return number(m->now.slave_net_timeout_s);
     case SYSTEM_MAX_CONNECTIONS: return number(m->now.max_connections);
-    case SYSTEM_SKIP_NAMES: return boolean(true);
+    case SYSTEM_SKIP_NAMES: return boolean(!m->now.resolves_names);
     case SYSTEM_SKIP_ERRORS: return text_value("OFF");
     case SYSTEM_SKIP_MARKED: return text_value("REPLICATE");
     case SYSTEM_HAVE_SSL: return text_value("DISABLED");

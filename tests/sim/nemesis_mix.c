@@ -162,6 +162,8 @@ static int64_t draw_trials(struct nemesis *n, int64_t until_us)
     struct rng rng;
     rng_init(&rng, w->seed, "trial", 0);
     if (topology_is_linked(w)) return 0; /* One cluster's trial would disturb the other's. */
+    for (unsigned i = 0; i < w->sites_n; i++)
+        if (w->sites[i].is_late) return 0;
     if (until_us < NEMESIS_TRIAL_END_US || !rng_chance(&rng, 400000)) return 0;
     for (unsigned i = 0; i < w->sites_n; i++) (void)nemesis_add(n, "trial", 0, &w->sites[i]);
     return NEMESIS_TRIAL_END_US;

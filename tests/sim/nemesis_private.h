@@ -137,6 +137,10 @@ void nemesis_blow(struct nemesis *n);
 /* --- nemesis_restart.c, nemesis_switchover.c --- */
 fault_fn nemesis_restart_master, nemesis_promote_by_hand, nemesis_switchover;
 
+/* --- nemesis_setup.c --- */
+fault_fn nemesis_filter, nemesis_name_server, nemesis_misdirect, nemesis_other_group, nemesis_circle,
+    nemesis_open_replica;
+
 /* --- nemesis_strike.c --- */
 fault_fn nemesis_hit_leader, nemesis_part_managers, nemesis_isolate_leader, nemesis_pause_leader,
     nemesis_kill_candidate, nemesis_freeze_candidate, nemesis_hide_candidate, nemesis_restart_acker,

@@ -48,6 +48,12 @@ void nemesis_later(const struct victim *v, int64_t us, sim_fn *fn)
     sim_after(v->nemesis->sim, SIM_WORLD, us, fn, copy);
 }
 
+/* A flag that only scenarios set: it is neither drawn nor written into the line. */
+static bool is_given(struct nemesis *n, const char *key)
+{
+    return line_has(n->fault, key) && line_flag(n->fault, key, false);
+}
+
 /* --- life --------------------------------------------------------------------------------------------------------- */
 
 void nemesis_start_server(struct sim *sim, struct mysqld *m)
@@ -87,6 +93,9 @@ void nemesis_power_server(struct nemesis *n)
     struct victim v = some_server(n);
     SIM_TRACE(n->sim, v.node, "host loses power");
     sim_host_off(n->sim, v.node);
+    /* Its disk had confirmed writes that were only in its cache. */
+    if (line_has(n->fault, "loses_writes"))
+        mysqld_lose_writes(v.m, (unsigned)draw_number(n->fault, "loses_writes", 1, 1000));
     start_later(&v);
 }
 
@@ -196,7 +205,7 @@ void nemesis_server_applier(struct nemesis *n)
     n->world->has_had_mistake |= !is_held;
     SIM_TRACE(n->sim, v.node, "applier %s", is_held ? "held" : "stops with an error");
     if (is_held) mysqld_hold_applier(v.m, true);
-    else mysqld_break_applier(v.m, 1062);
+    else mysqld_break_applier(v.m, is_given(n, "by_lock") ? 1205 : 1062);
     nemesis_later(&v, nemesis_time(n, "for", 200 * SIM_MS, 30 * SIM_S), nemesis_trouble_ends);
 }
 
@@ -209,6 +218,7 @@ void nemesis_server_logins(struct nemesis *n)
     unsigned kind = draw_word(n->fault, "refuses", "all,probe,control,replication");
     SIM_TRACE(n->sim, v.node, "refuses logins of %s", kinds[kind].user ? kinds[kind].user : "all");
     mysqld_refuse_logins(v.m, kinds[kind].user, kinds[kind].code);
+    if (is_given(n, "ends_sessions")) mysqld_end_sessions(v.m, kinds[kind].user);
     nemesis_later(&v, nemesis_time(n, "for", 200 * SIM_MS, 20 * SIM_S), nemesis_trouble_ends);
 }
 

@@ -285,7 +285,7 @@ def exit_cases():
         (["--minutes", "1h"], "not a number for --minutes, or none in its range: 1h"),
         (["--seed", "x"], "not a number for --seed"), (["--mutant", "no-such"], "no such mutant here: no-such"),
         (["--flavour", "x"], "no such flavour: x"), (["--play", "tests/sim/no-such"], "cannot read tests/sim/no-such"),
-        (["--play", "tests/sim/marks.txt"], "not a line of a scenario"),
+        (["--play", "tests/sim/sim.mk"], "not a line of a scenario"),
         (["--line", "x"], "not a line of a scenario: x"),
         (["--line", "world seed=x"], "seed needs a number"), (["--line", "world managers=4"], "needs one of 3,5"),
         (["--line", "world clusters=x"], "needs some of a,b,c,d"),
@@ -302,7 +302,8 @@ def exit_cases():
     cases += [(2, ["--line", "world clusters=a faults=listed heals=1s", "--line", line], what) for line, what in (
         ("fault kill-server at=0s who=m1", "needs a server"), ("fault agent at=0s", "a world with agents"),
         ("fault lease at=0s", "a world with leases"), ("fault site-failover at=0s", "a world with sites"))]
-    cases += [(2, ["--ring", "--line", "world clusters=a"], "needs two or three")]
+    cases += [(2, ["--ring", "--line", "world clusters=a"], "needs two or three"),
+              (2, ["--ring", "--line", "cluster a declared=1s"], "needs topology=separate")]
     cases += [(code, [*alone, "--pretend", str(code)], "FAILED seed 2: ") for code in (1, 3, 4)]
     cases += [(code, [*alone, "--seeds", "2", "--pretend", str(code), "--quiet"], "2 violations: " + what)
               for code, what in ((1, "2 of safety, 0 of liveness"), (3, "0 of safety, 2 of liveness"),

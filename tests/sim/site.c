@@ -168,7 +168,10 @@ bool site_pause(struct site *site, bool is_paused)
 
 void site_start(struct site *site)
 {
-    declare(site);
+    struct world *w = site->world;
+    const struct line *line = scenario_line(w->scenario, "cluster", site->name);
+    if (site->is_late) sim_at(w->sim, SIM_WORLD, w->faults_begin_us + line_get_time(line, "declared"), declare, site);
+    else declare(site);
     confirm_units(site);
     doubts_start(site);
     for (unsigned i = 0; i < site->clients_n; i++) client_start(site->clients[i]);
@@ -225,6 +228,7 @@ static void make_server(struct site *site, unsigned i)
     options.boot_ms = (uint32_t)draw_log_number(line, "boot_ms", 200, 4000);
     options.sync_relay_log = draw_flag(line, "syncs_relay_log", 200000) ? 1 : 10000;
     if (line_has(line, "durable") && !line_flag(line, "durable", true)) options.sync_binlog = 0;
+    options.resolves_names = line_has(line, "resolves_names") && line_flag(line, "resolves_names", false);
     site->servers[i] = mysqld_new(site->world->sim, name, &options);
 }
 
@@ -294,6 +298,8 @@ void site_init(struct site *site, struct world *world, unsigned index, char lett
     take_flavour(site, line);
     take_durability(site, line);
     take_sizes(site, line);
+    site->is_late = line_has(line, "declared");
+    if (site->is_late && topology_is_linked(world)) line_refuse(line, "declared", "topology=separate");
     site->is_chained = draw_flag(line, "chained", 143000);
     site->probe_ms = take_period_ms(line, "probe_ms", topology_is_linked(world) ? 900000 : 600000, 100, 1000);
     site->timeout_ms = take_period_ms(line, "timeout_ms", 700000, 1000, 4000);

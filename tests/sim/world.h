@@ -73,6 +73,7 @@ struct site {
     struct mysqld *servers[CLUSTER_SERVERS_MAX];
     struct client *clients[CLUSTER_CLIENTS_MAX];
     bool is_declared, is_confirmed;
+    bool is_late; /* It is declared when the faults have begun. */
     int64_t calm_us; /* When it last had no server in doubt, or an open master to compare one with. */
 };
 
@@ -90,6 +91,7 @@ struct world {
     bool draws_mistakes;  /* Of people: writes on a replica, purged logs, a broken applier, --accept-loss. */
     bool has_had_mistake; /* A channel may then need a person. */
     uint64_t core;   /* Nodes of the managers and servers that were healed, as bits; 0 before. */
+    sim_node misdirected[SIM_NODES_MAX]; /* Where the address of a server leads the managers; SIM_WORLD: to itself. */
     unsigned managers_n;
     struct manager managers[MANAGERS_MAX];
     unsigned sites_n;

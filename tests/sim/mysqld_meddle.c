@@ -1,0 +1,55 @@
+/* What people and its surroundings do to a simulated server. See mysqld.h, FACTS.md. */
+#include "tests/sim/mysqld_private.h"
+
+void mysqld_end_sessions(struct mysqld *m, const char *user)
+{
+    if (sim_process(m->sim, m->node) != SIM_RUNNING) return;
+    for (struct session *s = m->sessions, *next; s; s = next) {
+        next = s->next;
+        if (user ? text_equal(s->user, user) : s->account != ACCOUNT_CLIENT) session_kill(s, KILL_SESSION);
+    }
+}
+
+void mysqld_delay_names(struct mysqld *m, int64_t for_us)
+{
+    m->names_at_us = sim_now_us(m->sim) + for_us;
+}
+
+void mysqld_filter_channels(struct mysqld *m)
+{
+    m->file.filters_channels = m->now.filters_channels = true;
+}
+
+bool mysqld_has_filter(const struct mysqld *m)
+{
+    return m->now.filters_binlog || (m->now.filters_channels && m->channels[DEFAULT].exists);
+}
+
+void mysqld_store_token(struct mysqld *m, uint64_t token)
+{
+    if (m->has_fence_row) m->fence.token = token;
+}
+
+void mysqld_drop_fence(struct mysqld *m)
+{
+    m->fence = (struct mysqld_fence){0};
+    m->has_fence = m->has_term = m->has_fence_row = false;
+}
+
+static void on_remove_channel(void *arg)
+{
+    struct mysqld *m = arg;
+    struct channel *c = &m->channels[DEFAULT];
+    if (replica_stop(c, true, true)) (void)replica_reset_all(c);
+    else mysqld_remove_channel(m);
+}
+
+void mysqld_remove_channel(struct mysqld *m)
+{
+    if (mysqld_is_up(m)) (void)sim_after(m->sim, m->node, 10 * SIM_MS, on_remove_channel, m);
+}
+
+void mysqld_open(struct mysqld *m)
+{
+    m->read_only = m->super_read_only = false;
+}
