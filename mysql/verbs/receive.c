@@ -513,6 +513,9 @@ enum verb_next script_follow(struct script *s)
     if (!is_following(s)) return point(s, is_acker);
     if (needs_other_account(s)) return point_again(s, is_acker);
     if (s->facts->channels[0].io != VIEW_IO_YES) return script_poll(s, "the IO thread to connect");
+    /* S5: the receiver runs before the source has judged its position. Only one that accepts names its log. */
+    bool is_judged = s->run->verb.kind == VERB_REJOIN && s->run->flavour == FLAVOUR_MARIADB;
+    if (is_judged && the_channel(s)->source_log[0] == '\0') return script_poll(s, "the master to accept its position");
     if (s->facts->replica_enabled == is_acker && s->facts->replica_on == is_acker) return script_done(s);
     if (was_touched) return script_poll(s, "the semi-sync replica status to follow its flag");
     s->run->stage |= STAGE_RESTARTED;

@@ -111,11 +111,27 @@ static void judge_tail(const struct work *w, struct returning *r)
     if (s->tail.doubt[0] != '\0' && !s->is_undone) hinder(r, RETURNING_DISCARD, answered, s->tail.doubt);
 }
 
-/* A later failover has accepted a loss. MariaDB refuses such a replica itself. */
+/* MariaDB: true when 'position' ends with a transaction of a former master beyond the present master's beginning. The
+ * master refuses such a replica, but not one with gtid_ignore_duplicates. */
+static bool is_beyond_failover(const struct work *w, const char *position)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_plan *p = work_newest_ended(w, PLAN_FAILOVER);
+    if (p == NULL || p->epoch != c->epoch || p->fence == FENCE_NOT_NEEDED) return false;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (i == c->master || !position_is_ahead(c->flavour, position, p->target, c->servers[i].server_id)) continue;
+        MARK(rejoin_beyond_failover);
+        return true;
+    }
+    return false;
+}
+
+/* A later failover has accepted a loss. */
 static bool is_target_lost(const struct work *w, const struct returning *r)
 {
     const struct view_facts *m = facts_of(w, w->cluster->master);
-    if (traits_of(w->cluster)->refuses_replica_ahead || !m->set || !evidence_is_serving(w->cluster, m)) return false;
+    if (traits_of(w->cluster)->refuses_replica_ahead) return is_beyond_failover(w, r->end->target);
+    if (!m->set || !evidence_is_serving(w->cluster, m)) return false;
     return !position_contains(w->cluster->flavour, m->binlog, r->end->target);
 }
 
@@ -192,12 +208,15 @@ static void judge_data(const struct work *w, struct returning *r)
                                  "innodb_flush_log_at_trx_commit), so its data may differ", "");
 }
 
-/* An earlier attempt made it follow a master that was replaced since. MariaDB refuses such a replica itself. */
+/* An earlier attempt made it follow a master that was replaced since. */
 static bool has_received_a_tail(const struct work *w, const struct view_facts *f)
 {
     const struct view_facts *m = facts_of(w, w->cluster->master);
-    if (traits_of(w->cluster)->refuses_replica_ahead || !m->set || !evidence_is_serving(w->cluster, m)) return false;
     if (evidence_channel_from(w->cluster, f, w->cluster->master) != NULL) return false;
+    if (traits_of(w->cluster)->refuses_replica_ahead) {
+        return is_beyond_failover(w, f->executed) || is_beyond_failover(w, f->channels[0].received);
+    }
+    if (!m->set || !evidence_is_serving(w->cluster, m)) return false;
     return position_has_others(f->channels[0].received, m->binlog, m);
 }
 

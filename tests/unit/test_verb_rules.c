@@ -278,6 +278,21 @@ static void test_server_with_own_transactions_does_not_attach(void **state)
     }
 }
 
+/* S5: the master may still refuse a receiver that runs. */
+static void test_rejoin_waits_until_the_master_accepts(void **state)
+{
+    (void)state;
+    struct verb v = a_verb(VERB_FOLLOW);
+
+    as_revoked();
+    done(&v);
+    v.kind = VERB_REJOIN;
+    model.s.channels[0].log = "";
+    assert_int_not_equal(perform("", &v)->state, VERB_STATE_DONE);
+    model.s.channels[0].log = "bin.000001";
+    done(&v);
+}
+
 /* A6: a receiver takes the flag that stands when it starts. */
 static void test_flag_is_set_before_the_receiver_starts(void **state)
 {
@@ -680,6 +695,7 @@ int main(void)
         T(test_relay_log_is_fetched_again_only_if_the_source_has_it),
         T(test_stopped_applier_is_started_before_the_receiver_stops),
         T(test_server_with_own_transactions_does_not_attach),
+        T(test_rejoin_waits_until_the_master_accepts),
         T(test_flag_is_set_before_the_receiver_starts),
         T(test_follower_is_no_source), T(test_own_reign_row_counts_as_executed),
         T(test_only_the_very_target_is_executed),
