@@ -96,7 +96,9 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
     if (evidence_channel_from(c, f, p->to) == NULL) return true;
     /* It may have followed the candidate before, or the verb has ended between CHANGE and START. Once repointed it
      * receives the reign row, which is past the target. */
-    return p->kind == PLAN_FAILOVER && position_contains(c->flavour, p->target, f->channels[0].received);
+    bool is_demoted = p->kind == PLAN_SWITCHOVER && server == p->from;
+    if (p->kind != PLAN_FAILOVER && !is_demoted) return false;
+    return position_contains(c->flavour, p->target, f->channels[0].received);
 }
 
 /* Regent stops an applier only after the receiver, and when all is executed. Only SALVAGE differs: GTID is off. */

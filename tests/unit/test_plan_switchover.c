@@ -302,6 +302,24 @@ static void assert_refused(uint8_t to, const char *why)
     world_look(w);
 }
 
+/* Its verb has ended between CHANGE MASTER and START SLAVE. */
+static void an_old_master_that_was_not_started_is_started(void **state)
+{
+    (void)state;
+    set_up();
+    const struct fsm_plan *plan = run_until(STEP_REPOINT);
+    struct world_server *s = &w->servers[plan->from];
+    s->frozen = true;
+    s->down_at = w->now;
+    world_run(w, 30000);
+    assert_int_equal(plan->state, PLAN_STATE_FINISHED);
+    s->frozen = s->receiving = s->applier = false;
+    s->source = plan->to;
+    s->received = s->executed;
+    world_run(w, 10000);
+    assert_works();
+}
+
 static void refusals_name_their_cause(void **state)
 {
     (void)state;
@@ -349,6 +367,7 @@ int main(void)
         TEST(an_acker_that_slept_through_a_failover_is_listed_when_its_master_returns),
         TEST(patience_with_a_backlog_goes_by_progress),
         TEST(the_old_master_replaces_a_next_acker_that_is_slow_or_lost),
+        TEST(an_old_master_that_was_not_started_is_started),
         TEST(refusals_name_their_cause),
         TEST(old_reports_of_a_closed_master_undo_nothing),
     };
