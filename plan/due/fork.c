@@ -3,6 +3,7 @@
 
 #include "fsm/job.h"
 #include "fsm/kind.h"
+#include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/doubt.h"
 #include "plan/due/repair.h"
@@ -50,6 +51,16 @@ static const char *find_obstacle(const struct work *w, uint8_t server, const cha
     return is_rewound && !is_logged ? "its binary log lacks transactions that it has executed" : NULL;
 }
 
+/* S5: find_limit() takes all transactions of the site's own servers for old ones. The head has those that are. */
+static bool is_written_latecomer(const struct work *w, uint8_t server, const char *kept)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_facts *f = facts_of(w, server);
+    if (server == c->master || !facts_of(w, c->master)->set) return false;
+    return position_has_own(c->flavour, kept, fsm_fork_of(c, server)->at, f) &&
+           position_has_own(c->flavour, kept, facts_of(w, c->master)->binlog, f);
+}
+
 void fork_judge(const struct work *w, uint8_t server, struct fork_verdict *verdict)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -64,6 +75,9 @@ void fork_judge(const struct work *w, uint8_t server, struct fork_verdict *verdi
     }
     bool is_rewound = verdict->has_tail || server != w->cluster->master;
     verdict->obstacle = is_read ? find_obstacle(w, server, has, is_rewound) : "its position cannot be read";
+    if (verdict->obstacle != NULL || !is_written_latecomer(w, server, verdict->kept)) return;
+    MARK(fork_latecomer_written);
+    verdict->obstacle = "it has transactions of its own that the head of its site lacks";
 }
 
 /* --- the relay log of the head --- */

@@ -10,9 +10,12 @@
  * continues there. */
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
+#include "fsm/site_move.h"
+#include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/due/fork.h"
 #include "plan/due/repair.h"
+#include "plan/due/returning.h"
 #include "plan/due/saving.h"
 #include "plan/evidence.h"
 #include "plan/rules/head.h"
@@ -181,12 +184,28 @@ static void refuse_tail(struct work *w, const char *obstacle)
     give_up_for_good(w, is_for_fork(w) ? why : obstacle);
 }
 
+/* S5: a former master whose writes were not protected. Only a site failover has given those up, no switchover. */
+static bool may_have_answered(const struct work *w)
+{
+    const struct fsm_plan *move = NULL;
+    if (!is_latecomer(w) || !fork_of(w)->was_primary) return false;
+    FOR_EACH_PLAN(w, p) {
+        if (!fsm_plan_moves_site(p) || p->state != PLAN_STATE_FINISHED || p->token > fork_of(w)->since) continue;
+        if (move == NULL || p->token > move->token) move = p;
+    }
+    if (move == NULL || move->kind != PLAN_SITE_SWITCHOVER) return false;
+    if (returning_find_lossless_end(w, w->plan->from) != NULL) return false;
+    MARK(discard_keeps_answered);
+    return true;
+}
+
 static void save(struct work *w, const char *kept)
 {
     uint8_t master = w->plan->from;
     const struct fsm_salvage *saved = saved_of(w);
     if (is_saved(w, saved)) {
         if (saved->tail.obstacle[0] != '\0') refuse_tail(w, saved->tail.obstacle);
+        else if (may_have_answered(w)) refuse_tail(w, "a client may have received OK for them");
         else (void)work_advance(w, STEP_CATCH_UP);
     } else if (work_is_done(w, master, VERB_FETCH_TAIL)) {
         const char *problem = saving_propose(w, saved, work_outcome(w, master, VERB_FETCH_TAIL));
@@ -254,12 +273,16 @@ static bool may_have_more(const struct work *w, uint8_t server, const char *posi
 static bool is_left_behind(const struct work *w, uint8_t server)
 {
     bool is_first_look = is_for_fork(w) && !is_undoing(w);
+    if (!has_no_tail(w) && w->cluster->servers[server].maintenance) { /* S7: also while it is down. */
+        MARK(discard_leaves_maintenance);
+        return true;
+    }
     if (repair_is_lost(w, server)) return is_undoing(w) || work_step_ms(w) >= BOOT_MS;
     if (is_first_look && work_is_read_after(w, server, work_step_ms(w))) {
         if (has_no_tail(w)) return may_have_more(w, server, facts_of(w, w->plan->from)->executed);
         if (is_delayed(w, server) || may_have_more(w, server, saved_of(w)->tail.until)) return true;
     }
-    return !has_no_tail(w) && (w->cluster->servers[server].maintenance || stopped_is_spared(w, server));
+    return !has_no_tail(w) && stopped_is_spared(w, server);
 }
 
 static void advance(struct work *w, enum fsm_step next, fsm_set left_behind)
