@@ -22,8 +22,9 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
                           fsm_server_name(cluster, c->from));
     }
     /* Only a leader, not an operator, begins a failover to the master itself: it was restarted and continues under
-     * another reign (A4). */
-    if (!fsm_server_is(cluster, c->to, SERVER_MEMBER) || (c->to == cluster->master && c->by_operator) ||
+     * another reign (A4). Out of a ring only an operator begins one (R3). */
+    bool may_continue = !c->by_operator || (a->state->version >= 3 && cluster->ring.absence != fsm_absence_none);
+    if (!fsm_server_is(cluster, c->to, SERVER_MEMBER) || (c->to == cluster->master && !may_continue) ||
         cluster->servers[c->to].maintenance) {
         return FSM_REFUSE(a, FSM_INVALID, "failover of %s: %s cannot be promoted", cluster->name,
                           fsm_server_name(cluster, c->to));

@@ -51,4 +51,7 @@ void failover_ask_open(struct work *w);
 /* The last verb of ESTABLISH on the new master. */
 enum verb_kind failover_proving_verb(const struct work *w);
 
+/* --- a restarted master that continues (reopen.c) --- */
+bool reopen_is_possible(const struct work *w, enum diagnosis_row row);
+
 #endif

@@ -5,6 +5,7 @@
 #include "lib/base/mark.h"
 #include "plan/dry_run.h"
 #include "plan/evidence.h"
+#include "plan/failover/failover.h"
 #include "plan/promoted.h"
 #include "plan/restarted.h"
 #include "plan/rules/ackers.h"
@@ -189,6 +190,29 @@ static void fill(const struct work *w, const struct failover_request *request, s
     text_add(&evidence, d.evidence);
 }
 
+/* R3: out of its ring no failover begins by itself, so neither does that of a restarted master to itself. */
+static bool must_continue(const struct work *w)
+{
+    struct diagnosis d;
+    if (w->in->state->version < 3 || w->cluster->ring.absence == fsm_absence_none) return false;
+    if (restarted_obstacle(w) == NULL) return false;
+    uint8_t other = choose_candidate(w, w->cluster->backup, choose_reached(w));
+    if (other != FSM_SERVER_NONE && !ackers_are_too_few(w, other, 0)) return false;
+    diagnose_verdict(w->cluster, w->in->view, &d);
+    return reopen_is_possible(w, d.row);
+}
+
+static enum fsm_code let_continue(const struct work *w, struct fsm_command *command, struct text *dry)
+{
+    uint8_t master = w->cluster->master;
+    MARK(operator_master_continues);
+    fill(w, &(struct failover_request){.to = master, .acker = choose_acker(w, master, choose_given_up(w))}, command);
+    text_addf(dry, "%s: no other server can take over, so %s continues as master in a new epoch\n"
+                   DRY_STEP(open) "it accepts writes, while it is still out of its ring\n",
+              w->cluster->name, work_name(w, master));
+    return FSM_OK;
+}
+
 enum fsm_code plan_operator_failover(const struct plan_input *input, uint8_t to, bool accept_loss,
                                      struct fsm_command *command, struct text *dry)
 {
@@ -199,6 +223,7 @@ enum fsm_code plan_operator_failover(const struct plan_input *input, uint8_t to,
     enum fsm_code code = operator_check_cluster(&w, dry);
     if (code == FSM_OK && promoted_refuses(&w, accept_loss, dry)) code = refuse(dry, FSM_UNSAFE);
     if (code == FSM_OK) code = check_master(&w, dry);
+    if (code == FSM_OK && to == FSM_SERVER_NONE && must_continue(&w)) return let_continue(&w, command, dry);
     if (code == FSM_OK) code = check_candidate(&w, &request, dry);
     if (code == FSM_OK) code = check_safety(&w, &request, dry);
     if (code != FSM_OK) return code;

@@ -14,6 +14,7 @@
 #include "model/position.h"
 #include "plan/doubt.h"
 #include "plan/evidence.h"
+#include "plan/failover/failover.h"
 #include "plan/restarted.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
@@ -76,17 +77,22 @@ static bool is_fit(const struct work *w, uint8_t master)
     return f->supported && f->binlog_on && f->log_replica_updates;
 }
 
-bool reopen_begin(struct work *w)
+bool reopen_is_possible(const struct work *w, enum diagnosis_row row)
 {
     uint8_t master = w->cluster->master;
     char missing[FSM_TEXT_SIZE];
     struct text t = TEXT_ON(missing);
-    if (w->update->diagnosis.row != DIAGNOSIS_RESTARTED) return false;
+    if (row != DIAGNOSIS_RESTARTED) return false;
     if (choose_unfinished_successor(w) != FSM_SERVER_NONE) return false;
     if (!is_fit(w, master) || !choose_is_provable(w, master, true, &t)) return false;
-    uint8_t acker = choose_acker(w, master, choose_given_up(w));
-    if (ackers_are_too_few(w, master, choose_given_up(w))) return false;
+    return !ackers_are_too_few(w, master, choose_given_up(w));
+}
+
+bool reopen_begin(struct work *w)
+{
+    uint8_t master = w->cluster->master;
+    if (!reopen_is_possible(w, w->update->diagnosis.row)) return false;
     MARK(reopen_begins);
-    failover_propose(w, master, acker);
+    failover_propose(w, master, choose_acker(w, master, choose_given_up(w)));
     return true;
 }

@@ -93,7 +93,10 @@ static bool judge_return(const struct request *r, const struct plan_input *in, s
                          struct text *said)
 {
     (void)r;
-    return ring_operator_return(in, POLICY_MERGE, false, command, said) == FSM_OK;
+    if (ring_operator_return(in, POLICY_MERGE, false, command, said) == FSM_OK) return true;
+    if (!strstr(said->base, "; regent failover ")) return false;
+    memset(command, 0, sizeof *command); /* The operator does what the refusal says. */
+    return plan_operator_failover(in, FSM_SERVER_NONE, false, command, said) == FSM_OK;
 }
 
 static bool judge_rebuild(const struct request *r, const struct plan_input *in, struct fsm_command *command,
