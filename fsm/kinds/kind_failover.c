@@ -165,7 +165,8 @@ static enum fsm_code check_establish(const struct fsm_step_context *s)
     enum fsm_code code = fsm_check_acker(s, s->plan->to);
 
     if (code != FSM_OK) return code;
-    if (s->c->acker == FSM_SERVER_NONE && fsm_durability_now(s->cluster) == DURABILITY_LOSSLESS) {
+    bool needs_acker = s->cluster->durability == DURABILITY_LOSSLESS && !fsm_site_stays_closed(s->cluster);
+    if (s->c->acker == FSM_SERVER_NONE && needs_acker) {
         return FSM_REFUSE(s->a, FSM_UNSAFE, "%s is lossless and has no semi-sync replica: bring a replica back",
                           s->cluster->name);
     }

@@ -36,7 +36,7 @@ enum fsm_code fsm_check_partners(struct fsm_apply *a, const struct fsm_cluster *
     if ((partners & ~possible) != 0 || k > declared) {
         return FSM_REFUSE(a, FSM_INVALID, "these servers cannot all acknowledge for %s", fsm_server_name(cluster, to));
     }
-    if (k == declared || fsm_durability_now(cluster) != DURABILITY_LOSSLESS) return FSM_OK;
+    if (k == declared || cluster->durability != DURABILITY_LOSSLESS || fsm_site_stays_closed(cluster)) return FSM_OK;
     return FSM_REFUSE(a, FSM_UNSAFE, "%s is lossless and needs %u semi-sync replicas: bring a replica back",
                       cluster->name, declared);
 }

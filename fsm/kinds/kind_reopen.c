@@ -19,9 +19,14 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
     if (text_equal(c->verdict, FSM_SITE_PRIMARY) && cluster->site.stage != SITE_CATCHING_UP) {
         return FSM_REFUSE(a, FSM_STALE, "reopen: %s is not becoming the primary site", cluster->name);
     }
-    if (fsm_durability_now(cluster) == (c->acker == FSM_SERVER_NONE ? DURABILITY_LOSSLESS : DURABILITY_ASYNC)) {
+    bool is_head = fsm_site_stays_closed(cluster), stays_head = is_head && text_equal(c->verdict, FSM_STAYS_CLOSED);
+    bool needs_ackers = fsm_durability_now(cluster) == DURABILITY_LOSSLESS && !stays_head;
+    if (c->acker == FSM_SERVER_NONE ? needs_ackers : cluster->durability == DURABILITY_ASYNC) {
         return FSM_REFUSE(a, FSM_UNSAFE, "reopen: %s is %s, and becomes writable %s a semi-sync replica", cluster->name,
                           fsm_durability_name(cluster->durability), c->acker == FSM_SERVER_NONE ? "with" : "without");
+    }
+    if (is_head && needs_ackers && fsm_set_count(c->partners) + 1 < fsm_acks(cluster->acks_n)) {
+        return FSM_REFUSE(a, FSM_UNSAFE, "reopen: %s is lossless, and has too few semi-sync replicas", cluster->name);
     }
     enum fsm_code code = c->acker != FSM_SERVER_NONE ? fsm_check_replica(a, cluster, c->acker) : FSM_OK;
     return code == FSM_OK ? fsm_check_partners(a, cluster, c->to, c->acker, c->partners) : code;

@@ -124,6 +124,7 @@ const char *restarted_obstacle(const struct work *w)
         MARK(restarted_behind);
         return "a replica has transactions that it lacks, so do not make it writable by hand";
     }
+    if (fsm_site_stays_closed(c)) return NULL; /* It needs its ackers only to open. */
     if (c->acks_n > 1 && ackers_are_too_few(w, c->master, 0)) {
         return "too few replicas can acknowledge, and the cluster is lossless: bring one back, or lower `ackers`";
     }
@@ -187,6 +188,8 @@ static void propose(struct work *w)
     MARK(restarted_reopens);
     b->acker = find_acker(w);
     b->partners = find_partners(w, b->acker);
+    bool is_lossless = fsm_durability_now(w->cluster) == DURABILITY_LOSSLESS;
+    if (is_lossless && b->acker == FSM_SERVER_NONE) MARK(restarted_head_alone);
     diagnose_describe(w->cluster, w->in->view, d);
     struct text evidence = diagnose_begin_evidence(w->in->state, w->cluster, w->in->view, b->evidence);
     text_add(&evidence, d->evidence);
@@ -263,7 +266,9 @@ const char *restarted_site_obstacle(const struct plan_input *in)
     if (!f->read_only) return "it was made writable by hand, and is made read-only first";
     if (!evidence_is_serving(c, f) || c->reigns_n != 1) return "it was restarted, or a failover did not finish";
     if (!head_has(w, c->site.due)) return "it has not executed all transactions of the former primary site";
-    if (!ackers_are_too_few(w, c->master, 0)) return NULL;
+    if (fsm_durability_now(c) != DURABILITY_LOSSLESS) return NULL;
+    uint8_t acker = find_acker(w);
+    if (fsm_set_count(fsm_set_one(acker) | find_partners(w, acker)) >= fsm_acks(c->acks_n)) return NULL;
     return "too few replicas can acknowledge for it, and the cluster is lossless: bring one back";
 }
 

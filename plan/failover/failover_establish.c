@@ -28,7 +28,7 @@ enum {
 
 static bool needs_acker(const struct work *w)
 {
-    return fsm_durability_now(w->cluster) == DURABILITY_LOSSLESS;
+    return w->cluster->durability == DURABILITY_LOSSLESS && !fsm_site_stays_closed(w->cluster);
 }
 
 /* Acknowledgements that commits on the new master wait for. An async cluster has none: the plan's acker is its backup,

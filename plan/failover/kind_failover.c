@@ -172,7 +172,7 @@ static fsm_set ackers(const struct fsm_cluster *cluster, const struct fsm_plan *
 {
     fsm_set servers = fsm_set_one(plan->to);
     bool waits = plan->step == STEP_PROMOTE || plan->step == STEP_ESTABLISH;
-    if (!waits || fsm_durability_now(cluster) != DURABILITY_LOSSLESS) return 0;
+    if (!waits || cluster->durability != DURABILITY_LOSSLESS || fsm_site_stays_closed(cluster)) return 0;
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (cluster->servers[i].state == SERVER_MEMBER) servers |= FSM_BIT(i);
     }

@@ -1,6 +1,7 @@
 /* Sets of sites in the state (fsm/site.c): "shop" as a standby of "east". */
 #include "fsm/channel.h"
 #include "fsm/internal.h"
+#include "fsm/kind.h"
 #include "fsm/site.h"
 #include "fsm_fixture.h"
 
@@ -149,6 +150,17 @@ static void a_new_primary_opens_after_its_own_failover(void **state)
     fixture_step(x, STEP_DONE);
     fixture_ok(x);
     assert_int_equal(shop->site.stage, SITE_CATCHING_UP);
+
+    shop->durability = DURABILITY_LOSSLESS;
+    begin_reopen(x);
+    x->command.u.plan_begin.acker = FSM_SERVER_NONE;
+    fixture_refused(x, FSM_UNSAFE, "with a semi-sync replica");
+    shop->acks_n = 2;
+    begin_reopen(x);
+    assert_int_equal(fsm_kind_find(PLAN_REOPEN)->check(
+                         &(struct fsm_apply){.state = x->state, .command = &x->command, .result = &x->result}, shop),
+                     FSM_UNSAFE);
+    shop->acks_n = east->acks_n;
 
     begin_reopen(x);
     fixture_ok(x);
