@@ -34,6 +34,7 @@ bool check_agent_swaps(struct check *check, struct site *site, uint8_t server)
     if (!cs->is_out[server] && !is_whole_site) {
         world_break(site->world, WORLD_SAFETY, "S8: the data of the member %s is replaced", name_of(site, server));
     }
+    mysqld_binlog_pos(m, &cs->old_data[server]);
     cs->lives[server] = 0;
     cs->was_master[server] = cs->has_returned[server] = false;
     cs->token[server] = cs->term[server] = 0;
@@ -51,6 +52,7 @@ bool check_agent_swaps(struct check *check, struct site *site, uint8_t server)
 
 void check_agent_deletes(struct check *check, struct site *site, uint8_t server, bool has_own_rows)
 {
+    check->sites[site->index].old_data[server].n = 0;
     if (has_own_rows) {
         world_break(site->world, WORLD_SAFETY, "S5: the old data of %s is deleted with the last copy of a write",
                     name_of(site, server));

@@ -23,6 +23,17 @@ static bool is_saved_at_origin(const struct check *check, const struct mysqld_tr
     return false;
 }
 
+/* The server that wrote it was rebuilt, and its old data stays for the operator. */
+static bool is_in_old_data(const struct check *check, const struct mysqld_trx *trx)
+{
+    for (const struct check_site *cs = check->sites; cs < check->sites + check->world->sites_n; cs++) {
+        if (!site_has_id(cs->site, trx->server)) continue;
+        const struct gtid_domain *last = gtid_pos_last(&cs->old_data[trx->server - site_id(cs->site, 0)], trx->domain);
+        return last && last->server == trx->server && last->seq >= trx->seq;
+    }
+    return false;
+}
+
 static void on_drop(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
 {
     struct check_site *cs = arg;
@@ -30,7 +41,7 @@ static void on_drop(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
     for (const struct site *site = w->sites; site < w->sites + w->sites_n; site++)
         for (unsigned i = 0; i < site->servers_n; i++)
             if (site->servers[i] != m && mysqld_holds(site->servers[i], trx)) return;
-    if (topology_is_linked(w) && is_saved_at_origin(cs->check, trx)) return;
+    if (topology_is_linked(w) && (is_saved_at_origin(cs->check, trx) || is_in_old_data(cs->check, trx))) return;
     world_break(w, WORLD_SAFETY, "S5: %s discarded the only copy of %u-%u-%llu with its relay log",
                 sim_node_name(w->sim, mysqld_node(m)), trx->domain, trx->server, (unsigned long long)trx->seq);
 }
@@ -112,11 +123,11 @@ void check_kept_follow(struct check_site *cs, const struct fsm_state *state, con
     for (unsigned i = 0; i < cs->site->servers_n && c->master < cs->site->servers_n; i++) {
         const struct fsm_salvage *s = fsm_salvage_newest(state, c, (uint8_t)i);
         if (s && s->tail.size > 0 && fsm_salvage_is_whole(s)) (void)TEXT_COPY(cs->saved[i], s->tail.until);
-        bool was_out = cs->is_out[i];
+        bool was_out = cs->is_out[i] || cs->is_new[i]; /* Those of a site that is rebuilt wait for their copies. */
         cs->is_out[i] = i != c->master && c->servers[i].state == SERVER_QUARANTINED;
         cs->is_new[i] = i != c->master && c->servers[i].state == SERVER_NEW;
         cs->has_returned[i] |= !cs->is_out[i];
-        if (!was_out || cs->is_out[i] || i == c->master || !cs->was_master[i]) continue;
+        if (!was_out || cs->is_out[i] || cs->is_new[i] || i == c->master || !cs->was_master[i]) continue;
         judge_demoted(cs, i);
         cs->was_master[i] = false; /* A replica from now on, which an operator may write to by mistake. */
     }
@@ -127,7 +138,7 @@ void check_kept_demoted(struct check_site *cs, const struct fsm_cluster *c)
     if (cs->master >= cs->site->servers_n || c->master != cs->master) return;
     if (!mysqld_is_open(cs->site->servers[cs->master])) return;
     for (unsigned i = 0; i < cs->site->servers_n; i++) {
-        if (cs->was_master[i] && i != cs->master && c->servers[i].state != SERVER_QUARANTINED) judge_demoted(cs, i);
+        if (cs->was_master[i] && i != cs->master && c->servers[i].state == SERVER_MEMBER) judge_demoted(cs, i);
     }
 }
 
@@ -153,6 +164,9 @@ static void on_undo(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
         world_break(cs->site->world, WORLD_SAFETY, "S5: %u-%u-%llu was undone on %s before it was saved", trx->domain,
                     trx->server, (unsigned long long)trx->seq, name_of(cs, server));
     if (trx->kind != MYSQLD_TRX_WRITE || !check_was_answered(cs, trx->id) || check_is_given_up(cs, trx->id)) return;
+    /* A latecomer goes back further than it must, and gets from its head again what it had only replicated. */
+    bool is_copy = cs->is_out[server] && trx->server != site_id(cs->site, server);
+    if (is_copy && check_is_standby(cs) && mysqld_has_write(cs->site->servers[cs->master], trx->id)) return;
     world_break(cs->site->world, WORLD_SAFETY, "S5: %u-%u-%llu was undone on %s, and a client received OK for it",
                 trx->domain, trx->server, (unsigned long long)trx->seq, name_of(cs, server));
 }
