@@ -1,6 +1,6 @@
 /* The loop's part of a connection: requests, deadlines, the watch for a closed session, and the shutdown.
  *
- * The happy path of a request: db_query() starts the timer and the job. The loop sends SQL on a plain session itself,
+ * The happy path of a request: db_query() starts the timer and the job. The loop sends SQL on a direct session itself,
  * and reads the answer when the watch wakes it. For all else it lends the session to a thread of the pool. end_job()
  * then calls 'done'. Failure modes:
  * - The timer fires: the job is abandoned and the socket shut down (give_up()), 'done' gets DB_TIMED_OUT at once. The
@@ -93,10 +93,10 @@ static void begin_watch(struct db_conn *conn)
     watch->poll.data = watch;
     conn->watch = watch;
     conn->handles_n++;
-    if (conn->endpoint.is_light && conn->session.is_plain) db_session_lighten(&conn->session);
+    if (conn->endpoint.is_light && conn->session.is_direct) db_session_lighten(&conn->session);
 }
 
-/* Each change costs system calls, so the watch of a plain session runs on from request to request. */
+/* Each change costs system calls, so the watch of a direct session runs on from request to request. */
 static void watch_for(struct db_conn *conn, int events)
 {
     struct db_watch *watch = conn->watch;
@@ -115,7 +115,7 @@ static bool lend(struct db_conn *conn)
     return conn->is_lent;
 }
 
-/* Under TLS the goodbye goes through the client library, which may block. */
+/* Unless the session is direct, the goodbye goes through the client library, which may block. */
 static void end_session(struct db_conn *conn)
 {
     int fd = conn->fd;
@@ -123,8 +123,8 @@ static void end_session(struct db_conn *conn)
     conn->must_drop = false;
     if (conn->watch != NULL) uv_close((uv_handle_t *)&conn->watch->poll, on_watch_closed);
     conn->watch = NULL;
-    if (conn->session.is_plain) {
-        db_exchange_quit(fd);
+    if (conn->session.is_direct) {
+        db_exchange_quit(&conn->session, fd);
         db_session_close(&conn->session);
     } else if (conn->session.mysql != NULL && !lend(conn)) {
         (void)shutdown(fd, SHUT_RDWR);
@@ -143,7 +143,7 @@ static void cancel(struct db_conn *conn, uint64_t in_ms)
 
 static void send_job(struct db_conn *conn)
 {
-    watch_for(conn, db_exchange_send(conn->running, conn->fd) ? UV_READABLE : UV_READABLE | UV_WRITABLE);
+    watch_for(conn, db_exchange_send(conn) ? UV_READABLE : UV_READABLE | UV_WRITABLE);
 }
 
 static void begin_job(struct db_conn *conn)
@@ -151,7 +151,7 @@ static void begin_job(struct db_conn *conn)
     struct db_job *job = conn->running = conn->next;
     conn->next = NULL;
     job->reply = db_reply_new();
-    if (conn->session.is_plain && conn->watch != NULL && db_exchange_can_run(job)) {
+    if (conn->session.is_direct && conn->watch != NULL && db_exchange_can_run(job)) {
         job->reply->result.connected = conn->session.fresh;
         conn->session.fresh = false;
         send_job(conn);
@@ -241,7 +241,7 @@ static void on_socket(uv_poll_t *poll, int status, int events)
         return;
     }
     if (status < 0 || (events & UV_WRITABLE) != 0) send_job(conn);
-    if (db_exchange_receive(conn->running, conn->fd, 1)) end_job(conn);
+    if (db_exchange_receive(conn, 1)) end_job(conn);
 }
 
 /* --- deadlines --- */
@@ -283,7 +283,7 @@ static void on_deadline(struct db_conn *conn)
 {
     /* The answer may have arrived while the loop was busy. */
     if (conn->is_lent) db_pool_collect(conn->pool);
-    else if (conn->running != NULL && db_exchange_receive(conn->running, conn->fd, LAST_READS_N)) end_job(conn);
+    else if (conn->running != NULL && db_exchange_receive(conn, LAST_READS_N)) end_job(conn);
     if (conn->done == NULL || uv_is_active((uv_handle_t *)&conn->timer)) return;
     uv_mutex_lock(&conn->mutex);
     bool is_mute = conn->is_mute, is_late = is_mute || conn->rest_ms == 0;

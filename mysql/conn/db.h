@@ -2,7 +2,7 @@
  *
  * Nothing outside mysql/ includes <mysql.h>. One db_conn is one session with one server for one kind of work (probe,
  * control, reign). libmariadb's non-blocking API blocks under TLS, so the library runs in threads
- * (mysql/conn/db_pool.h): for the login, and for requests under TLS. SQL on an established plain session needs neither.
+ * (mysql/conn/db_pool.h): for the login, and for requests that are more than SQL. The loop itself runs the others.
  * All functions below are called on the loop thread only; results come back on the loop thread.
  *
  * The happy path of a request: db_query() copies the text; a thread connects if there is no session; the text is sent
@@ -43,9 +43,14 @@ struct db_endpoint {
     uint32_t connect_timeout_ms; /* Of the TCP connect. The greeting of a server that accepted it may take longer. */
     char program[64];            /* Connection attribute program_name. */
     unsigned hung_max;           /* See "Statements hang" above; 0: no limit. */
-    bool is_light;               /* Only for SQL of less than 1 MiB: a plain session then keeps only its socket. */
+    bool is_light;               /* For probes, which are many and short: see db_session_lighten() and await_turn(). */
     const char *init_sql;        /* Static text run after each connect (session settings), or NULL. */
 };
+
+static inline bool db_asks_for_tls(const struct db_endpoint *endpoint)
+{
+    return endpoint->tls_ca[0] != '\0' || endpoint->tls_cert[0] != '\0';
+}
 
 /* Fills user, password and TLS of '*to' from group 'group' of the option file 'path' (keys user, password, ssl-ca,
  * ssl-cert, ssl-key, ssl-verify-server-cert). Returns 0, or -ENOENT, -EACCES, -EMFILE, -ENFILE, -EINVAL with a text

@@ -1,4 +1,4 @@
-/* A request and its answer on the socket of a plain session. On the loop; never blocks.
+/* A request and its answer on the socket of a direct session. On the loop; never blocks.
  *
  * Between two requests the client library keeps nothing of the session that these would outdate, so it can run the
  * next one. A broken session gives the library's own error number and text. */
@@ -37,6 +37,7 @@ void db_job_free(struct db_job *job)
     if (job == NULL) return;
     db_packets_free(&job->packets);
     db_reply_free(job->reply);
+    free(job->records);
     free(job);
 }
 
@@ -45,41 +46,65 @@ bool db_exchange_can_run(const struct db_job *job)
     return job->size <= PACKET_BYTES_MAX && db_is_sql(db_job_text(job));
 }
 
-bool db_exchange_send(struct db_job *job, int fd)
+/* The next read reports it. */
+static bool fail_to_send(struct db_job *job, int fd)
 {
+    (void)shutdown(fd, SHUT_RDWR);
+    job->sent = job->size;
+    return true;
+}
+
+bool db_exchange_send(const struct db_conn *conn)
+{
+    struct db_job *job = conn->running;
+    struct ssl_st *tls = conn->session.tls;
     if (job->sent == job->size) return true;
-    ssize_t n = send(fd, job->packet + job->sent, job->size - job->sent, MSG_DONTWAIT | MSG_NOSIGNAL);
-    if (n >= 0) {
-        job->sent += (size_t)n;
-    } else if (errno != EAGAIN && errno != EINTR) {
-        (void)shutdown(fd, SHUT_RDWR); /* The next read reports it. */
-        job->sent = job->size;
-    }
+    if (tls != NULL && job->records == NULL) job->records = db_tls_encrypt(tls, job->packet, &job->size);
+    const char *bytes = tls != NULL ? job->records : job->packet;
+    if (bytes == NULL) return fail_to_send(job, conn->fd);
+    ssize_t n = send(conn->fd, bytes + job->sent, job->size - job->sent, MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (n < 0 && errno != EAGAIN && errno != EINTR) return fail_to_send(job, conn->fd);
+    if (n > 0) job->sent += (size_t)n;
     return job->sent == job->size;
 }
 
-bool db_exchange_receive(struct db_job *job, int fd, unsigned reads_n)
+/* False: the server says more than the answer. */
+static bool take(void *arg, const uint8_t *data, size_t size)
 {
+    struct db_job *job = arg;
+    return job->packets.awaited != DB_AWAITS_NOTHING && db_packets_take(&job->packets, job->reply, data, size) == size;
+}
+
+bool db_exchange_receive(const struct db_conn *conn, unsigned reads_n)
+{
+    struct db_job *job = conn->running;
+    struct ssl_st *tls = conn->session.tls;
     uint8_t data[READ_BYTES];
     for (unsigned i = 0; i < reads_n; i++) {
-        ssize_t n = recv(fd, data, sizeof(data), MSG_DONTWAIT);
+        ssize_t n = recv(conn->fd, data, sizeof(data), MSG_DONTWAIT);
         if (n < 0 && (errno == EAGAIN || errno == EINTR)) return false;
-        if (n <= 0) {
-            db_result_fail(&job->reply->result, CR_SERVER_LOST, "Lost connection to server during query");
+        size_t size = (size_t)n;
+        bool lives = n > 0 && (tls != NULL ? db_tls_decrypt(tls, data, size, take, job) : take(job, data, size));
+        if (job->packets.awaited == DB_AWAITS_NOTHING) {
+            /* More than the answer, or an answer to half a request, ends the session: the watch tells it. */
+            if (!lives || job->sent < job->size) (void)shutdown(conn->fd, SHUT_RDWR);
             return true;
         }
-        size_t taken = db_packets_take(&job->packets, job->reply, data, (size_t)n);
-        if (job->packets.awaited != DB_AWAITS_NOTHING) continue;
-        /* A server that says more than the answer, or answers half a request, ends the session: the watch tells it. */
-        if (taken < (size_t)n || job->sent < job->size) (void)shutdown(fd, SHUT_RDWR);
+        if (lives) continue;
+        db_result_fail(&job->reply->result, CR_SERVER_LOST, "Lost connection to server during query");
         return true;
     }
     return false;
 }
 
-void db_exchange_quit(int fd)
+void db_exchange_quit(const struct db_session *session, int fd)
 {
-    static const uint8_t quit[] = {1, 0, 0, 0, COMMAND_QUIT};
-    (void)send(fd, quit, sizeof(quit), MSG_DONTWAIT | MSG_NOSIGNAL);
+    static const char quit[] = {1, 0, 0, 0, COMMAND_QUIT};
+    size_t size = sizeof(quit);
+    char *records = session->tls != NULL ? db_tls_encrypt(session->tls, quit, &size) : NULL;
+    const char *bytes = session->tls != NULL ? records : quit;
+    if (bytes != NULL) (void)send(fd, bytes, size, MSG_DONTWAIT | MSG_NOSIGNAL);
+    free(records);
     (void)shutdown(fd, SHUT_RDWR);
+    if (session->tls != NULL) db_tls_mute(session->tls);
 }

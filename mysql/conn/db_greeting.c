@@ -17,6 +17,7 @@
 #include <errno.h>
 #include <mysql.h>
 #include <poll.h>
+#include <pthread.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -30,6 +31,8 @@ enum {
     PATIENCE_MS = 15000,     /* With a server that does not greet; doubles with each further such connect, */
     PATIENCE_MAX_MS = 60000, /* up to this. Not for ever: a connection may be lost without a sign. */
     HANDSHAKE_MS = 10000,    /* For each answer between greeting and login. */
+    TURNS_N = 4,             /* TLS handshakes that run at once. Since those may hang, or be far, */
+    TURN_US = 500,           /* one more begins after so long for each that runs. */
     HEADER_BYTES = 4,
     ERROR_PACKET = 0xff,
     CAPABILITIES_AT = 14, /* Behind the version: its NUL, the session's id, 8 bytes of the challenge, a filler. */
@@ -111,6 +114,36 @@ static int patience_ms(const struct db_conn *conn)
     return ms;
 }
 
+static struct {
+    pthread_mutex_t probes, others, mutex; /* Two queues, whose holders wait for 'ended'. */
+    pthread_cond_t ended;
+    unsigned n;
+} turns = {PTHREAD_MUTEX_INITIALIZER, PTHREAD_MUTEX_INITIALIZER, PTHREAD_MUTEX_INITIALIZER,
+           PTHREAD_COND_INITIALIZER, 0};
+
+/* Hundreds of handshakes at once would leave the loop no processor, and the managers would lose their leader. The wait
+ * comes after the greeting, so it delays no news of a dead server. A verb does not queue behind probes. */
+static void await_turn(void)
+{
+    pthread_mutex_t *queue = greeting->conn->endpoint.is_light ? &turns.probes : &turns.others;
+    MUST(pthread_mutex_lock(queue) == 0 && pthread_mutex_lock(&turns.mutex) == 0);
+    uint64_t end_ns = uv_hrtime() + (uint64_t)turns.n * TURN_US * 1000;
+    struct timespec end = {.tv_sec = (time_t)(end_ns / 1000000000), .tv_nsec = (long)(end_ns % 1000000000)};
+    int rv = may_wait(greeting->conn, false) ? 0 : ECANCELED;
+    while (turns.n >= TURNS_N && rv == 0)
+        rv = pthread_cond_clockwait(&turns.ended, &turns.mutex, CLOCK_MONOTONIC, &end);
+    turns.n++;
+    greeting->has_turn = true;
+    MUST(pthread_mutex_unlock(&turns.mutex) == 0 && pthread_mutex_unlock(queue) == 0);
+}
+
+static void end_turn(void)
+{
+    MUST(pthread_mutex_lock(&turns.mutex) == 0);
+    turns.n--;
+    MUST(pthread_cond_signal(&turns.ended) == 0 && pthread_mutex_unlock(&turns.mutex) == 0);
+}
+
 /* Called while the library waits for its TCP connect. Returns as poll() does. */
 static int await_greeting(int fd)
 {
@@ -132,6 +165,7 @@ static int await_greeting(int fd)
     greeting->is_accepted = n > 0;
     if (n > 0) read_first_packet(fd);
     if (n > 0 && greeting->needs_tls) greeting->lacks_tls = shut_without_tls(fd);
+    if (greeting->is_heard && (greeting->needs_tls || conn->endpoint.tls_is_demanded)) await_turn();
     if (n == 0) note_errno(ETIMEDOUT);
     conn->mute_n = n == 0 ? conn->mute_n + 1 : 0;
     return n;
@@ -170,6 +204,7 @@ void db_greeting_demand_tls(MYSQL *mysql)
 
 void db_greeting_end(void)
 {
+    if (greeting != NULL && greeting->has_turn) end_turn();
     awaits_tls_offer = false;
     greeting = NULL;
 }

@@ -12,23 +12,26 @@
 #include "mysql/conn/db.h"
 #include "mysql/conn/db_packets.h"
 #include "mysql/conn/db_pool.h"
+#include "mysql/conn/db_tls.h"
 
 enum { DB_QUERY_HEAD = DB_PACKET_HEAD + 1 }; /* With the command. */
 
 struct db_job {
     bool abandoned;            /* The request has ended: the reply is dropped. Under the connection's mutex. */
     struct db_reply *reply;    /* NULL: it has not begun. */
-    size_t size, sent;         /* Of 'packet'. */
+    size_t size, sent;         /* Of 'records' if there are any, else of 'packet'. */
+    char *records;             /* 'packet' under TLS. */
     struct db_packets packets; /* The answer, while the loop reads it. */
     char packet[];             /* DB_QUERY_HEAD bytes, the text and a NUL. */
 };
 
 /* The client library's part: one MYSQL. */
 struct db_session {
-    struct st_mysql *mysql; /* NULL: no session, unless 'is_plain'. */
+    struct st_mysql *mysql; /* NULL: no session, unless 'is_direct'. */
     const struct db_endpoint *endpoint; /* Borrowed. */
     bool fresh;             /* No result of this session has been handed over yet. */
-    bool is_plain;          /* Without TLS: the loop itself can send SQL and read the answer. */
+    bool is_direct;         /* The loop itself can send SQL and read the answer, */
+    struct ssl_st *tls;     /* through this, if the session has TLS. */
 };
 
 /* Connects. Returns true with a session, or false with status, code and error of 'result' set. Blocks; long, when a
@@ -54,7 +57,7 @@ struct st_mysql *db_session_second(const struct db_session *session, const char 
 void db_reply_error(struct db_result *result, struct st_mysql *mysql);
 /* False for the two requests that are more than SQL. */
 bool db_is_sql(const char *request);
-/* Frees the client library's part of a plain session, which lives on in the duplicate of its socket. */
+/* Frees the client library's part of a direct session, which lives on in the duplicate of its socket. */
 void db_session_lighten(struct db_session *session);
 /* Closes the session, if any. */
 void db_session_close(struct db_session *session);
@@ -67,6 +70,7 @@ struct db_greeting {
     bool is_heard;    /* The server sent something: it is alive. */
     bool needs_tls;   /* Set by the caller: nothing is sent to a server that offers none. */
     bool lacks_tls;   /* That has happened. */
+    bool has_turn;    /* For its handshake. */
     unsigned code;    /* Number of the error that it sent instead of a greeting; 0: none. */
     char text[DB_ERROR_SIZE]; /* Of that error. */
 };
@@ -146,13 +150,13 @@ static inline const char *db_job_text(const struct db_job *job)
     return job->packet + DB_QUERY_HEAD;
 }
 
-/* A request on a plain session (db_exchange.c). None of these blocks. */
+/* A request on a direct session (db_exchange.c). None of these blocks. */
 bool db_exchange_can_run(const struct db_job *job);
-/* Sends as much as the socket takes. True: there is nothing more to send. */
-bool db_exchange_send(struct db_job *job, int fd);
-/* Reads up to 'reads_n' times what has arrived. True: job->reply is complete. */
-bool db_exchange_receive(struct db_job *job, int fd, unsigned reads_n);
+/* Sends as much of conn->running as the socket takes. True: there is nothing more to send. */
+bool db_exchange_send(const struct db_conn *conn);
+/* Reads up to 'reads_n' times what has arrived. True: its reply is complete. */
+bool db_exchange_receive(const struct db_conn *conn, unsigned reads_n);
 /* Tells the server that the session ends. Afterwards db_session_close() does not block. */
-void db_exchange_quit(int fd);
+void db_exchange_quit(const struct db_session *session, int fd);
 
 #endif

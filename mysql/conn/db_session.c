@@ -60,16 +60,11 @@ static bool library_checks_host_with_ca(void)
     return mysql_get_client_version() >= 30400;
 }
 
-static bool asks_for_tls(const struct db_endpoint *endpoint)
-{
-    return endpoint->tls_ca[0] != '\0' || endpoint->tls_cert[0] != '\0';
-}
-
 /* Sets each option explicitly, since the library's defaults changed between 3.3 and 3.4. A configured CA is always
  * checked: where the library cannot check it alone, the host name is checked as well. */
 static void set_tls(MYSQL *mysql, const struct db_endpoint *endpoint, bool is_stranger)
 {
-    my_bool is_wanted = asks_for_tls(endpoint) && !is_stranger;
+    my_bool is_wanted = db_asks_for_tls(endpoint) && !is_stranger;
     bool has_ca = is_wanted && endpoint->tls_ca[0] != '\0';
     my_bool must_verify_host = has_ca && (endpoint->tls_verify_host || library_checks_host_with_ca());
     my_bool is_enforced = is_wanted || (endpoint->tls_is_demanded && !is_stranger);
@@ -183,7 +178,7 @@ static MYSQL *log_in(struct db_conn *conn, bool is_stranger, struct db_greeting 
     MYSQL *mysql = db_handle_new();
     set_options(mysql, endpoint, is_stranger);
     db_greeting_begin(greeting, conn, mysql);
-    greeting->needs_tls = asks_for_tls(endpoint) && !is_stranger;
+    greeting->needs_tls = db_asks_for_tls(endpoint) && !is_stranger;
     const char *path = endpoint->port == 0 ? endpoint->host : NULL, *host = path != NULL ? "localhost" : endpoint->host;
     MYSQL *is_up = mysql_real_connect(mysql, host, user, password, NULL, endpoint->port, path, flags);
     db_greeting_end();
@@ -240,12 +235,12 @@ static void keep_alive(int fd)
 }
 
 /* A later library may agree with the server on packets that db_packets.c does not know. */
-static bool is_plain(MYSQL *mysql)
+static bool has_known_packets(const MYSQL *mysql)
 {
     const unsigned long no_eof = 1ul << 24, optional_names = 1ul << 25, zstd = 1ul << 26, attributes = 1ul << 27;
     unsigned long agreed = mysql->client_flag & mysql->server_capabilities;
     if ((agreed & (CLIENT_COMPRESS | no_eof | optional_names | zstd | attributes)) != 0) return false;
-    return (agreed & CLIENT_PROTOCOL_41) != 0 && mysql_get_ssl_cipher(mysql) == NULL;
+    return (agreed & CLIENT_PROTOCOL_41) != 0;
 }
 
 bool db_session_connect(struct db_session *session, struct db_conn *conn, struct db_result *result)
@@ -268,7 +263,9 @@ bool db_session_connect(struct db_session *session, struct db_conn *conn, struct
     else conn->broken = (struct db_broken){0};
     if (mysql == NULL) return false;
     *session = (struct db_session){.mysql = mysql, .endpoint = &conn->endpoint, .fresh = true};
-    session->is_plain = is_plain(mysql);
+    bool has_tls = mysql_get_ssl_cipher(mysql) != NULL;
+    if (has_tls) session->tls = db_tls_share(mysql);
+    session->is_direct = has_known_packets(mysql) && (!has_tls || session->tls != NULL);
     keep_alive(db_session_fd(session));
     /* The library does not set this flag, and child processes must not inherit the session. */
     (void)fcntl(db_session_fd(session), F_SETFD, FD_CLOEXEC);
@@ -281,7 +278,7 @@ MYSQL *db_session_second(const struct db_session *session, const char *user, con
     MYSQL *mysql = db_handle_new();
     set_options(mysql, endpoint, false);
     set(mysql, MYSQL_OPT_READ_TIMEOUT, &timeout_s);
-    if (asks_for_tls(endpoint)) db_greeting_demand_tls(mysql);
+    if (db_asks_for_tls(endpoint)) db_greeting_demand_tls(mysql);
     (void)mysql_real_connect(mysql, endpoint->host, user, password, NULL, endpoint->port, NULL, 0);
     db_greeting_end();
     return mysql;
@@ -298,8 +295,10 @@ void db_session_lighten(struct db_session *session)
     int nowhere = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (nowhere < 0) return;
     if (dup3(nowhere, db_session_fd(session), O_CLOEXEC) >= 0) {
+        if (session->tls != NULL) db_tls_mute(session->tls);
         mysql_close(session->mysql);
         session->mysql = NULL;
+        if (session->tls != NULL) db_tls_resume(session->tls);
     }
     (void)close(nowhere);
 }
@@ -307,5 +306,6 @@ void db_session_lighten(struct db_session *session)
 void db_session_close(struct db_session *session)
 {
     if (session->mysql != NULL) mysql_close(session->mysql);
+    db_tls_free(session->tls);
     *session = (struct db_session){0};
 }

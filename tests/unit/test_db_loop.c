@@ -48,7 +48,7 @@ static void loop_reads_as_the_library(void **state)
         db_drop(conn);
         char *by_library = printed(conn, REQUESTS[i]);
         free(printed(conn, "DO 1"));
-        assert_true(conn->session.is_plain);
+        assert_true(conn->session.is_direct);
         char *by_loop = printed(conn, REQUESTS[i]);
         assert_string_equal(by_loop, by_library);
         free(by_library);

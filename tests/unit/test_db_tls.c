@@ -207,11 +207,12 @@ static void no_login_reaches_a_server_without_tls(void **state)
     assert_int_equal(count_logins(), 3);
 }
 
-static long broken_n(void)
+static long status_of(const char *name)
 {
-    char n[16];
-    assert_int_equal(mariadb_query(server, "SELECT variable_value FROM information_schema.global_status WHERE"
-                                           " variable_name = 'Aborted_connects_preauth'", n, sizeof(n)), 0);
+    char sql[128], n[16];
+    snprintf(sql, sizeof(sql), "SELECT variable_value FROM information_schema.global_status WHERE variable_name = '%s'",
+             name);
+    assert_int_equal(mariadb_query(server, sql, n, sizeof(n)), 0);
     return strtol(n, NULL, 10);
 }
 
@@ -222,7 +223,7 @@ static void few_broken_handshakes(void **state)
     (void)state;
     NEEDS_OPENSSL();
     struct answer a;
-    long before_n = broken_n();
+    long before_n = status_of("Aborted_connects_preauth");
     struct db_conn *conn = open_to(server, "localhost", "stranger.pem", true);
     for (unsigned i = 0; i < 20; i++) {
         ask(conn, "SELECT 1", 5000, &a);
@@ -230,7 +231,7 @@ static void few_broken_handshakes(void **state)
         assert_int_equal(a.code, 2026);
         assert_non_null(strstr(a.error, "certificate"));
     }
-    assert_in_range(broken_n() - before_n, 1, 5);
+    assert_in_range(status_of("Aborted_connects_preauth") - before_n, 1, 5);
     mariadb_kill(server);
     ask(conn, "SELECT 1", 5000, &a);
     assert_int_equal(a.status, DB_REFUSED);
@@ -301,6 +302,109 @@ static void deadlines(void **state)
     assert_int_equal(b.status, DB_OK);
     close_and_wait(conn);
     close_and_wait(fresh);
+}
+
+static struct db_conn *open_and_log_in(bool is_light)
+{
+    struct answer a;
+    struct db_conn *conn = open_to(server, "localhost", "ca.pem", true);
+    conn->endpoint.is_light = is_light;
+    ask(conn, "SELECT 1", 5000, &a);
+    assert_int_equal(a.status, DB_OK);
+    return conn;
+}
+
+/* The shorter request fills the socket; the longer one goes through the library. Answers have many records. */
+static void loop_and_library_take_turns(void **state)
+{
+    (void)state;
+    NEEDS_OPENSSL();
+    static char sql[3 << 20];
+    struct answer a;
+    struct db_conn *conn = open_and_log_in(false);
+    assert_int_equal(setsockopt(conn->fd, SOL_SOCKET, SO_SNDBUF, &(int){65536}, sizeof(int)), 0);
+    for (int i = 0; i < 4; i++) {
+        int length = 1000000 * (1 + i % 2);
+        snprintf(sql, sizeof(sql), "SELECT LENGTH('%*s') AS n, REPEAT('x', 200000)", length, "");
+        start(conn, sql, 15000, &a);
+        assert_int_equal(conn->is_lent, i % 2);
+        WAIT_FOR(a.done_n > 0);
+        assert_int_equal(atoi(a.first), length);
+        assert_false(a.connected);
+    }
+    assert_int_equal(mysql_change_user(conn->session.mysql, FIXTURE_USER, FIXTURE_PASSWORD, NULL), 0); /* As an ack. */
+    close_and_wait(conn);
+}
+
+static void sessions_say_goodbye(void **state)
+{
+    (void)state;
+    NEEDS_OPENSSL();
+    struct answer a;
+    long aborted_n = status_of("Aborted_clients");
+    for (int is_light = 0; is_light < 2; is_light++) {
+        struct db_conn *conn = open_and_log_in(is_light);
+        assert_int_equal(conn->session.mysql == NULL, is_light);
+        ask(conn, "SELECT 7", 5000, &a);
+        assert_string_equal(a.first, "7");
+        assert_false(a.connected);
+        close_and_wait(conn);
+    }
+    WAIT_FOR(status_of("Threads_connected") == 1);
+    assert_int_equal(status_of("Aborted_clients"), aborted_n);
+}
+
+/* First the answer lacks a byte, then the request cannot be encrypted. */
+static void broken_tls_ends_the_session(void **state)
+{
+    (void)state;
+    NEEDS_OPENSSL();
+    struct answer a;
+    struct db_conn *conn = open_and_log_in(true);
+    for (int is_request = 0; is_request < 2; is_request++) {
+        if (is_request) db_tls_mute(conn->session.tls);
+        start(conn, "SELECT 1", 5000, &a);
+        while (!is_request && recv(conn->fd, &(char){0}, 1, 0) != 1) assert_int_equal(errno, EAGAIN);
+        WAIT_FOR(a.done_n > 0);
+        assert_int_equal(a.status, DB_LOST);
+        ask(conn, "SELECT 1", 5000, &a);
+        assert_true(a.status == DB_OK && a.connected);
+    }
+    close_and_wait(conn);
+}
+
+/* A server greets, and then hangs. Probes begin their handshakes slowly, but all do, and other servers are reached. */
+static void handshakes_take_turns(void **state)
+{
+    (void)state;
+    NEEDS_OPENSSL();
+    enum { N = 48, PACED_MS = 500 };
+    static struct answer hung[N];
+    struct db_conn *conns[N];
+    char greeting[256];
+    int fds[N], real = socket(AF_INET, SOCK_STREAM, 0), listener = socket(AF_INET, SOCK_STREAM, 0);
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK),
+                             .sin_port = htons(server->port)};
+    assert_int_equal(connect(real, (struct sockaddr *)&at, sizeof(at)), 0);
+    ssize_t size = recv(real, greeting, sizeof(greeting), 0);
+    close(real);
+    assert_int_equal(bind(listener, (struct sockaddr *)&(struct sockaddr_in){AF_INET, 0, at.sin_addr, {0}}, sizeof(at)),
+                     0);
+    assert_int_equal(listen(listener, N) | getsockname(listener, (struct sockaddr *)&at, &(socklen_t){sizeof(at)}), 0);
+    for (unsigned i = 0; i < N; i++) {
+        conns[i] = open_to(&(struct mariadb_server){.port = ntohs(at.sin_port)}, "127.0.0.1", "ca.pem", true);
+        conns[i]->endpoint.is_light = true;
+        start(conns[i], "SELECT 1", 15000, &hung[i]);
+        fds[i] = accept(listener, NULL, NULL);
+    }
+    int64_t began_ms = mariadb_now_ms();
+    for (unsigned i = 0; i < N; i++) assert_int_equal(send(fds[i], greeting, (size_t)size, 0), size);
+    for (unsigned i = 0; i < N; i++) WAIT_FOR(recv(fds[i], &(char){0}, 1, MSG_DONTWAIT) == 1);
+    assert_true(mariadb_now_ms() - began_ms >= PACED_MS);
+    close_and_wait(open_and_log_in(true));
+    for (unsigned i = 0; i < N; i++) close(fds[i]);
+    for (unsigned i = 0; i < N; i++) close_and_wait(conns[i]);
+    close(listener);
 }
 
 static void killed(void **state)
@@ -376,6 +480,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(trust),
+        cmocka_unit_test(loop_and_library_take_turns),
+        cmocka_unit_test(sessions_say_goodbye),
+        cmocka_unit_test(broken_tls_ends_the_session),
+        cmocka_unit_test(handshakes_take_turns),
         cmocka_unit_test(no_fallback),
         cmocka_unit_test(no_login_reaches_a_server_without_tls),
         cmocka_unit_test(full_server),
