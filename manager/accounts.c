@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fsm/kind.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/net/address.h"
@@ -19,6 +20,8 @@ enum {
     RARELY_TIMES = 30,       /* So much longer for an account that is only asked about its password. */
     DEADLINE_MS = 5000,
     LOOK_MS = 200,           /* Between two searches for a check that is due. */
+    TLS_PAUSE_MS = 100,      /* In a large group, after a login with TLS: that costs as much as 50 probes. */
+    URGENT_PAUSE_MS = 1000,  /* The same while a master is replaced. */
 };
 
 static const struct {
@@ -43,6 +46,7 @@ struct accounts {
     struct db_conn *conn; /* The running login, or NULL. */
     uint8_t cluster, server, kind; /* Of that login. */
     bool is_over;        /* The login has ended: its connection is closed in the next round. */
+    int64_t pause_ms;    /* Between its end and the next one. */
     struct mono look_at;
     bool stopping;
 };
@@ -118,7 +122,19 @@ static void answered(void *arg, const struct db_result *result)
     take_password(a, result);
     note(a, a->cluster, a->server, a->kind, is_refused ? error : "");
     a->is_over = true;
+    a->look_at = mono_add_ms(clock_mono(), a->pause_ms);
     a->ports->clock.wake_at(a->ports->ctx, clock_mono());
+}
+
+static int64_t tls_pause_ms(const struct accounts *a)
+{
+    const struct fsm_state *state = a->ports->consensus.state(a->ports->ctx);
+    if (state->last_block == 0) return 0;
+    for (uint8_t c = 0; c < fsm_places_end(state); c++) {
+        const struct fsm_plan *plan = fsm_plan_running(state, c);
+        if (plan != NULL && fsm_plan_moves_writes(plan)) return URGENT_PAUSE_MS;
+    }
+    return TLS_PAUSE_MS;
 }
 
 /* Returns true when it has started a login. */
@@ -142,6 +158,7 @@ static bool try_account(struct accounts *a, uint8_t c, uint8_t server, uint8_t k
     MUST(rc == 0); /* Checked when the cluster was declared. */
     endpoint.connect_timeout_ms = DEADLINE_MS;
     (void)TEXT_COPY(endpoint.program, "regent-check");
+    a->pause_ms = db_asks_for_tls(&endpoint) ? tls_pause_ms(a) : 0;
     a->conn = db_open(a->loop, &endpoint, NULL, NULL, &e);
     explicit_bzero(&endpoint, sizeof endpoint);
     a->cluster = c;
@@ -167,7 +184,7 @@ static void run_cluster(struct accounts *a, uint8_t c)
     if (!cluster->used) return;
     if (a->versions[c] != cluster->version) {
         memset(a->checks[c], 0, sizeof a->checks[c]);
-        memset(a->refusals[c], 0, sizeof a->refusals[c]);
+        memset(a->refusals[c], 0, cluster->servers_n * sizeof a->refusals[c][0]);
         a->versions[c] = cluster->version;
     }
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
@@ -189,7 +206,7 @@ static void close_conn(struct accounts *a)
 void accounts_run(struct accounts *a)
 {
     if (a->is_over) close_conn(a);
-    bool is_early = !a->is_over && mono_is_set(a->look_at) && mono_before(clock_mono(), a->look_at);
+    bool is_early = mono_is_set(a->look_at) && mono_before(clock_mono(), a->look_at);
     a->is_over = false;
     if (a->conn || a->stopping || is_early) return;
     a->look_at = mono_add_ms(clock_mono(), LOOK_MS);
