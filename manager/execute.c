@@ -8,6 +8,7 @@
 #include "lib/base/text.h"
 #include "manager/execute_party.h"
 #include "manager/observe.h"
+#include "manager/sparse.h"
 
 enum { EXECUTE_PAUSE_MIN_MS = 20, EXECUTE_PAUSE_MAX_MS = 500 };
 
@@ -87,7 +88,7 @@ static void slot_ended(void *slot, const struct verb_outcome *outcome, const str
 {
     struct verb_slot *s = slot;
     uint32_t attempts = s->outcome->attempts;
-    *s->outcome = *outcome;
+    sparse_copy(s->outcome, outcome, sizeof *outcome);
     s->outcome->kind = s->task.verb.kind;
     s->outcome->token = s->task.verb.token;
     s->outcome->step = s->task.verb.step;
@@ -106,8 +107,9 @@ static void slot_ended(void *slot, const struct verb_outcome *outcome, const str
 static void slot_init(struct verb_slot *s, struct execute *owner, uint8_t cluster, uint8_t server)
 {
     s->owner = owner;
-    s->task = (struct party_task){
-        .ports = owner->ports, .cluster = cluster, .server = server, .ended = slot_ended, .slot = s};
+    struct party_task task = {.ports = owner->ports, .cluster = cluster, .server = server, .ended = slot_ended,
+                              .slot = s};
+    sparse_copy(&s->task, &task, sizeof task);
     s->sql = party_sql_new(&s->task);
 }
 
@@ -141,7 +143,7 @@ static void slot_begin(struct verb_slot *s, const struct verb *verb)
 {
     const struct ports *p = s->owner->ports;
     if (!verb_is_same(&s->task.verb, verb)) s->outcome->attempts = 0;
-    s->task.verb = *verb;
+    sparse_copy(&s->task.verb, verb, sizeof *verb);
     (void)p->consensus.is_established(p->ctx, &s->task.verb.term);
     s->outcome->began_at = s->task.began_at = now_of(s->owner);
     s->outcome->attempts++;

@@ -8,6 +8,7 @@
 #include "fsm/kind.h"
 #include "fsm/site.h"
 #include "lib/base/mark.h"
+#include "manager/sparse.h"
 #include "model/position.h"
 #include "mysql/probe.h"
 #include "mysql/readers.h"
@@ -312,7 +313,7 @@ static void note_attempt(struct observe *o, struct observe_server *s, enum view_
         facts->ndb.ends_loose = ndb->has_more && facts->ndb.has_more && ndb->logged == facts->ndb.logged;
         if (ndb->whole_since != 0 && ndb->incarnation == facts->ndb.incarnation)
             facts->ndb.whole_since = ndb->whole_since;
-        mine->facts = *facts;
+        sparse_copy(&mine->facts, facts, sizeof *facts);
         mine->facts.mysql.clients_ms = clients_ms;
         mine->facts.stalled_ms = stalled_ms;
         mine->facts.commits.hung_ms = hung_ms;
@@ -344,6 +345,9 @@ static int64_t period_ms(const struct observe_server *s, struct mono now)
     int64_t slow = cl->probe_ms < OBSERVE_SLOW_MS ? cl->probe_ms : OBSERVE_SLOW_MS;
     int64_t own = mono_before(now, cl->fast_until) ? OBSERVE_FAST_MS : slow;
     int64_t shared = (int64_t)s->owner->suspicious_n * OBSERVE_SHARE_MS;
+    const struct ports *ports = s->owner->ports;
+    bool has_plan = ports->consensus.state(ports->ctx)->clusters[s->cluster].plan != 0;
+    if (has_plan && shared > OBSERVE_IN_PLAN_MS) return cl->probe_ms; /* Its verbs read the servers themselves. */
     if (shared > cl->probe_ms) shared = cl->probe_ms;
     return own > shared ? own : shared;
 }

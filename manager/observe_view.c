@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "fsm/site.h"
+#include "manager/sparse.h"
 #include "plan/outside.h"
 
 bool observe_is_running(const struct observe_cluster *cl)
@@ -235,7 +236,7 @@ void observe_set_outside(const struct observe *o, const struct observe_cluster *
 static void take_observation(struct observe_cluster *cl, uint8_t m, uint8_t i, const struct view_observation *report)
 {
     struct observe_ages *a = &cl->ages[m][i];
-    cl->view.managers[m].servers[i] = *report;
+    sparse_copy(&cl->view.managers[m].servers[i], report, sizeof *report);
     cl->view.managers[m].servers[i].took_ms = reported_took_ms(cl, report) + cl->view.managers[m].transit_ms;
     struct view_facts *facts = &cl->view.managers[m].servers[i].facts;
     facts->unmoved_ms = facts->held_up_ms = facts->unfed_ms = -1;

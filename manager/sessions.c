@@ -192,6 +192,22 @@ static struct link *find_idle(struct sessions *s, const struct fsm_state *state,
     return oldest;
 }
 
+static void close_idle(struct link *l)
+{
+    link_close(l);
+    l->owner->hooks.hangup(l->owner->hooks.arg, l->cluster, l->server, l->session); /* Its lock is gone. */
+}
+
+/* A session under TLS takes 43 kB. Between plans a large group keeps those that spare a failover its logins, which are
+ * the replicas'. */
+static void close_idle_at_master(struct sessions *s, const struct fsm_state *state, uint8_t c)
+{
+    const struct fsm_cluster *cluster = &state->clusters[c];
+    if (state->last_block == 0 || cluster->plan != 0 || cluster->master >= cluster->servers_n) return;
+    struct link *l = &s->clusters[c]->links[cluster->master][PORT_CONTROL];
+    if (l->conn && l->asked_n == 0 && mono_since_ms(clock_mono(), l->answered_at) >= PLAN_IDLE_MS) close_idle(l);
+}
+
 /* True when one more session other than a probe may be opened for this cluster. */
 static bool make_room(struct sessions *s, const struct fsm_state *state, uint8_t c)
 {
@@ -204,8 +220,7 @@ static bool make_room(struct sessions *s, const struct fsm_state *state, uint8_t
             s->search_at = mono_add_ms(now, SEARCH_MS);
             return false;
         }
-        link_close(idle);
-        s->hooks.hangup(s->hooks.arg, idle->cluster, idle->server, idle->session); /* Its lock is gone. */
+        close_idle(idle);
     }
     return true;
 }
@@ -222,6 +237,7 @@ static int check_files(struct link *l, char *error)
         if (s->budget.probed_n == s->budget.servers_n) warn_of_files(s, "plans wait for sessions with their servers");
         return -EBUSY;
     }
+    close_idle_at_master(s, state, l->cluster);
     bool is_beyond = l->cluster >= s->budget.probed_end;
     if (!is_beyond && !l->lacked_files) return 0;
     l->lacked_files = false;

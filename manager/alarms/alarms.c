@@ -203,7 +203,9 @@ static void search(struct alarms *a, unsigned slot)
     a->waiting_n[slot] = a->refused_n;
     for (unsigned i = a->all_n; i-- > 0;) {
         struct entry *e = a->all[i];
-        if (fsm_cluster_find(w.state, e->alarm.cluster) != cluster) continue;
+        const char *name = e->alarm.cluster;
+        if (cluster != NULL && !text_equal(cluster->name, name)) continue; /* Spares the search of all clusters. */
+        if (fsm_cluster_find(w.state, name) != cluster) continue;
         update(a, e, e->is_found || (!is_complete && e->is_open), &w);
         e->is_found = false;
         if (!e->is_present && !e->is_open && !e->is_recorded && !a->is_recording) drop(a, i);

@@ -1,0 +1,20 @@
+/* Copies into tables that have room for far more than they usually hold. */
+#ifndef REGENT_MANAGER_SPARSE_H
+#define REGENT_MANAGER_SPARSE_H
+
+#include <stdint.h>
+#include <string.h>
+
+/* As memcpy(), but writes no page that would stay the same: one that was never written costs no memory. */
+static inline void sparse_copy(void *to, const void *from, size_t size)
+{
+    enum { PAGE_BYTES = 4096 };
+    for (size_t at = 0, n; at < size; at += n) {
+        char *page = (char *)to + at;
+        n = PAGE_BYTES - (uintptr_t)page % PAGE_BYTES;
+        if (n > size - at) n = size - at;
+        if (memcmp(page, (const char *)from + at, n) != 0) memcpy(page, (const char *)from + at, n);
+    }
+}
+
+#endif
