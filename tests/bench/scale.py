@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""What three managers need for 12, 100 and 1,000 servers: `make bench-scale [CLUSTERS="3 25 250"]`.
+"""What three managers need for 12, 100 and 1,000 servers: `make bench-scale [CLUSTERS="3 25 250"] [TLS=0]`.
 
 Each cluster has four servers, probed once a second. One is real, the others are simulated (tests/tools/endpoints): each
-with a client that writes once a second, and every tenth with a replica that lags.
+with a client that writes once a second, and every tenth with a replica that lags. The managers reach all of them over
+TLS, with keys of RSA 2048, and check the CA and the name.
 
     scale cores= rss_mb=    of each manager, the leader first, while nothing happens
           commit_ms=        the median of a note, as in `make bench`
@@ -15,6 +16,7 @@ with a client that writes once a second, and every tenth with a replica that lag
           floor_ms=         all of that time, divided by the number of cores
     busy  commit_ms= status_ms= events_ms=    the slowest answers while a second rack is replaced; rss_mb= after it
           ratio=            of these three to their medians while nothing happens
+    logins plain= tls= servers=               as the simulated servers count them; how many have had one with TLS
     linear cores= rss_mb=   what the leader needs for 1,000 more servers, from each size to the next
 
 lost counts clusters that have lost a write. Exit codes: verdict.py.
@@ -33,6 +35,7 @@ from jepsen.nemesis.faults import Stage  # noqa: E402
 from jepsen.stage.scene import Scene  # noqa: E402
 from measure import (COMMIT, commits, cpu_seconds, load, number, numbers, percentile, ratio, read_commits,  # noqa: E402
                      rss_mb, start_commits)
+from server_tls import use_tls  # noqa: E402
 from verdict import CannotRun, expect, judge, part, require  # noqa: E402
 
 KILLS_N, RACK_N = 5, 100
@@ -108,6 +111,12 @@ def expect_failovers(fleet, killed_n):
     expect(not others, f"failovers without need; the epochs are {others}")
 
 
+def expect_tls(fleet, has_tls):
+    plain_n, tls_n, servers_n = fleet.logins()
+    print(f"logins plain={plain_n} tls={tls_n} servers={servers_n}", flush=True)
+    expect(not has_tls or (plain_n == 0 and servers_n == 4 * fleet.clusters_n), "TLS was not used for each login")
+
+
 def print_growth(runs):
     steps = {name: [(b[name] - a[name]) / (b["servers"] - a["servers"]) * 1000 for a, b in zip(runs, runs[1:])]
              for name in ("cores", "rss_mb")}
@@ -117,9 +126,10 @@ def print_growth(runs):
 
 def measure(scene, clusters_n, runs):
     """Adds its figures to 'runs'."""
-    stage = Stage(scene)
-    stage.set_up(durability="lossless", probe="1s", timeout="2s")
-    group, fleet = stage.group, Fleet(stage.group, clusters_n - 1)
+    stage, has_tls = Stage(scene), number("TLS", 1, least=0) > 0
+    stage.set_up(durability="lossless", probe="1s", timeout="2s",
+                 defaults_file=use_tls(scene, stage.cluster) if has_tls else None)
+    group, fleet = stage.group, Fleet(stage.group, clusters_n - 1, has_tls=has_tls)
     fleet.declare()
     for cluster in range(10, clusters_n, 10):
         fleet.order("lag", cluster, cluster)
@@ -135,7 +145,7 @@ def measure(scene, clusters_n, runs):
     detect_ms, outage_ms, lost = zip(*(kill_one(fleet, cluster) for cluster in range(1, killed_n + 1)))
     found["detect_ms"], found["outage_ms"] = percentile(detect_ms, 50), percentile(outage_ms, 50)
     runs.append(found)
-    print(f"scale servers={4 * clusters_n} cores={','.join(f'{c:.3f}' for c in cores)} "
+    print(f"scale servers={4 * clusters_n} tls={has_tls:d} cores={','.join(f'{c:.3f}' for c in cores)} "
           f"rss_mb={','.join(f'{m:.0f}' for m in memory)} commit_ms={found['commit_ms']:.1f} "
           + " ".join(f"{name}={found[name]:.0f}" for name in ("status_ms", "events_ms", "detect_ms", "outage_ms")),
           f"lost={sum(lost)}", load(), flush=True)
@@ -149,6 +159,7 @@ def measure(scene, clusters_n, runs):
         ask_during_rack(fleet, managers, killed_n + 1, found)
         killed_n += RACK_N
     expect_failovers(fleet, killed_n)
+    expect_tls(fleet, has_tls)
     group.stop()
 
 

@@ -9,16 +9,25 @@ import pytest
 from fleet import Fleet
 from jepsen.stage.managers import Group
 from jepsen.stage.scene import binary, wait_for
+from server_tls import make_certificates
 
 pytestmark = pytest.mark.mariadb
+
+
+def sessions_n(fleet, cluster, server):
+    with open("/proc/net/tcp") as sockets:
+        return sum(line.split()[2:4] == [f"{server:02X}{cluster:02X}017F:{fleet.port:04X}", "01"] for line in sockets)
 
 
 @pytest.mark.mariadb_in_full
 def test_cluster_beyond_the_first_block(scene):
     group = Group(scene, managers_n=1)
     group.start()
-    fleet = Fleet(group, 66, probe_ms=5000)
+    make_certificates(scene)
+    fleet = Fleet(group, 66, probe_ms=5000, has_tls=True)
     fleet.declare()
+    wait_for("the control session stays at the backup, and not at the master", 30,
+             lambda: (sessions_n(fleet, 1, 1), sessions_n(fleet, 1, 2)) == (1, 2))
     events = next(row for row in json.loads(group.regent("--json", "limits", "show")[1])["limits"]
                   if row["name"] == "events")
     assert (events["value"], events["default"]) == (3072, True)

@@ -3,6 +3,7 @@ import json
 import subprocess
 
 from jepsen.stage.scene import Failure, binary, tail, wait_for
+from server_tls import with_ca
 
 ACCOUNTS = "".join(f"[regent{group}]\nuser={user}\npassword=sim\n" for group, user in (
     ("", "regent"), ("-control", "regent_control"), ("-replication", "regent_repl")))
@@ -10,13 +11,15 @@ ROLES = ("master", "backup", "replica", "replica")
 
 
 class Fleet:
-    """Its clusters are c1 to cN."""
+    """Its clusters are c1 to cN. TLS needs make_certificates() first."""
 
-    def __init__(self, group, clusters_n, probe_ms=1000):
+    def __init__(self, group, clusters_n, probe_ms=1000, has_tls=False):
         self.group, self.scene, self.clusters_n, self.probe_ms = group, group.scene, clusters_n, probe_ms
         self.port, self._log = self.scene.ports.take(), self.scene.log_path("endpoints")
+        self._accounts = self.scene.write("fleet.cnf", with_ca(self.scene, ACCOUNTS) if has_tls else ACCOUNTS, 0o600)
+        arguments = [str(self.port), str(clusters_n)] + ([self.scene.dir] if has_tls else [])
         with open(self._log, "wb") as log:
-            self.process = subprocess.Popen([binary("tests/tools/endpoints"), str(self.port), str(clusters_n)],
+            self.process = subprocess.Popen([binary("tests/tools/endpoints"), *arguments], start_new_session=True,
                                             stdin=subprocess.PIPE, stdout=log, stderr=log, text=True)
         self.scene.at_close(self.process.communicate)  # It ends with its input, also when we are killed.
         wait_for("the endpoints listen", 60, lambda: "ready" in self._lines())
@@ -28,7 +31,7 @@ class Fleet:
 
     def declaration(self, number):
         return {"cluster": f"c{number}", "flavour": "mariadb", "durability": "lossless",
-                "credentials": {"defaults_file": self.scene.write("fleet.cnf", ACCOUNTS, 0o600), "group": "regent"},
+                "credentials": {"defaults_file": self._accounts, "group": "regent"},
                 "detect": {"probe_ms": self.probe_ms, "timeout_ms": max(1000, 2 * self.probe_ms)},
                 "servers": [{"name": f"db{i}", "address": f"127.1.{number}.{i}:{self.port}", "role": role}
                             for i, role in enumerate(ROLES, 1)]}
@@ -56,6 +59,16 @@ class Fleet:
     def order(self, word, first, last):
         self.process.stdin.write(f"{word} {first} {last}\n")
         self.process.stdin.flush()
+
+    def logins(self):
+        """So far: those without TLS, those with it, and the servers that have had one with it."""
+        def counts():
+            return [line for line in self._lines() if line.startswith("logins ")]
+
+        before_n = len(counts())
+        self.order("count", 1, self.clusters_n)
+        wait_for("the endpoints count their logins", 30, lambda: len(counts()) > before_n)
+        return [int(word) for word in counts()[-1].split()[1:]]
 
     def kill(self, first, last, seconds=60):
         """Kills these masters at once. Returns the outage of each in ms; none may have lost a write."""

@@ -8,7 +8,7 @@
 
 enum { AUTOCOMMIT = 0x2, MORE_RESULTS = 0x8, UTF8MB4 = 45, VAR_STRING = 0xfd, NULL_CELL = 0xfb };
 /* Long password and flag, protocol 4.1, transactions, secure connection, several statements and results, plugins. */
-enum { CAPABILITIES = 0x1 | 0x4 | 0x200 | 0x2000 | 0x8000 | 0x10000 | 0x20000 | 0x80000 };
+enum { CAPABILITIES = 0x1 | 0x4 | 0x200 | 0x2000 | 0x8000 | 0x10000 | 0x20000 | 0x80000, CAN_TLS = 0x800 };
 
 /* Returns where so many more bytes go. */
 static inline char *extend(struct packets *p, size_t size)
@@ -66,7 +66,7 @@ static void end(struct packets *p)
     for (size_t i = 0; i < 3; i++) p->data[p->head_at + i] = (char)(size >> 8 * i);
 }
 
-void packets_add_greeting(struct packets *p, const char *version)
+void packets_add_greeting(struct packets *p, const char *version, bool offers_tls)
 {
     static const char zeros[10], salt_and_plugin[] = "ijklmnopqrst\0mysql_native_password";
     begin(p);
@@ -74,7 +74,7 @@ void packets_add_greeting(struct packets *p, const char *version)
     packets_add(p, version, strlen(version) + 1);
     add_number(p, 1, 4);
     packets_add(p, "abcdefgh", 9);
-    add_number(p, CAPABILITIES, 2);
+    add_number(p, CAPABILITIES | (offers_tls ? CAN_TLS : 0), 2);
     add_number(p, UTF8MB4, 1);
     add_number(p, AUTOCOMMIT, 2);
     add_number(p, CAPABILITIES >> 16, 2);

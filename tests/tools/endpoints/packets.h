@@ -19,7 +19,7 @@ void packets_add(struct packets *p, const void *data, size_t size);
 long packets_first_size(const struct packets *p);
 
 /* The first packet of a server. */
-void packets_add_greeting(struct packets *p, const char *version);
+void packets_add_greeting(struct packets *p, const char *version, bool offers_tls);
 /* The answer to a login or to a query. */
 void packets_add_result(struct packets *p, const struct db_result *result);
 
