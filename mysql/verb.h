@@ -83,7 +83,7 @@ enum verb_next verb_next(struct verb_run *run, const struct db_result *result);
 bool verb_shares_answer(enum verb_kind done, enum verb_kind next);
 
 /* In place of the first verb_next(): takes that answer as the verb's first reading. True: as VERB_SEND. False: the
- * answer leads to no request, and '*run' must be prepared again; so no verb ends by a reading older than itself (A4). */
+ * answer leads to no request, and '*run' must be prepared again; so no verb ends by an older reading (A4). */
 bool verb_start_from(struct verb_run *run, const struct db_result *answer);
 
 /* Calls 'each' for each position that the run holds (manager/sweep.h). */

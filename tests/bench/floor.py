@@ -3,8 +3,8 @@
 A script that is connected already waits until the killed master's socket closes. It then promotes the backup and
 attaches an acker, on both servers at once. It proves nothing, and records nothing.
 
-The safe floor has the least that a safe failover adds: the order of its steps, the time between two refusals, a token on
-both servers, the first row of the epoch, and one local sync for each of three decisions. It checks nothing either.
+The safe floor has the least that a safe failover adds: the order of its steps, the time between two refusals, a token
+on both servers, the first row of the epoch, and a local sync for each of three decisions. It checks nothing either.
 """
 import contextlib
 import os
