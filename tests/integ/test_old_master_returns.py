@@ -91,9 +91,12 @@ def silence_writer(stage):
     sessions = f"SELECT ID FROM information_schema.PROCESSLIST WHERE USER = '{stage.cluster.secrets['writer']}'"
     stage.writer.process.send_signal(signal.SIGSTOP)
     os.waitid(os.P_PID, stage.writer.process.pid, os.WSTOPPED)
-    for session in master.sql(sessions):
-        master.sql(f"KILL CONNECTION {session['ID']}")
-    wait_for("the writer's last commit ends", 10, lambda: not master.sql(sessions))
+    with master.connect(timeout=60) as holder:
+        # A commit that is killed while it waits for semi-sync counts as unacknowledged, which ends the proof (SS-4).
+        holder.cursor().execute("FLUSH TABLES WITH READ LOCK")
+        for session in master.sql(sessions):
+            master.sql(f"KILL CONNECTION {session['ID']}")
+        wait_for("the writer's sessions end", 10, lambda: not master.sql(sessions))
 
 
 def commit_unanswered(stage, statements, before_kill=lambda: None):
