@@ -264,6 +264,14 @@ static bool describe_late(const struct work *w, uint8_t server, struct text *t)
     return true;
 }
 
+/* Each commit that waits keeps its connection, also when its client has left. */
+static bool finds_master_full(const struct work *w, uint8_t server)
+{
+    enum { TOO_MANY_CONNECTIONS = 1040 };
+    const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, server), w->cluster->master);
+    return work_reads(w, server) && ch != NULL && ch->io_errno == TOO_MANY_CONNECTIONS;
+}
+
 bool plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t)
 {
     const struct fsm_cluster *c = &state->clusters[cluster];
@@ -278,6 +286,9 @@ bool plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const s
     }
     if (c->paused) {
         text_addf(t, "Regent helps when the cluster is resumed: regent cluster resume %s", c->name);
+    } else if (view != NULL && work_select(&w, awaited & ~there, finds_master_full) != 0) {
+        text_addf(t, "no connection is left for the semi-sync replica: raise max_connections on %s",
+                  work_name(&w, c->master));
     } else if (there != 0 && fsm_set_count(there) < reign->k) {
         text_addf(t, "each commit needs %u semi-sync replicas: lower `ackers` in the cluster file, or bring back ",
                   (unsigned)reign->k);

@@ -144,6 +144,13 @@ static void no_quorum_and_master_down(void)
     master_down();
 }
 
+static void stalled_and_full(void)
+{
+    shop->durability = DURABILITY_LOSSLESS;
+    HANDMADE_FACTS(h, DB2, (f->channels[0].io = VIEW_IO_CONNECTING, f->channels[0].io_errno = 1040));
+    HANDMADE_FACTS(h, DB1, (f->wait_sessions = 150, f->source_clients = 0, f->stalled_ms = 2000));
+}
+
 static void stalled(void)
 {
     shop->durability = DURABILITY_LOSSLESS;
@@ -439,7 +446,7 @@ static void situations(void **unused)
         ROW(old_master), ROW(old_master_with_agent), ROW(old_master_does_not_start),
         ROW(paused_and_old_master_with_agent), ROW(paused_and_master_down), ROW(recovered_and_master_down),
         ROW(manager_down), ROW(no_quorum), ROW(no_quorum_and_master_down), ROW(certificate),
-        ROW(stalled), ROW(brake), ROW(disk_full), ROW(disk_low_and_lag), ROW(options_differ),
+        ROW(stalled), ROW(stalled_and_full), ROW(brake), ROW(disk_full), ROW(disk_low_and_lag), ROW(options_differ),
         ROW(quarantined), ROW(quarantined_with_agent), ROW(quarantined_and_master_down), ROW(rebuilding),
         ROW(paused_and_quarantined_is_writable), ROW(old_master_is_writable), ROW(not_compared),
         ROW(connecting_after_a_switchover),
