@@ -6,7 +6,9 @@
  *
  * Failure modes: a server cannot be fenced, or the new primary is lost before OPEN: the plan fails, and the old primary
  * stays, and is opened again if it answers. */
+#include "lib/base/mark.h"
 #include "model/position.h"
+#include "plan/rules/choose.h"
 #include "plan/rules/kind.h"
 #include "plan/site/move.h"
 
@@ -21,13 +23,27 @@ static bool is_current(const struct work *w, const struct work *its, uint8_t ser
     return its == NULL || !work_reads(its, server) || work_is_read_after(its, server, work_step_ms(w));
 }
 
+/* Its channel is being connected, or was since its head was read: the old primary may still send much. */
+static bool is_being_linked(const struct work *w, const struct work *its)
+{
+    if (its == NULL || choose_reached(w) == 0 || !work_reads(its, its->cluster->master)) return false;
+    const struct fsm_plan *running = fsm_plan_find(w->in->state, its->cluster->plan);
+    if (running != NULL && running->kind == PLAN_LINK) return work_step_ms(w) < STILL_MS;
+    const struct fsm_plan *last = work_newest_ended(its, PLAN_LINK);
+    if (last == NULL || last->state != PLAN_STATE_FINISHED) return false;
+    if (work_is_read_after(its, its->cluster->master, work_since_ms(its, last))) return false;
+    MARK(site_failover_awaits_link);
+    return work_step_ms(w) < STILL_MS + WORK_GIVE_UP_MS; /* That end may bear the time of a clock that is ahead. */
+}
+
 static bool is_catching_up(const struct work *w, const struct fsm_cluster *standby)
 {
     uint8_t place = fsm_cluster_index(w->in->state, standby);
     struct ring_other room;
     char executed[FSM_GTID_SIZE];
     if (standby->epoch == 0) return false;
-    if (!is_current(w, ring_other(w, place, &room), standby->master)) return true;
+    const struct work *its = ring_other(w, place, &room);
+    if (!is_current(w, its, standby->master) || is_being_linked(w, its)) return true;
     const struct view_channel *link = move_link(w, place);
     if (link == NULL || !link->applier) return false;
     ring_executed(standby, ring_master(w, place), executed);
