@@ -697,6 +697,21 @@ static int64_t optional_ms(const struct work *w, const struct revoke *r, uint8_t
     return longest_ms;
 }
 
+/* True while a follower that has more than the candidate has not answered, and is needed as its acker. Unless the
+ * candidate fetches those transactions, that follower can never acknowledge for it. */
+static bool awaits_next_acker(const struct work *w, const struct revoke *r, uint8_t to)
+{
+    fsm_set ahead = 0, silent = r->asked & ~(r->done | r->stopped) & ~FSM_BIT(old_master(w)) & choose_reached(w);
+    if (to == old_master(w) || work_step_ms(w) >= WORK_GIVE_UP_MS) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(silent, i)) continue;
+        if (!position_contains(w->cluster->flavour, r->found[to].received, choose_received(w, i))) ahead |= FSM_BIT(i);
+    }
+    if (ahead == 0 || !ackers_are_too_few(w, to, ahead | (choose_given_up(w) & ~r->done))) return false;
+    MARK(revoke_awaits_next_acker);
+    return true;
+}
+
 static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
 {
     if (to == FSM_SERVER_NONE || r->suspect != 0 || is_taken(w, r, to)) return false;
@@ -709,6 +724,7 @@ static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
     }
     fsm_set answered = r->done | (r->is_closed ? FSM_BIT(old_master(w)) : 0);
     if ((r->asked & ~answered) == 0) return true;
+    if (awaits_next_acker(w, r, to)) return false;
     return (r->last_ms == INT64_MAX ? work_step_ms(w) : r->last_ms) >= optional_ms(w, r, to, r->asked & ~answered);
 }
 
