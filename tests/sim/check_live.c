@@ -464,7 +464,7 @@ static bool could_have_master(const struct check_site *cs, const struct fsm_clus
     return could_go_on(cs, c);
 }
 
-/* The servers are still as the operator has set them up. After a restart they are not, and the operator is told. */
+/* True while the servers still have the set-up that enrolment needs. A restart undoes it. */
 static bool could_be_enrolled(const struct check_site *cs)
 {
     struct mysqld *master = cs->site->servers[0], *backup = cs->site->servers[1];
