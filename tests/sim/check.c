@@ -25,7 +25,12 @@ uint64_t check_fold_text(uint64_t h, const char *text)
 uint64_t check_fold_bytes(uint64_t h, const void *data, size_t size)
 {
     const unsigned char *bytes = data;
-    for (size_t i = 0; i < size; i++) h = (h ^ bytes[i]) * 0x100000001b3u;
+    size_t i = 0;
+    for (uint64_t word = 0; i + sizeof word <= size; i += sizeof word) {
+        memcpy(&word, &bytes[i], sizeof word);
+        h = check_fold(h, word);
+    }
+    for (; i < size; i++) h = check_fold(h, bytes[i]);
     return check_fold(h, size);
 }
 
