@@ -34,6 +34,7 @@ static bool is_in_force(const struct check_site *cs, const struct meddling *m, u
     const struct mysqld *master = cs->site->servers[server];
     if (sim_incarnation(sim_of(cs), mysqld_node(master)) != m->incarnation) return false;
     if (m->is_source) return !mysqld_has_source_flag(master);
+    if (fsm_set_has(cs->ackers, m->stranger)) return false; /* It has joined A since, so S2 covers it. */
     return m->stranger < cs->site->servers_n &&
            mysqld_acknowledges(cs->site->servers[m->stranger], mysqld_node(master));
 }
