@@ -55,6 +55,16 @@ static bool may_lock_out(const struct work *w, uint8_t server)
     return is_decided || detach_can_be_locked_out(w, server);
 }
 
+/* An attempt may end between the stop and the start of the receiver, which would look like an operator's stop. */
+static bool is_to_keep_receiving(const struct work *w, uint8_t server)
+{
+    if (!text_equal(w->plan->verdict, STOPPED_LOST_VERDICT)) return text_equal(w->plan->verdict, DETACH_SURPLUS_VERDICT);
+    /* It was not read when the plan began. A stop is an operator's if no attempt of this plan came before it. */
+    const struct view_facts *f = facts_of(w, server);
+    if (w->cluster->servers[server].stopped != fsm_thread_none) return false;
+    return f->channels[0].io != VIEW_IO_NO || f->token == w->plan->token;
+}
+
 static void ask_to_stop(struct work *w)
 {
     uint8_t server = w->plan->from;
@@ -63,8 +73,7 @@ static void ask_to_stop(struct work *w)
     WORK_WHY(w, "making %s unable to acknowledge", work_name(w, server));
     if (work_reads(w, server)) {
         struct verb *detach = work_ask(w, server, VERB_DETACH);
-        /* An attempt may end between the stop and the start of the receiver, which would look like an operator's. */
-        if (detach != NULL) detach->resumes = text_equal(w->plan->verdict, DETACH_SURPLUS_VERDICT);
+        if (detach != NULL) detach->resumes = is_to_keep_receiving(w, server);
         return;
     }
     struct verb *v = may_lock_out(w, server) ? work_ask(w, w->plan->to, VERB_LOCK_OUT) : NULL;
