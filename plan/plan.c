@@ -143,6 +143,7 @@ static void begin(struct work *w)
         WORK_WHY(w, "no action");
         sick_say_next(w);
     }
+    if (d->acts && !w->cluster->paused && !w->update->propose) close_begin_replaced(w);
 }
 
 /* True while the check of a forked site holds the other plans back. */

@@ -3,6 +3,7 @@
  *
  * Happy path: SHUT asks CLOSE of the server, DONE. Failure modes: it vanishes again, or its clients do not end: the
  * plan fails after a while and is repeated after the back-off, as long as the server is seen open. */
+#include "fsm/salvage.h"
 #include "fsm/site_move.h"
 #include "lib/base/mark.h"
 #include "plan/evidence.h"
@@ -10,6 +11,8 @@
 #include "plan/rules/choose.h"
 #include "plan/rules/kind.h"
 #include "plan/sick.h"
+
+enum { BEFORE_FAILOVER_MS = 1000 }; /* A busy master is closed in 0.3 s. */
 
 /* G1. That of a new primary site is opened by a plan, which may have to be repeated. */
 static bool is_head(const struct work *w, uint8_t server)
@@ -43,6 +46,24 @@ static bool runs_events(const struct work *w, uint8_t server)
     return events->known && events->scheduler && events->on_n > 0 && s->identity[0] != '\0' && !is_tried;
 }
 
+static void propose(struct work *w, uint8_t server, bool is_open)
+{
+    const char *name = work_name(w, server);
+    MARK(close_begins);
+    if (is_head(w, server)) {
+        (void)work_begin(w, PLAN_CLOSE, server, FSM_SERVER_NONE, is_open ? FSM_HEAD_WRITABLE : "events-run");
+        WORK_WHY(w, "%s must take no writes: making it read-only, and disabling its events", name);
+        return;
+    }
+    const char *verdict = is_open ? "open-stranger" : "events-run";
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_CLOSE, server, FSM_SERVER_NONE, verdict);
+    TEXT_FORMAT(b->evidence, "%s: %s, but %s is the master of epoch %llu\n", name,
+                is_open ? "answers and is writable" : "runs scheduled events", work_name(w, w->cluster->master),
+                (unsigned long long)w->cluster->epoch);
+    WORK_WHY(w, "%s %s, but is not the master: making it read-only", name,
+             is_open ? "is writable" : "runs scheduled events");
+}
+
 bool close_begin(struct work *w)
 {
     /* A reading from before the last plan ended may show a server as open that this plan has closed. */
@@ -52,22 +73,33 @@ bool close_begin(struct work *w)
         if (!is_open && !runs_events(w, i)) continue;
         if (sick_cannot_close(w->cluster, w->in->view, i)) continue;
         if (work_backs_off(w, PLAN_CLOSE)) return true;
-        MARK(close_begins);
-        if (is_head(w, i)) {
-            (void)work_begin(w, PLAN_CLOSE, i, FSM_SERVER_NONE, is_open ? FSM_HEAD_WRITABLE : "events-run");
-            WORK_WHY(w, "%s must take no writes: making it read-only, and disabling its events", work_name(w, i));
-            return true;
-        }
-        const char *verdict = is_open ? "open-stranger" : "events-run";
-        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_CLOSE, i, FSM_SERVER_NONE, verdict);
-        TEXT_FORMAT(b->evidence, "%s: %s, but %s is the master of epoch %llu\n", work_name(w, i),
-                    is_open ? "answers and is writable" : "runs scheduled events", work_name(w, w->cluster->master),
-                    (unsigned long long)w->cluster->epoch);
-        WORK_WHY(w, "%s %s, but is not the master: making it read-only", work_name(w, i),
-                 is_open ? "is writable" : "runs scheduled events");
+        propose(w, i, is_open);
         return true;
     }
     return false;
+}
+
+/* Only a replaced master: any other server may have been opened by an operator who needs a master now. */
+void close_begin_replaced(struct work *w)
+{
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_CLOSE);
+    if (work_is_settling(w, work_decided_ms(w))) return;
+    /* Without a word: the operator has to see why there is no failover. */
+    if (last != NULL && last->state != PLAN_STATE_FINISHED && work_since_ms(w, last) < WORK_BACKOFF_MS) return;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_server_is_replaced(&w->cluster->servers[i]) || !is_open_stranger(w, i)) continue;
+        if (sick_cannot_close(w->cluster, w->in->view, i)) continue;
+        MARK(close_without_master);
+        propose(w, i, true);
+        return;
+    }
+}
+
+static bool yields_to_failover(const struct work *w)
+{
+    if (!w->update->diagnosis.acts || text_equal(w->plan->verdict, FSM_OLD_PRIMARY)) return false;
+    /* That failover may be impossible, and the old master must not stay open for so long. */
+    return !fsm_server_is_replaced(&w->cluster->servers[w->plan->from]) || work_step_ms(w) >= BEFORE_FAILOVER_MS;
 }
 
 static void step(struct work *w)
@@ -78,7 +110,7 @@ static void step(struct work *w)
         (void)work_advance(w, STEP_DONE);
         return;
     }
-    if (w->update->diagnosis.acts && !text_equal(w->plan->verdict, FSM_OLD_PRIMARY)) {
+    if (yields_to_failover(w)) {
         MARK(close_master_first);
         WORK_FAIL(w, failover_first, work_name(w, w->cluster->master));
         return;

@@ -164,6 +164,7 @@ void failover_propose(struct work *w, uint8_t to, uint8_t acker);
 bool reopen_is_due(const struct work *w); /* A restarted master is to continue itself; other servers come later. */
 bool reopen_begin(struct work *w); /* True when it can: proposed. */
 bool close_begin(struct work *w); /* True when there is something to close. */
+void close_begin_replaced(struct work *w); /* While the master is lost, and no failover begins. */
 bool follow_begin(struct work *w); /* True when it proposed. */
 /* True when the master was read, open, a moment ago, and no other server may be open. */
 bool follow_has_master(const struct work *w);

@@ -9,6 +9,7 @@
 
 #include "fsm/fencing.h"
 #include "fsm/kind.h"
+#include "fsm/salvage.h"
 #include "fsm/site_move.h"
 #include "lib/base/mark.h"
 #include "manager/ops/report.h"
@@ -564,6 +565,7 @@ static const char *find_promise(const struct check_site *cs, uint8_t server)
     struct word word;
     if (!ask(cs, &word) || !report_facts(word.report.view, server)) return NULL;
     (void)report_server_health(&word.report, server, &text);
+    SIM_TRACE(sim_of(cs), SIM_WORLD, "status of %s: %s", name_of(cs, server), buffer);
     bool is_promised = strstr(buffer, "Regent makes it follow") != NULL;
     /* A master outside may never be read for long enough. */
     if (is_promised) return is_up(cs, word.cluster->master) ? "is stopped, though status says that it is made to "
@@ -618,10 +620,19 @@ static void check_quarantine_told(struct check_site *cs, const struct fsm_cluste
                 PHRASE_SHOWN(s->reason));
 }
 
+/* Its clients wait there, or write what no other server gets, so it is closed also while the cluster has no master. */
+static bool is_replaced_and_open(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    const struct mysqld *m = cs->site->servers[server];
+    if (c->plan != 0 || !is_up(cs, server) || !fsm_server_is_replaced(&c->servers[server])) return false;
+    return mysqld_is_open(m) && !mysqld_is_full(m) && !is_led_half_deaf(cs);
+}
+
 static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
 {
     const struct fsm_server *s = &c->servers[server];
     const char *how = has_open_master(cs, c) && c->plan == 0 && is_up(cs, server) ? find_astray(cs, c, server) : NULL;
+    if (how == NULL && is_replaced_and_open(cs, c, server)) how = "was replaced, and is still writable";
     /* The last acker waits for a successor, and a donor for its receiver. */
     bool is_due = fsm_job_runs(&s->job) && s->job.kind != JOB_DONATE && !fsm_is_last_acker(c, server) &&
                   has_open_master(cs, c) && cs->site->world->is_all_healed;
