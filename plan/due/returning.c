@@ -150,6 +150,12 @@ static void find_base(const struct work *w, struct returning *r)
         (void)position_add(flavour, r->base, r->facts->executed);
         return;
     }
+    /* MySQL: its successor may have fetched all from it, and had the reign row of an unfinished failover besides. */
+    bool has_all_own = traits_of(w->cluster)->has_gtid_sets && !position_has_own(flavour, target, binlog, r->facts);
+    if (has_all_own && r->saved == NULL && r->end->holder == r->server && position_contains(flavour, target, binlog)) {
+        (void)TEXT_COPY(r->base, binlog);
+        return;
+    }
     if (!fsm_cluster_is_linked(state, w->cluster)) return;
     if (r->saved != NULL && (r->saved->is_undone || text_equal(r->saved->tail.until, binlog))) {
         (void)TEXT_COPY(r->base, r->saved->tail.after);

@@ -379,15 +379,33 @@ static bool is_taken(const struct work *w, const struct revoke *r, uint8_t serve
     return fsm_set_has(choose_given_up(w) & ~(r->done | r->stopped | r->quiet), server);
 }
 
-static bool can_hold(const struct work *w, const struct revoke *r, uint8_t server)
+static bool is_fit_to_send(const struct work *w, const struct revoke *r, uint8_t server)
 {
     if (w->cluster->servers[server].state != SERVER_MEMBER) return false; /* Its rows are not trusted. */
-    if (!has_target(w, r, server)) return false; /* A4: it may lack acknowledged transactions. */
     if (is_taken(w, r, server)) return false; /* A8: it may still receive from an earlier master. */
     if (fsm_set_has(r->errant, server)) return false; /* It would pass its errant transactions on. */
     if (filter_problem(w, server) != NULL) return false; /* Its position covers transactions that it has left out. */
-    if (has_written(w, server)) return false; /* Its own writes would be fetched in place of the master's. */
+    return !has_written(w, server); /* Its own writes would be fetched in place of the master's. */
+}
+
+static bool can_hold(const struct work *w, const struct revoke *r, uint8_t server)
+{
+    if (!has_target(w, r, server)) return false; /* A4: it may lack acknowledged transactions. */
+    if (!is_fit_to_send(w, r, server)) return false;
     return !fsm_set_has(r->stuck, server) || has_executed_target(w, r, server); /* It cannot send its relay log. */
+}
+
+/* MySQL: the candidate may have the reign row of a failover that did not finish, and the closed master transactions
+ * that it never sent. GTID sets can be joined, so the two together suffice. On MariaDB they share a number. */
+static bool completes_candidate(const struct work *w, const struct revoke *r, uint8_t server, uint8_t to)
+{
+    char both[FSM_GTID_SIZE];
+    if (!traits_of(w->cluster)->has_gtid_sets || !is_fit_to_send(w, r, server)) return false;
+    (void)TEXT_COPY(both, r->found[to].received);
+    if (!position_add(w->cluster->flavour, both, r->found[server].executed)) return false;
+    if (!position_contains(w->cluster->flavour, both, r->target)) return false;
+    MARK(revoke_holder_completes);
+    return true;
 }
 
 /* The followers that prove what was acknowledged cannot send it, because it stays in their relay logs. Other servers
@@ -404,7 +422,7 @@ static uint8_t find_other_holder(const struct work *w, struct revoke *r, uint8_t
         r->found[i].set = true;
         return i;
     }
-    return FSM_SERVER_NONE;
+    return r->is_closed && completes_candidate(w, r, from, to) ? from : FSM_SERVER_NONE;
 }
 
 /* The server from which the candidate can fetch the target: best a server that has already executed all of it. */

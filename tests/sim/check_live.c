@@ -392,7 +392,10 @@ static bool has_target(const struct check_site *cs, const struct fsm_cluster *c,
 {
     if (!is_up(cs, server) || c->servers[server].state != SERVER_MEMBER || is_errant(cs, c, server)) return false;
     for (uint8_t i = 0; i < c->servers_n; i++) {
-        bool counts = (is_acker(c, i) || is_sole_proof(cs, c, i)) && runs(cs, i);
+        /* MySQL: what only the closed master has is fetched from it, whatever else the candidate has. */
+        bool is_fetched = c->flavour == FLAVOUR_MYSQL && is_up(cs, i) && is_fit(cs, c, server) &&
+                          !cs->site->world->has_had_mistake; /* Such as a purge there. */
+        bool counts = (is_acker(c, i) || (is_sole_proof(cs, c, i) && !is_fetched)) && runs(cs, i);
         if (counts && !mysqld_has_all(cs->site->servers[server], cs->site->servers[i])) return false;
     }
     return true;
