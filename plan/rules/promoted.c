@@ -51,6 +51,13 @@ static const struct view_facts *last_facts(const struct view *view, uint8_t serv
     return &last->facts;
 }
 
+/* Those that were requested last, or else the last ones. */
+static const struct view_facts *newest_facts(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
+{
+    const struct view_observation *o = evidence_asked_last(cluster, view, server);
+    return o != NULL ? &o->facts : last_facts(view, server);
+}
+
 static bool has_written(const struct fsm_cluster *cluster, const struct view *view, const struct view_facts *f)
 {
     return position_has_own(cluster->flavour, f->binlog, last_facts(view, cluster->master)->binlog, f);
@@ -87,7 +94,7 @@ static bool is_master_open(const struct fsm_cluster *cluster, const struct view 
 static bool is_promoted(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
 {
     const struct view_observation *o = evidence_asked_last(cluster, view, server);
-    const struct view_facts *f = o != NULL ? &o->facts : last_facts(view, server);
+    const struct view_facts *f = newest_facts(cluster, view, server);
     if (!f->set || !looks_promoted(cluster, server, f)) return false;
     /* One that took writes in this epoch is not forgotten because it stops answering. */
     if (!is_master_open(cluster, view)) {
@@ -125,12 +132,19 @@ static bool may_end(const struct fsm_cluster *cluster, const struct fsm_plan *pl
  * that it was before a switchover. */
 static bool is_outdated(const struct work *w, uint8_t server)
 {
-    const struct view_observation *o = evidence_asked_last(w->cluster, w->in->view, server);
-    const struct view_facts *f = o != NULL ? &o->facts : last_facts(w->in->view, server);
+    const struct view_facts *f = newest_facts(w->cluster, w->in->view, server);
     if (w->plan->kind != PLAN_FAILOVER || f->token >= w->plan->token) return false;
     if (server == w->plan->to && w->plan->step == STEP_ESTABLISH) return true; /* PROMOTE has found it read-only. */
     if (!w->plan->found[server].set) return false; /* REVOKE has not reached it, so the reading may be its latest. */
     return f->fence_epoch < w->cluster->epoch;
+}
+
+/* A new leader may have last read it in the middle of a switchover, with the epoch of its successor and still open. */
+static bool awaits_probe(const struct work *w, uint8_t server)
+{
+    if (w->plan->kind != PLAN_FAILOVER || !w->plan->found[server].set) return false;
+    if (newest_facts(w->cluster, w->in->view, server)->token >= w->plan->token) return false;
+    return work_step_ms(w) < evidence_fresh_ms(w->cluster);
 }
 
 bool promoted_holds(struct work *w)
@@ -144,6 +158,11 @@ bool promoted_holds(struct work *w)
         promoted &= ~find_opened(w->plan->ended_reigns, w->plan->ended_reigns_n) & ~outdated;
     }
     if (promoted == 0) return false;
+    if (w->plan != NULL && work_select(w, promoted, awaits_probe) == promoted) {
+        MARK(promoted_awaits_probe);
+        WORK_WHY(w, "a replica was writable before this failover stopped it: waiting for a new probe");
+        return true;
+    }
     struct text t = w->plan != NULL ? work_fail(w) : work_why(w);
     work_names(&t, w->cluster, promoted);
     text_addf(&t, ": promoted by hand, so Regent changes nothing until regent accept-promotion %s", w->cluster->name);
