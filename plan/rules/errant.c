@@ -402,9 +402,21 @@ bool errant_release_harmless(struct work *w)
 
 /* --- telling --- */
 
+/* A master that replicas still hear may be taking writes. */
+static bool is_master_lost(const struct work *w)
+{
+    struct diagnosis d;
+    diagnose_verdict(w->cluster, w->in->view, &d);
+    return d.row != DIAGNOSIS_RECEIVERS_ALIVE && d.row != DIAGNOSIS_MINORITY;
+}
+
 static void add_ways(const struct work *w, uint8_t server, struct text *t)
 {
     const char *cluster = w->cluster->name, *name = work_name(w, server), *master = work_name(w, w->cluster->master);
+    if (read_master(w) == NULL && !is_master_lost(w)) {
+        text_addf(t, "leave it as it is, and check the network between the managers and %s", master);
+        return;
+    }
     if (read_master(w) == NULL) {
         if (neutralise_helps_failover(w, server)) {
             neutralise_add_outlook(w, server, t);
