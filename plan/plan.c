@@ -24,6 +24,7 @@
 #include "plan/rules/kind.h"
 #include "plan/rules/overrun.h"
 #include "plan/rules/proof.h"
+#include "plan/rules/skipped.h"
 #include "plan/rules/stopped.h"
 #include "plan/servers.h"
 #include "plan/sick.h"
@@ -124,6 +125,7 @@ static void begin(struct work *w)
     if (w->cluster->epoch != 0 && filter_set_aside(w)) return;
     if (is_master_open(d->row) && (doubt_set_aside(w) || overrun_keep_out(w))) return;
     if (is_master_open(d->row) && (ahead_set_aside(w) || errant_set_aside(w) || errant_release(w))) return;
+    if (is_master_open(d->row) && skipped_set_aside(w)) return;
     if (is_master_read(d->row) && proof_withdraw(w)) return;
     if (switchover_begin_back(w) || restarted_begin(w)) return;
     if (d->acts && !w->cluster->paused && neutralise_precedes_failover(w)) {

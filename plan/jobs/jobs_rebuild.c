@@ -124,6 +124,7 @@ static const char *find_cause_of_quarantined(const struct work *w, uint8_t serve
         /* The master may be the server that is wrong. */
         return verify_policy_hindrance(w->cluster) == NULL ? "its data cannot be trusted" : NULL;
     }
+    if (phrase_has(s->reason, PHRASE_skipped_own)) return "it has skipped transactions of the master";
     if (is_to_continue(w, server)) {
         MARK(job_continues);
         return "its data differs from the master's";
