@@ -84,6 +84,24 @@ const struct fsm_plan *returning_find_lossless_end(const struct work *w, uint8_t
     return returning_doubt(&r) == NULL && r.end->target[0] != '\0' ? r.end : NULL;
 }
 
+bool returning_is_tail_back(const struct work *w, uint8_t server, const char *base)
+{
+    const struct view_facts *f = facts_of(w, server);
+    enum fsm_flavour flavour = w->cluster->flavour;
+    struct returning r = {.server = server};
+    find_plans(w, &r);
+    if (r.end == NULL || r.end->kind != PLAN_FAILOVER || r.end->fence == FENCE_NOT_NEEDED) return false;
+    if (position_has_own(flavour, r.end->target, base, f)) return false; /* A site failover has given all that up. */
+    /* MariaDB's position shows them only until the next master writes, so the targets of promotions count too. */
+    bool is_back = position_has_own(flavour, facts_of(w, w->cluster->master)->binlog, base, f);
+    FOR_EACH_PLAN(w, p) {
+        if (p->token <= r.end->token || !fsm_plan_moves_master(p) || p->epoch > w->cluster->epoch) continue;
+        is_back |= position_has_own(flavour, p->target, base, f);
+    }
+    if (is_back) MARK(returning_tail_is_back);
+    return is_back;
+}
+
 /* The gravest obstacle counts; of equal ones the first. */
 static void hinder(struct returning *r, enum returning_needs needs, const char *obstacle, const char *detail)
 {
@@ -108,6 +126,9 @@ static void judge_tail(const struct work *w, struct returning *r)
     r->is_to_save = s == NULL || !fsm_salvage_is_whole(s) || !text_equal(s->tail.until, r->facts->binlog);
     if (r->is_to_save) return;
     if (s->tail.obstacle[0] != '\0') hinder(r, RETURNING_REBUILD, impossible, s->tail.obstacle);
+    if (!s->is_undone && !r->is_replica && returning_is_tail_back(w, r->server, r->base)) {
+        hinder(r, RETURNING_REBUILD, RETURNING_TAIL_IS_BACK, "");
+    }
     if (s->tail.doubt[0] != '\0' && !s->is_undone) hinder(r, RETURNING_DISCARD, answered, s->tail.doubt);
 }
 

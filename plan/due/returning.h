@@ -34,6 +34,11 @@ void returning_judge(const struct work *w, uint8_t server, struct returning *r);
 const char *returning_doubt(const struct returning *r);
 /* For a server that is down: its failover, if that leaves no such doubt; else NULL. */
 const struct fsm_plan *returning_find_lossless_end(const struct work *w, uint8_t server);
+/* True when a later master has got transactions that this former one wrote after 'base': from a replica that had them
+ * alone, or from another cluster. */
+bool returning_is_tail_back(const struct work *w, uint8_t server, const char *base);
+#define RETURNING_TAIL_IS_BACK                                                                                        \
+    "a later master has some of its last transactions, and after an undo it would skip those for their server_id"
 /* True when it is quarantined for its rebuild, by an operator or by its agent. */
 bool returning_is_being_rebuilt(const struct fsm_server *server);
 /* Appends the obstacle, and the command that decides. */

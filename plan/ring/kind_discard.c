@@ -206,6 +206,8 @@ static void save(struct work *w, const char *kept)
     if (is_saved(w, saved)) {
         if (saved->tail.obstacle[0] != '\0') refuse_tail(w, saved->tail.obstacle);
         else if (may_have_answered(w)) refuse_tail(w, "a client may have received OK for them");
+        else if (is_latecomer(w) && returning_is_tail_back(w, master, kept))
+            give_up_for_good(w, RETURNING_TAIL_IS_BACK);
         else (void)work_advance(w, STEP_CATCH_UP);
     } else if (work_is_done(w, master, VERB_FETCH_TAIL)) {
         const char *problem = saving_propose(w, saved, work_outcome(w, master, VERB_FETCH_TAIL));

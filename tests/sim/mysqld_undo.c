@@ -37,6 +37,16 @@ static bool is_diverged(const struct log *log, const char *after)
     return false;
 }
 
+/* Nor does it when it has purged a transaction after that position, as for any replica. */
+static bool is_purged(const struct log *log, const char *after)
+{
+    struct pos pos;
+    MUST(pos_parse(&pos, after));
+    for (size_t i = 0; i < log->purged_n; i++)
+        if (!pos_has(&pos, &log->e[i].t)) return true;
+    return false;
+}
+
 /* MySQL names the tail itself. Returns NULL, or why it cannot be undone. */
 static const char *find_tail_of_set(const struct log *log, const char *gtids, size_t *first)
 {
@@ -113,7 +123,7 @@ void undo_perform(struct session *s, const struct undo *u)
     size_t first = 0;
     const char *obstacle = undo_is_mysql(u) ? find_tail_of_set(log, u->gtids, &first)
                                             : find_tail(log, u->after, &first);
-    if (!undo_is_mysql(u) && is_diverged(log, u->after)) {
+    if (!undo_is_mysql(u) && (is_diverged(log, u->after) || is_purged(log, u->after))) {
         s->frame.error = 1236;
         (void)TEXT_COPY(s->frame.error_text, "the GTID to start from is not in the master's binlog");
         return;
