@@ -144,6 +144,8 @@ void mysqld_drop_fence(struct mysqld *m);
 void mysqld_remove_channel(struct mysqld *m);
 /* SET GLOBAL read_only = 0, which on MySQL also ends super_read_only. */
 void mysqld_open(struct mysqld *m);
+void mysqld_allow_more_connections(struct mysqld *m); /* Half as many again as its option file has. */
+void mysqld_start_applier(struct mysqld *m); /* START REPLICA SQL_THREAD */
 
 /* --- by its agent (mysqld_copy.c) ------------------------------------------------------------------------------- */
 

@@ -49,6 +49,22 @@ void mysqld_remove_channel(struct mysqld *m)
     if (mysqld_is_up(m)) (void)sim_after(m->sim, m->node, 10 * SIM_MS, on_remove_channel, m);
 }
 
+static void on_start_applier(void *arg)
+{
+    struct mysqld *m = arg;
+    (void)replica_start_threads(&m->channels[DEFAULT], false, true);
+}
+
+void mysqld_start_applier(struct mysqld *m)
+{
+    if (mysqld_is_up(m)) (void)sim_after(m->sim, m->node, 10 * SIM_MS, on_start_applier, m);
+}
+
+void mysqld_allow_more_connections(struct mysqld *m)
+{
+    m->now.max_connections = m->file.max_connections + m->file.max_connections / 2;
+}
+
 void mysqld_open(struct mysqld *m)
 {
     m->read_only = m->super_read_only = false;

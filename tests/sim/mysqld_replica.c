@@ -370,6 +370,7 @@ static void applier_failed(struct channel *c, unsigned code, const char *text)
 {
     c->sql_errno = code;
     (void)TEXT_COPY(c->sql_error, text);
+    SIM_TRACE(c->m->sim, c->m->node, "its applier stops with error %u", code);
     applier_stopped(c);
 }
 

@@ -1,14 +1,17 @@
 /* The operator on call, who looks at each cluster once a second, and the plot that needs one. See nemesis.h.
  *
- * The operator releases the brake, mostly at once, and aborts a plan when Regent advises that. In some clusters the
- * operator also does maintenance: asks for it, restarts the server when it is granted, and ends it or lets it expire.
- * In others one master after the other dies. */
+ * The operator releases the brake, mostly at once, and aborts a plan or raises max_connections when Regent advises
+ * that. In some clusters the operator also does maintenance: asks for it, restarts the server when it is granted, and
+ * ends it or lets it expire. In others one master after the other dies. */
 #include <string.h>
 
+#include "plan/evidence.h"
 #include "plan/maintenance.h"
 #include "tests/sim/nemesis_private.h"
 #include "tests/sim/site.h"
 #include "tests/sim/topology.h"
+
+enum { NOTICES_S = 3 };
 
 static void ignore_result(void *arg, int status, const struct fsm_result *result)
 {
@@ -132,12 +135,24 @@ static bool is_advised_to_abort(const struct on_call *o, const struct fsm_cluste
     return last && strstr(last->why, "regent plan abort");
 }
 
+/* Status then says to raise max_connections. */
+static bool is_master_full(const struct on_call *o, const struct fsm_cluster *c)
+{
+    const struct manager *leader = world_leader(o->n->world);
+    const struct view *view = observe_view(leader->observe, fsm_cluster_index(manager_state(leader), c));
+    if (!view || c->master >= c->servers_n) return false;
+    if (c->backup < c->servers_n && evidence_self(view, c->backup)->facts.channels[0].io_errno == 1040) return true;
+    return evidence_self(view, c->master)->outcome == VIEW_TOO_MANY;
+}
+
 static void look(void *arg)
 {
     struct on_call *o = arg;
     const struct fsm_cluster *c = find_cluster(o);
     sim_after(o->n->sim, SIM_WORLD, SIM_S, look, o);
     if (!c) return;
+    o->full_s = o->n->is_over && is_master_full(o, c) ? o->full_s + 1 : 0;
+    if (o->full_s == NOTICES_S) mysqld_allow_more_connections(o->site->servers[c->master]);
     if (c->is_braked && (o->n->is_over || rng_chance(&o->rng, o->kills_n > 0 ? 50000 : 600000))) {
         o->command.kind = CMD_ACK;
         (void)TEXT_COPY(o->command.u.ack.cluster, c->name);

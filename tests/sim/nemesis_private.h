@@ -30,6 +30,7 @@ struct on_call {
     uint8_t server;           /* That it restarts. */
     bool has_restarted;       /* In the present window. */
     unsigned kills_n;         /* Masters that are still to die. */
+    unsigned full_s;          /* For so long the leader has found all connections of the master taken. */
     struct fsm_command command;
 };
 
