@@ -11,6 +11,8 @@ bool standby_is_unfit(const struct plan_input *in, const struct fsm_cluster *pri
 /* True when its head has transactions that were written in this site while it was a standby. 'own' gets the position
  * of all that was ever written there. */
 bool standby_was_written_to(const struct plan_input *in, char own[FSM_GTID_SIZE]);
+/* True when a site that has become primary must still fetch transactions, and its source keeps refusing it. */
+bool standby_is_refused(const struct plan_input *in);
 /* True when no server of its primary site has answered any manager for that site's detect.timeout. */
 bool standby_has_lost_primary(const struct plan_input *in);
 

@@ -5,6 +5,7 @@
 #include "model/position.h"
 #include "plan/fork.h"
 #include "plan/rules/ring.h"
+#include "plan/standby.h"
 
 enum { REFUSALS_N = 5 }; /* By one source in a row. After fewer the channel may still move to another. */
 
@@ -31,20 +32,32 @@ static uint64_t find_last_move(const struct work *w)
     return token;
 }
 
-/* The channel tries all servers of the primary, and stays with the last one. */
+/* The channel tries all servers of its source, and stays with the last one. */
+static bool has_tried_all(const struct work *w)
+{
+    uint64_t moved = find_last_move(w);
+    unsigned tries_n = 0;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_LINK || p->state == PLAN_STATE_RUNNING) continue;
+        tries_n += p->token > moved;
+    }
+    return tries_n >= REFUSALS_N;
+}
+
+bool standby_is_refused(const struct plan_input *in)
+{
+    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
+    const struct fsm_channel *channel = fsm_site_channel(w.cluster);
+    if (w.cluster->site.stage != SITE_CATCHING_UP || channel == NULL) return false;
+    return is_refused(ring_link(ring_master(&w, in->cluster), channel)) && has_tried_all(&w);
+}
+
 static bool is_purged(const struct work *w)
 {
     const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
     const struct view_facts *master = ring_master(w, fsm_cluster_index(w->in->state, primary));
     char has[FSM_GTID_SIZE];
-    unsigned tries_n = 0;
-    if (master == NULL || !is_refused(find_link(w))) return false;
-    uint64_t moved = find_last_move(w);
-    FOR_EACH_PLAN(w, p) {
-        if (p->kind != PLAN_LINK || p->state == PLAN_STATE_RUNNING) continue;
-        tries_n += p->token > moved;
-    }
-    if (tries_n < REFUSALS_N) return false;
+    if (master == NULL || !is_refused(find_link(w)) || !has_tried_all(w)) return false;
     /* A standby that is ahead gets the same error, and may have the last copy of writes. */
     return ring_rest(w->in->state, ring_one(w->in->cluster), facts_of(w, w->cluster->master)->binlog, has) &&
            position_contains(primary->flavour, master->binlog, has);

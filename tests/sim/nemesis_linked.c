@@ -1,10 +1,12 @@
 /* Clusters with channels between them: a whole site fails, and an operator deals with that. See nemesis.h. */
 #include <string.h>
 
+#include "lib/base/mark.h"
 #include "lib/base/text.h"
 #include "plan/channels.h"
 #include "plan/plan.h"
 #include "plan/site_move.h"
+#include "plan/standby.h"
 #include "tests/sim/check.h"
 #include "tests/sim/nemesis_private.h"
 #include "tests/sim/site.h"
@@ -122,6 +124,16 @@ static bool judge_site_failover(const struct request *r, const struct plan_input
     return plan_operator_site_failover(in, to, is_down, command, said) == FSM_OK;
 }
 
+/* Only when status advises it. */
+static bool judge_stop_waiting(const struct request *r, const struct plan_input *in, struct fsm_command *command,
+                               struct text *said)
+{
+    (void)r;
+    if (!standby_is_refused(in)) return false;
+    MARK(sim_site_stops_waiting);
+    return plan_operator_site_stop_waiting(in, true, command, said) == FSM_OK;
+}
+
 static void move_primary(struct nemesis *n, const char *name, judge_fn *judge)
 {
     struct world *w = n->world;
@@ -153,6 +165,16 @@ static void rebuild_quarantined(struct site *site, const struct fsm_cluster *c)
     }
 }
 
+/* Status says to correct the cause, and then to start it. No agent rebuilds a server while the master is closed. */
+static void start_broken_appliers(struct site *site, const struct fsm_cluster *c)
+{
+    if (c->master >= c->servers_n || mysqld_is_open(site->servers[c->master])) return;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        bool is_member = c->servers[i].state == SERVER_MEMBER;
+        if (is_member && mysqld_applier_error(site->servers[i]) == 1062) mysqld_start_applier(site->servers[i]);
+    }
+}
+
 void nemesis_look_after_links(void *arg)
 {
     struct on_call *o = arg;
@@ -162,5 +184,8 @@ void nemesis_look_after_links(void *arg)
     if (!c || (!o->n->is_over && rng_chance(&o->rng, 700000))) return;
     if (c->ring.absence == ABSENCE_LOST)
         ask((struct request){.name = "the return of", .judge = judge_return, .site = o->site});
+    if (o->n->is_over && c->site.stage == SITE_CATCHING_UP)
+        ask((struct request){.name = "the opening of", .judge = judge_stop_waiting, .site = o->site});
+    if (w->is_settling) start_broken_appliers(o->site, c);
     if (w->is_settling && w->options.has_agents) rebuild_quarantined(o->site, c);
 }

@@ -29,6 +29,13 @@ bool problem_of_new_primary(const struct report_cluster *c, struct problem *p)
     problem_doing(p, "Regent makes it writable as soon as that is safe.");
     problem_next(p, "Do not make it writable by hand. If this lasts, see what it still lacks.");
     (void)TEXT_COPY(p->command, "regent site status");
+    if (c->input == NULL || c->view == NULL || !standby_is_refused(c->input)) return true;
+    const char *source = fsm_site_channel(c->cluster)->spec.from;
+    problem_doing(p, "Regent keeps asking the servers of %s for them, which refuse: they lack those binary logs.",
+                  source);
+    problem_next(p, "Only if it may do without those transactions, which are then saved and undone in %s, open it.",
+                 source);
+    TEXT_FORMAT(p->command, "regent site failover --to %s --accept-loss", c->cluster->name);
     return true;
 }
 
