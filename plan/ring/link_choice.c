@@ -131,28 +131,6 @@ static uint8_t replace_if_purged(struct choosing *c, const struct work *f, uint8
     return server;
 }
 
-/* With gtid_ignore_duplicates a source takes a reader that is ahead of it, and then silently sends nothing of that
- * domain. That is right for another cluster's domain, which it gets later, but not for the tail of a former master. */
-static bool has_lost_tail(struct choosing *c, const struct work *f)
-{
-    const struct view_facts *master = ring_master(f, f->in->cluster);
-    char has[FSM_GTID_SIZE];
-    if (!traits_of(f->cluster)->has_gtid_domains || master == NULL) return false;
-    ring_received(c->w->cluster, c->master, has);
-    for (uint8_t i = 0; i < f->cluster->servers_n; i++) {
-        const struct fsm_server *s = &f->cluster->servers[i];
-        if (i == f->cluster->master) continue;
-        if (!position_is_ahead(f->cluster->flavour, has, master->binlog, s->server_id)) continue;
-        text_addf(&c->problem,
-                  "%s has transactions of %s that the master of %s lacks, and would skip new ones with the "
-                  "same numbers: rebuild it from that cluster. ",
-                  c->w->cluster->name, s->name, f->cluster->name);
-        ring_add_only_here(c->w, &c->problem);
-        return true;
-    }
-    return false;
-}
-
 static void choose_source(struct choosing *c)
 {
     const struct fsm_source *now = &c->channel->source;
@@ -175,7 +153,7 @@ static void choose_source(struct choosing *c)
         text_equal(c->channel->spec.from, from->name) || text_equal(c->channel->spec.source, FSM_SOURCE_MASTER);
     uint8_t best = is_settled ? choose_server(f, is_declared ? c->channel->spec.source : "", server) : FSM_SERVER_NONE;
     if (best != FSM_SERVER_NONE && server != FSM_SERVER_NONE) best = replace_if_purged(c, f, best);
-    if (best != FSM_SERVER_NONE && (best == server || !has_lost_tail(c, f))) server = best;
+    if (best != FSM_SERVER_NONE && (best == server || !ring_has_lost_tail(c->w, f, &c->problem))) server = best;
     else if (server != FSM_SERVER_NONE && from->servers[server].state != SERVER_MEMBER) server = FSM_SERVER_NONE;
     if (best == FSM_SERVER_NONE && is_settled)
         text_addf(&c->problem, "no server of %s can send now: see regent status", from->name);
@@ -243,7 +221,7 @@ static bool keeps_last_copy(struct choosing *c)
     return start_discards && link->io != VIEW_IO_NO;
 }
 
-/* As in has_lost_tail(), for a head that has used numbers of its primary's domain. */
+/* As in ring_has_lost_tail(), for a head that has used numbers of its primary's domain. */
 static bool would_skip_as_head(const struct choosing *c)
 {
     const struct view_facts *source = ring_master(c->w, c->choice->cluster);

@@ -113,6 +113,16 @@ static enum fsm_code judge_master(const struct work *w, const struct view_facts 
                   server, obstacle, name);
 }
 
+static bool has_any_lost_tail(const struct work *w, struct text *t)
+{
+    RING_EACH(c, ring_upstream(w->in->state, w->in->cluster)) {
+        struct ring_other room;
+        const struct work *from = ring_other(w, c, &room);
+        if (from != NULL && ring_has_lost_tail(w, from, t)) return true;
+    }
+    return false;
+}
+
 enum fsm_code ring_begin_return(const struct work *w, enum fsm_policy policy, bool anyway, struct fsm_command *command,
                                 struct text *t)
 {
@@ -130,6 +140,7 @@ enum fsm_code ring_begin_return(const struct work *w, enum fsm_policy policy, bo
     if (problem != NULL) return REFUSE(t, FSM_UNSAFE, "what %s had sent is not known: %s", name, problem);
     enum fsm_code code = judge_master(w, master, kept, t);
     if (code != FSM_OK) return code;
+    if (has_any_lost_tail(w, t)) return FSM_UNSAFE; /* It would wait for ever to catch up. */
     ring_set readers = ring_downstream(in->state, in->cluster);
     uint64_t unsent_n = !ring_is_empty(readers) ? position_lacks(w->cluster->flavour, kept, master->binlog) : 0;
     if (unsent_n > 0 && policy == POLICY_HOLD) return hold(w, unsent_n, master->binlog, kept, t);

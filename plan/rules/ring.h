@@ -49,6 +49,9 @@ int64_t ring_master_unheard_ms(const struct work *w, uint8_t cluster);
 bool ring_master_is_gone(const struct work *w, uint8_t cluster);
 /* Appends what a new copy of w's cluster would lose, and how to save that. Its master is read. */
 void ring_add_only_here(const struct work *w, struct text *t);
+/* MariaDB: true when w's master has transactions that a failover of 'from' has lost, so that it can never follow that
+ * cluster again. 't' gets that, and what to do. */
+bool ring_has_lost_tail(const struct work *w, const struct work *from, struct text *t);
 /* Proposes that act on 'cluster', and returns it to be filled. */
 struct fsm_cmd_ring *ring_propose(struct work *w, enum fsm_ring_act act, const struct fsm_cluster *cluster);
 /* The whole name of a channel's link. */

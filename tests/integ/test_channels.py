@@ -204,6 +204,60 @@ def test_a_promoted_server_first_fetches_what_its_master_sent_to_the_ring(scene)
     finish(ring)
 
 
+def lose_tail_of_east_with_west(scene):
+    """east1 sends rows to west alone. West is lost, and east fails over without them. Returns ring and rows."""
+    ring = Ring(scene, names=("east", "west"))
+    ring.start()
+    ring.link((("east", "west"), ("west", "east")), source="master", cluster_timeout="2s")
+    east = ring["east"]
+    ring.wait_equal()
+    east.backup.kill()
+    rows = ring.burst("east", 3)
+    wait_for("west has the rows", 30, lambda: ring.has("west", rows))
+    ring.kill("west")
+    ring.wait_states({"west": "lost"})
+    east.master.kill()
+    east.backup.start()
+    east.backup.wait_ready()
+    wait_for("east2 is master", 60, lambda: ring.master("east") is east.backup
+             or ring.regent("failover", "east", "--yes", "--accept-loss", check=False)[0] == 0)
+    wait_for("east2 opens", 30, east.backup.is_writable)
+    assert not rows & ring.rows(east.backup)
+    return ring, rows
+
+
+@pytest.mark.mysql_in_full
+@pytest.mark.parametrize("is_busy", [False, True], ids=["idle", "busy"])
+def test_an_old_master_that_skips_its_returning_transactions_is_quarantined(scene, is_busy):
+    ring, rows = lose_tail_of_east_with_west(scene)
+    old, new = ring["east"].master, ring["east"].backup
+    old.start()
+    old.wait_ready()
+    wait_for("east1 undoes the rows", 60,
+             lambda: ring.regent("server", "rejoin", "east", "east1", "--discard", check=False)[0] == 0)
+    ring.group.wait_cluster(lambda c: all(s["health"] == "ok" for s in c["servers"]) and not c["plan"], "east1 is back",
+                            60, "east")
+    if is_busy:
+        ring.start_writers(["east"])
+
+    ring.restart("west")
+    wait_for("west may return", 60, lambda: ring.regent("channel", "return", "west", "--policy", "merge",
+                                                        check=False)[0] in (0, 4))
+    wait_for("the rows are back", 60, lambda: rows <= ring.rows(new))
+    ring.group.wait_cluster(lambda c: "skipped them for their server_id" in c["text"], "east1 is set aside", 60, "east")
+    assert not rows & ring.rows(old)
+
+
+@pytest.mark.mariadb_in_full
+def test_a_cluster_with_transactions_that_a_failover_has_lost_is_refused_its_return(scene):
+    ring, _ = lose_tail_of_east_with_west(scene)
+    ring.burst("east", 10)  # The new master's numbers pass those that west has.
+    ring.restart("west")
+    wait_for("the return is refused", 60, lambda: "has transactions of east1 that the master of east lacks"
+             in ring.regent("channel", "return", "west", "--policy", "merge", check=False)[2])
+    assert ring.status()["west"]["state"] == "lost"
+
+
 @pytest.mark.only_in_full
 def test_the_last_copy_behind_a_stopped_applier_is_kept_and_the_lost_cluster_given_up(scene):
     ring = running(scene)

@@ -104,10 +104,36 @@ static bool lacks_ackers(const struct check_site *cs)
     return cs->site->durability == DURABILITY_LOSSLESS && members_n <= cs->site->acks_n;
 }
 
+/* MariaDB: a cluster has returned with writes that a failover of another one lost while it was out of the ring. Their
+ * numbers are used again, so no server can ever have both. Regent has said so, and how to replace the cluster. */
+static bool has_lost_write(const struct check_site *cs)
+{
+    const struct check *check = cs->check;
+    if (cs->site->flavour != FLAVOUR_MARIADB || !cs->is_out_of_ring || !cs->site->is_to_replace) return false;
+    for (const struct check_site *other = check->sites; other < check->sites + check->world->sites_n; other++) {
+        const struct mysqld_trx *trx = other != cs ? find_last_write(cs->site->servers[cs->master], other->site) : NULL;
+        if (trx && !mysqld_has_write(other->site->servers[other->master], trx->id)) return true;
+    }
+    return false;
+}
+
+/* A standby site has writes that the primary lacks, they cannot be undone, and status asks for its rebuild. */
+static bool has_diverged(const struct check_site *cs)
+{
+    const struct check_site *primary = &cs->check->sites[cs->check->primary];
+    const struct fsm_cluster *c = site_cluster(cs->site);
+    char unused[FSM_TEXT_SIZE];
+    struct text why = TEXT_ON(unused);
+    if (!check_is_standby(cs) || !c || c->fork.stage != FORK_DIVERGED) return false;
+    return !has_rows_of(primary->site, primary->master, cs->site, cs->master, &why);
+}
+
 bool check_linked_is_excused(const struct check *check)
 {
     const struct world *w = check->world;
-    for (unsigned i = 0; i < w->sites_n; i++)
-        if (!w->options.has_agents && lacks_ackers(&check->sites[i])) return true;
+    for (const struct check_site *cs = check->sites; cs < check->sites + w->sites_n; cs++) {
+        if (has_lost_write(cs)) return true;
+        if (!w->options.has_agents && (lacks_ackers(cs) || has_diverged(cs))) return true;
+    }
     return false;
 }

@@ -94,8 +94,8 @@ static void ask(struct request r)
 static bool judge_return(const struct request *r, const struct plan_input *in, struct fsm_command *command,
                          struct text *said)
 {
-    (void)r;
     if (ring_operator_return(in, POLICY_MERGE, false, command, said) == FSM_OK) return true;
+    r->site->is_to_replace = strstr(said->base, "rebuild it from that cluster") != NULL;
     if (!strstr(said->base, "; regent failover ")) return false;
     memset(command, 0, sizeof *command); /* The operator does what the refusal says. */
     return plan_operator_failover(in, FSM_SERVER_NONE, false, command, said) == FSM_OK;

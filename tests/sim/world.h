@@ -74,6 +74,7 @@ struct site {
     struct client *clients[CLUSTER_CLIENTS_MAX];
     bool is_declared, is_confirmed;
     bool is_late; /* It is declared when the faults have begun. */
+    bool is_to_replace; /* So the last refusal of its return to the ring says. */
     int64_t calm_us; /* When it last had no server in doubt, or an open master to compare one with. */
 };
 
