@@ -58,7 +58,8 @@ static bool may_lock_out(const struct work *w, uint8_t server)
 /* An attempt may end between the stop and the start of the receiver, which would look like an operator's stop. */
 static bool is_to_keep_receiving(const struct work *w, uint8_t server)
 {
-    if (!text_equal(w->plan->verdict, STOPPED_LOST_VERDICT)) return text_equal(w->plan->verdict, DETACH_SURPLUS_VERDICT);
+    if (text_equal(w->plan->verdict, DETACH_SURPLUS_VERDICT)) return true;
+    if (!text_equal(w->plan->verdict, STOPPED_LOST_VERDICT)) return false;
     /* It was not read when the plan began. A stop is an operator's if no attempt of this plan came before it. */
     const struct view_facts *f = facts_of(w, server);
     if (w->cluster->servers[server].stopped != fsm_thread_none) return false;

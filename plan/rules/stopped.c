@@ -16,6 +16,7 @@
 #include "plan/due/neutralise.h"
 #include "plan/due/repair.h"
 #include "plan/due/returning.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
@@ -23,7 +24,7 @@
 enum {
     LASTING_MS = 900,  /* MySQL that shuts down shows stopped threads to one last probe. */
     PENDING_MS = 3000, /* No command waits longer for the record. */
-    LOST_MS = 30000,   /* From a plan that has lost an acker to the DETACH of that one, at most. */
+    LOST_MS = 30000,   /* From a plan that has stopped a receiver to one whose token hides that, at most. */
 };
 
 /* A restart takes MariaDB's received position, and MySQL's Source_Server_Id. */
@@ -70,10 +71,42 @@ static bool hides_interrupted_plan(const struct work *w, const struct fsm_plan *
     return false;
 }
 
+/* True when the plan has stored its token on the server, and has left a stopped receiver there as it was. */
+static bool leaves_receiver_alone(const struct fsm_plan *p, uint8_t server)
+{
+    if (p->kind == PLAN_NEUTRALISE) return !neutralise_leaves_stopped(p, server) && p->state == PLAN_STATE_FINISHED;
+    if (p->kind == PLAN_CLOSE) return !text_equal(p->verdict, FSM_OLD_PRIMARY);
+    if (p->kind == PLAN_LINK) return true;
+    if (p->state != PLAN_STATE_FINISHED) return false;
+    return p->kind == PLAN_TUNE || (p->kind == PLAN_REOPEN && !fsm_set_has(fsm_plan_ackers(p), server));
+}
+
+/* The newest plan before 'later' that may have reached the server, if it had ended only just; else NULL. */
+static const struct fsm_plan *find_previous(const struct work *w, const struct fsm_plan *later, uint8_t server)
+{
+    const struct fsm_plan *previous = NULL;
+    FOR_EACH_PLAN(w, p) {
+        bool has_part = fsm_plan_moves_master(p) || p->from == server || fsm_set_has(fsm_plan_ackers(p), server);
+        if (p->token < later->token && has_part && (previous == NULL || p->token > previous->token)) previous = p;
+    }
+    return previous != NULL && later->started.us / 1000 - previous->ended.us / 1000 <= LOST_MS ? previous : NULL;
+}
+
+/* The last plan that had to do with its receiver: that of its token, or one that this token hides. NULL: not kept. */
+static const struct fsm_plan *find_last_plan(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *p = work_find_plan(w, facts_of(w, server)->token), *previous = NULL;
+    while (p != NULL && leaves_receiver_alone(p, server) && (previous = find_previous(w, p, server)) != NULL) {
+        MARK(token_hides_plan);
+        p = previous;
+    }
+    return p;
+}
+
 bool stopped_by_plan(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    const struct fsm_plan *p = work_find_plan(w, f->token);
+    const struct fsm_plan *p = find_last_plan(w, server);
     if (p == NULL || f->has_resumed) return false;
     if (p->kind == PLAN_NEUTRALISE) return neutralise_leaves_stopped(p, server);
     if (text_equal(p->verdict, STOPPED_APPLIER_VERDICT)) return f->channels[0].applier;
@@ -89,7 +122,7 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
     const struct fsm_cluster *c = w->cluster;
     const struct view_facts *f = facts_of(w, server);
     if (server == c->master || f->channels_n != 1 || f->channels[0].io != VIEW_IO_NO || f->has_resumed) return false;
-    const struct fsm_plan *p = work_find_plan(w, f->token);
+    const struct fsm_plan *p = find_last_plan(w, server);
     if (p == NULL) return f->fence_epoch >= c->epoch && evidence_feed(c, f) == NULL;
     if (!fsm_plan_moves_master(p) && p->kind != PLAN_ADOPT) return false;
     if (p->to >= c->servers_n) return false;
@@ -98,7 +131,10 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
      * receives the reign row, which is past the target. */
     bool is_demoted = p->kind == PLAN_SWITCHOVER && server == p->from;
     if (p->kind != PLAN_FAILOVER && !is_demoted) return false;
-    return position_contains(c->flavour, p->target, f->channels[0].received);
+    char received[FSM_GTID_SIZE];
+    (void)TEXT_COPY(received, f->channels[0].received);
+    errant_leave_out(w, received); /* The target has none of them either. */
+    return position_contains(c->flavour, p->target, received);
 }
 
 /* Regent stops an applier only after the receiver, and when all is executed. Only SALVAGE differs: GTID is off. */
