@@ -248,14 +248,18 @@ static void enact_establish_again(const struct fsm_step_context *s)
 }
 
 /* The ended reigns are listed again if the opening fails. What the candidate acknowledged for them is now executed, and
- * on its own acker too: a restart cannot lose it with the relay log (A4). */
+ * on its own acker too: a restart cannot lose it with the relay log (A4). So is what it has fetched from other ackers,
+ * and the proof of its own reign covers that: those only have to be stopped, in any incarnation. */
 static void trust_candidate(const struct fsm_step_context *s)
 {
     if (s->a->state->version < 2 || !fsm_step_reign(s)->lossless) return;
     if (s->plan->fence != FENCE_F1_ACKS_REVOKED) return;
     if (s->cluster->servers[s->plan->to].relaxed_s != 0) return; /* PROMOTE may lack a privilege to end that (A10). */
+    fsm_set trusted = fsm_set_one(s->plan->to) | (s->a->state->version >= 3 ? s->plan->revoked : 0);
     for (struct fsm_reign *r = s->plan->ended_reigns; r < s->plan->ended_reigns + s->plan->ended_reigns_n; r++) {
-        if (fsm_set_has(r->ackers, s->plan->to)) r->started_s[s->plan->to] = FSM_ANY_INCARNATION;
+        for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
+            if (fsm_set_has(r->ackers & trusted, i)) r->started_s[i] = FSM_ANY_INCARNATION;
+        }
     }
 }
 

@@ -89,6 +89,10 @@ void fsm_reign_begin(const struct fsm_step_context *s, uint8_t acker)
     if (s->plan->kind == PLAN_ENROL && reign.k > fsm_acks(s->plan->k)) reign.k = fsm_acks(s->plan->k);
     reign.opened = s->plan->kind == PLAN_ENROL;
     fsm_reign_absorb_past(&reign, s->plan);
+    for (uint8_t i = 0; s->a->state->version >= 3 && i < s->cluster->servers_n; i++) {
+        /* Only a reign that acknowledges no more can do without the incarnations of its ackers (A4). */
+        if (reign.started_s[i] == FSM_ANY_INCARNATION) reign.started_s[i] = 0;
+    }
     fsm_reign_list(s->cluster, &reign);
     if (acker == FSM_SERVER_NONE && !fsm_has_no_ackers(s)) fsm_note_degraded(s);
     fsm_note_lowered(s->a, s->cluster, &reign);

@@ -291,6 +291,10 @@ static const char *refusal(const struct work *w, uint8_t server)
         return "it may still acknowledge for an old master that was not fenced, and may have transactions that no "
                "other server has: save its data directory, then rebuild it";
     }
+    bool has_master = evidence_is_serving(w->cluster, facts_of(w, w->cluster->master));
+    if (!has_master && choose_was_promoted(w, server) && is_diverged(w, server)) {
+        return "a failover that did not finish has promoted it, and the next one may need its data: leave it as it is";
+    }
     if (is_diverged(w, server)) {
         return "it has transactions that the master lacks: save its data directory, then rebuild it";
     }

@@ -333,6 +333,16 @@ uint8_t choose_preferred(const struct work *w, uint8_t chosen, fsm_set among)
     return best;
 }
 
+/* The ackers of that reign that are known to prove it no longer (A4). */
+static fsm_set find_restarted(const struct work *w, const struct fsm_reign *reign)
+{
+    uint64_t started_s[FSM_SERVERS_MAX];
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
+        started_s[i] = facts_of(w, i)->set ? facts_of(w, i)->started_s : reign->started_s[i];
+    }
+    return reign->ackers & ~fsm_reign_intact(reign, started_s);
+}
+
 uint8_t choose_indispensable(const struct work *w)
 {
     const struct fsm_cluster *c = w->cluster;
@@ -341,6 +351,9 @@ uint8_t choose_indispensable(const struct work *w)
         if (r->loss_accepted || !choose_was_promoted(w, r->master)) continue;
         if (fsm_reign_needs_no_fence(w->in->state, c, r)) continue;
         if (!fsm_reign_is_revoked(c, r, r->ackers, r->started_s)) return r->master;
+        if (fsm_reign_is_revoked(c, r, r->ackers & ~find_restarted(w, r), r->started_s) || !r->lossless) continue;
+        MARK(choose_candidate_alone_proves);
+        return r->master;
     }
     return FSM_SERVER_NONE;
 }
