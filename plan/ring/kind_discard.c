@@ -221,6 +221,17 @@ static void save(struct work *w, const char *kept)
     }
 }
 
+/* A6: it would acknowledge what it has never received from there. Its relay log may have taken it so far. */
+static bool is_ahead_of_head(const struct work *w, const char *kept)
+{
+    if (!is_for_fork(w) || !is_latecomer(w)) return false;
+    char shared[FSM_GTID_SIZE];
+    (void)TEXT_COPY(shared, fork_of(w)->at);
+    if (!position_intersect(w->cluster->flavour, shared, kept) || head_has(w, shared)) return false;
+    MARK(discard_latecomer_is_ahead);
+    return true;
+}
+
 static void prepare(struct work *w)
 {
     struct fork_verdict verdict = {.has_tail = true};
@@ -233,6 +244,8 @@ static void prepare(struct work *w)
         if (work_step_ms(w) >= GIVE_UP_MS) give_up(w, problem);
     } else if (verdict.obstacle != NULL) {
         give_up_for_good(w, verdict.obstacle);
+    } else if (is_ahead_of_head(w, verdict.kept)) {
+        give_up(w, "its head has not received all that it has yet");
     } else if (verdict.has_tail) {
         save(w, verdict.kept);
     } else {
