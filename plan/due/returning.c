@@ -92,8 +92,9 @@ bool returning_is_tail_back(const struct work *w, uint8_t server, const char *ba
     find_plans(w, &r);
     if (r.end == NULL || r.end->kind != PLAN_FAILOVER || r.end->fence == FENCE_NOT_NEEDED) return false;
     if (position_has_own(flavour, r.end->target, base, f)) return false; /* A site failover has given all that up. */
-    /* MariaDB's position shows them only until the next master writes, so the targets of promotions count too. */
-    bool is_back = position_has_own(flavour, facts_of(w, w->cluster->master)->binlog, base, f);
+    /* MariaDB's position shows them only until the next master writes, so there only the targets of promotions do. */
+    bool is_back = traits_of(w->cluster)->has_gtid_sets &&
+                   position_has_own(flavour, facts_of(w, w->cluster->master)->binlog, base, f);
     FOR_EACH_PLAN(w, p) {
         if (p->token <= r.end->token || !fsm_plan_moves_master(p) || p->epoch > w->cluster->epoch) continue;
         is_back |= position_has_own(flavour, p->target, base, f);
