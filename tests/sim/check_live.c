@@ -562,19 +562,19 @@ static const char *find_promise(const struct check_site *cs, uint8_t server)
 {
     static const char *const reasons[] = {"START SLAVE", "rebuild", "regent failover", "CHANGE MASTER", "Regent tries",
                                           "check the network", "START REPLICA", "CHANGE REPLICATION SOURCE",
-                                          "raise max_connections"};
+                                          "raise max_connections", "bring back"};
     char buffer[FSM_TEXT_SIZE * 4];
     struct text text = TEXT_ON(buffer);
     struct word word;
     if (!ask(cs, &word) || !report_facts(word.report.view, server)) return NULL;
     (void)report_server_health(&word.report, server, &text);
-    SIM_TRACE(sim_of(cs), SIM_WORLD, "status of %s: %s", name_of(cs, server), buffer);
     bool is_promised = strstr(buffer, "Regent makes it follow") != NULL;
     /* A master outside may never be read for long enough. */
     if (is_promised) return is_up(cs, word.cluster->master) ? "is stopped, though status says that it is made to "
                                                               "follow" : NULL;
     for (size_t i = 0; i < ARRAY_LEN(reasons); i++)
         if (strstr(buffer, reasons[i])) return NULL;
+    SIM_TRACE(sim_of(cs), SIM_WORLD, "status of %s: %s", name_of(cs, server), buffer);
     return "does not replicate from the master, is not quarantined, and nothing says what to do";
 }
 
@@ -657,6 +657,7 @@ static void check_server_told(struct check_site *cs, const struct word *word, ui
     char buffer[FSM_TEXT_SIZE * 4];
     struct text text = TEXT_ON(buffer);
     bool is_ok = text_equal(report_server_health(&word->report, server, &text), "ok");
+    if (!is_ok) SIM_TRACE(sim_of(cs), SIM_WORLD, "status of %s: %s", name_of(cs, server), buffer);
     bool is_led = has_open_master(cs, c);
     bool follows = is_led && (mysqld_follows(m, mysqld_node(cs->site->servers[c->master])) ||
                               is_below_backup(cs, c, server));

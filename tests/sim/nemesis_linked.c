@@ -4,6 +4,7 @@
 #include "lib/base/mark.h"
 #include "lib/base/text.h"
 #include "plan/channels.h"
+#include "plan/doubt.h"
 #include "plan/plan.h"
 #include "plan/site_move.h"
 #include "plan/standby.h"
@@ -107,6 +108,14 @@ static bool judge_rebuild(const struct request *r, const struct plan_input *in, 
     return plan_operator_rebuild(in, r->server, command, said);
 }
 
+static bool judge_trust(const struct request *r, const struct plan_input *in, struct fsm_command *command,
+                        struct text *said)
+{
+    if (!plan_operator_trust(in, r->server, said)) return false;
+    doubt_fill_release(in, r->server, DOUBT_ACT_TRUST, command);
+    return true;
+}
+
 static bool judge_site_switchover(const struct request *r, const struct plan_input *in, struct fsm_command *command,
                                   struct text *said)
 {
@@ -159,6 +168,9 @@ void nemesis_site_failover(struct nemesis *n)
 
 static void rebuild_quarantined(struct site *site, const struct fsm_cluster *c)
 {
+    /* A master in doubt is no donor. Status says to compare it, or to trust it; the model has no rows to spoil. */
+    if (c->master < c->servers_n && fsm_doubt_keeps_out(&c->servers[c->master].doubt) && !fsm_site_is_standby(c))
+        ask((struct request){.name = "trust in", .judge = judge_trust, .site = site, .server = c->master});
     for (uint8_t i = 0; i < c->servers_n; i++) {
         if (c->servers[i].state != SERVER_QUARANTINED || fsm_job_runs(&c->servers[i].job)) continue;
         ask((struct request){.name = "a rebuild in", .judge = judge_rebuild, .site = site, .server = i});
