@@ -4,6 +4,7 @@
  * has no more than the source's master has at any later moment. A reader that is merely silent may still receive. */
 #include "fsm/fencing.h"
 #include "fsm/site.h"
+#include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
@@ -21,12 +22,20 @@ static bool may_receive(const struct work *w, uint8_t reader, const struct fsm_c
     return link != NULL && link->io != VIEW_IO_NO;
 }
 
+/* The agent lifts a lease that was dropped only when it hears of that. */
+static bool may_have_lease(const struct fsm_cluster *cluster)
+{
+    if (cluster->lease.token == 0 || cluster->lease.epoch != cluster->epoch) return false;
+    if (fsm_lease_phase(cluster) == fsm_lease_phase_none) MARK(ring_reader_had_lease);
+    return true;
+}
+
 static bool can_bound(const struct work *w, uint8_t reader)
 {
     const struct fsm_cluster *to = &w->in->state->clusters[reader];
     const struct fsm_plan *plan = fsm_plan_running(w->in->state, reader);
     if (!ring_master_is_gone(w, reader)) return false;
-    if (fsm_lease_phase(to) != fsm_lease_phase_none) return false; /* Its expiry stops no outbound connection. */
+    if (may_have_lease(to)) return false; /* Its expiry refuses connections, and stops no outbound one. */
     if (fsm_site_is_same_set(to, w->cluster)) return false; /* No failover waits for a standby. */
     if (plan != NULL && plan->kind == PLAN_LINK) return false; /* It may start the receiver in this epoch. */
     if (fsm_awaits_confirmation(to)) return false; /* Its servers may replicate as soon as they start. */
