@@ -120,10 +120,24 @@ static bool is_named_in_plan(const struct work *w, uint8_t server)
     return w->plan != NULL && w->plan->by_operator && w->plan->to == server;
 }
 
+/* A8: each candidate that did not finish is still listed, and the list has no room for one more. */
+static bool lacks_room(const struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
+        if (r->master == server || r->loss_accepted) return false;
+    }
+    return c->reigns_n == FSM_REIGNS_MAX;
+}
+
 const char *choose_rule_problem(const struct work *w, uint8_t server, bool is_named)
 {
     if (is_named_in_plan(w, server)) return NULL; /* It was judged when the plan began. */
     if (choose_was_promoted(w, server)) return NULL; /* It may be open, so a later rule must not stop its failover. */
+    if (lacks_room(w, server)) {
+        MARK(choose_reigns_are_full);
+        return "too many failovers did not finish: only one of their candidates can be promoted now, so bring one back";
+    }
     return zones_promotion_problem(w->cluster, w->cluster->master, server, is_named);
 }
 
