@@ -102,14 +102,15 @@ static void judge_demoted(struct check_site *cs, unsigned server)
                 name_of(cs, cs->master));
 }
 
-/* A former master that follows, and has nothing of its own, is a replica. The commit that says so may come much later,
- * and no manager can see a write in between. */
+/* A former master that receives from the master, and has nothing of its own, is a replica. The commit that says so may
+ * come much later, and no manager can see a write in between. */
 void check_before_errant(struct check *check, const struct site *site, const struct mysqld *m)
 {
     struct check_site *cs = &check->sites[site->index];
     if (cs->master >= site->servers_n) return;
     const struct mysqld *master = site->servers[cs->master];
-    if (!mysqld_follows(m, mysqld_node(master)) || errant_of(m, master)) return;
+    bool is_receiving = false;
+    if (mysqld_source(m, &is_receiving) != mysqld_node(master) || !is_receiving || errant_of(m, master)) return;
     for (unsigned i = 0; i < site->servers_n; i++) cs->was_master[i] &= site->servers[i] != m;
 }
 

@@ -12,7 +12,8 @@ bool next_step_is_told(const struct report_cluster *c, uint8_t server)
     struct problem p;
     problem_clear(&p, c->cluster->servers[server].name);
     (void)problem_of_quarantine(c, server, &p, &detail);
-    static const char *const steps[] = {"rebuild", "Start mysqld", "Bring", "Correct", "Upgrade", "Leave", "SIGKILL"};
+    static const char *const steps[] = {"rebuild", "Start mysqld", "Bring", "Correct", "Upgrade", "Leave", "SIGKILL",
+                                        "end its maintenance"};
     for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
         if (strstr(p.next, steps[i]) != NULL) return true;
     }
