@@ -24,7 +24,7 @@
 enum {
     LASTING_MS = 900,  /* MySQL that shuts down shows stopped threads to one last probe. */
     PENDING_MS = 3000, /* No command waits longer for the record. */
-    LOST_MS = 30000,   /* From a plan that has stopped a receiver to one whose token hides that, at most. */
+    LOST_MS = 30000,   /* From a plan that has lost an acker to the DETACH of that one, at most. */
 };
 
 /* A restart takes MariaDB's received position, and MySQL's Source_Server_Id. */
@@ -81,7 +81,7 @@ static bool leaves_receiver_alone(const struct fsm_plan *p, uint8_t server)
     return p->kind == PLAN_TUNE || (p->kind == PLAN_REOPEN && !fsm_set_has(fsm_plan_ackers(p), server));
 }
 
-/* The newest plan before 'later' that may have reached the server, if it had ended only just; else NULL. */
+/* The newest plan before 'later' that may have reached the server; NULL: none is kept. */
 static const struct fsm_plan *find_previous(const struct work *w, const struct fsm_plan *later, uint8_t server)
 {
     const struct fsm_plan *previous = NULL;
@@ -89,7 +89,7 @@ static const struct fsm_plan *find_previous(const struct work *w, const struct f
         bool has_part = fsm_plan_moves_master(p) || p->from == server || fsm_set_has(fsm_plan_ackers(p), server);
         if (p->token < later->token && has_part && (previous == NULL || p->token > previous->token)) previous = p;
     }
-    return previous != NULL && later->started.us / 1000 - previous->ended.us / 1000 <= LOST_MS ? previous : NULL;
+    return previous;
 }
 
 /* The last plan that had to do with its receiver: that of its token, or one that this token hides. NULL: not kept. */
@@ -131,6 +131,7 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
      * receives the reign row, which is past the target. */
     bool is_demoted = p->kind == PLAN_SWITCHOVER && server == p->from;
     if (p->kind != PLAN_FAILOVER && !is_demoted) return false;
+    if (p->from == p->to && !p->found[server].set) return true; /* Unrevoked, it got that row by its old channel. */
     char received[FSM_GTID_SIZE];
     (void)TEXT_COPY(received, f->channels[0].received);
     errant_leave_out(w, received); /* The target has none of them either. */

@@ -8,6 +8,7 @@
 
 #include "fsm/version.h"
 #include "plan/maintenance.h"
+#include "plan/rules/stopped.h"
 #include "plan_world.h"
 #include "proto/convert.h"
 
@@ -372,6 +373,51 @@ static void a_failed_detach_explains_no_stopped_applier(void **state)
     assert_reported(DB2, "stopped by hand");
 }
 
+/* The receiver of db3 is stopped, and it has the token of the last of these plans, which have ended an hour apart. */
+static bool is_by_hand_after(const struct fsm_plan *plans, unsigned n)
+{
+    struct fsm_plan *slots = &w->state->plans[FSM_PLANS_MAX - n];
+    struct view_facts *f = &w->view->managers[w->view->self].servers[DB3].facts;
+    struct plan_input in = {.state = w->state, .view = w->view};
+    for (unsigned i = 0; i < n; i++) {
+        slots[i] = plans[i];
+        slots[i].acker = FSM_SERVER_NONE;
+        slots[i].started.us = slots[i].ended.us = (i + 1) * INT64_C(3600000000);
+        f->token = slots[i].token = 1000 + i;
+    }
+    f->channels[0].io = VIEW_IO_NO;
+    f->has_resumed = false;
+    bool is_by_hand = stopped_by_hand(&(struct work){.in = &in, .cluster = world_cluster(w)}, DB3);
+    memset(slots, 0, n * sizeof *slots);
+    return is_by_hand;
+}
+
+static void a_plan_that_starts_no_receiver_hides_no_failed_one(void **state)
+{
+    (void)state;
+    static const enum fsm_plan_kind kinds[] = {PLAN_TUNE, PLAN_CLOSE, PLAN_LINK};
+    static struct fsm_plan plans[2];
+    w = world_begin(4, DURABILITY_LOSSLESS);
+    for (unsigned i = 0; i < ARRAY_LEN(kinds); i++) {
+        plans[0] = (struct fsm_plan){.kind = PLAN_SHAPE, .from = DB3, .state = PLAN_STATE_FAILED};
+        plans[1] = (struct fsm_plan){.kind = kinds[i], .from = DB3, .state = PLAN_STATE_FINISHED};
+        assert_false(is_by_hand_after(plans, 2));
+        plans[0].state = PLAN_STATE_FINISHED;
+        assert_true(is_by_hand_after(plans, 2));
+    }
+}
+
+/* The master has continued, and db3 has got its reign row by the old channel. The plan ended within FOLLOW. */
+static void a_failover_explains_the_stop_of_a_replica_that_it_has_not_revoked(void **state)
+{
+    (void)state;
+    static struct fsm_plan failover = {.kind = PLAN_FAILOVER, .state = PLAN_STATE_FINISHED, .from = DB1, .to = DB1};
+    w = world_begin(4, DURABILITY_LOSSLESS);
+    assert_false(is_by_hand_after(&failover, 1));
+    failover.found[DB3].set = true;
+    assert_true(is_by_hand_after(&failover, 1));
+}
+
 static void only_its_name_hands_it_back(void **state)
 {
     (void)state;
@@ -437,7 +483,8 @@ int main(void)
         T(a_replica_that_was_repointed_but_not_started_is_started),
         T(a_receiver_that_a_failed_detach_has_left_is_started), T(a_failed_detach_explains_no_stopped_applier),
         T(a_failover_blames_no_operator_for_a_shutdown), T(a_failover_blames_no_operator_for_a_moment),
-        T(a_failover_names_a_stop_that_has_lasted),
+        T(a_failover_names_a_stop_that_has_lasted), T(a_plan_that_starts_no_receiver_hides_no_failed_one),
+        T(a_failover_explains_the_stop_of_a_replica_that_it_has_not_revoked),
     };
     return cmocka_run_group_tests_name("plan_stopped", tests, NULL, NULL);
 }
