@@ -3,6 +3,7 @@
 
 #include "fsm/job.h"
 #include "fsm/kind.h"
+#include "fsm/salvage.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/doubt.h"
@@ -201,6 +202,14 @@ bool fork_begin(struct work *w)
     return true;
 }
 
+/* An earlier attempt has undone its tail, so it may have got more from the head of that time. */
+static bool has_followed_since_undo(const struct work *w, uint8_t server)
+{
+    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, w->cluster, server);
+    if (w->cluster->servers[server].fork.stage != FORK_UNDOING || saved == NULL) return false;
+    return !text_equal(facts_of(w, server)->binlog, saved->tail.until);
+}
+
 static bool is_ready(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
@@ -210,6 +219,10 @@ static bool is_ready(const struct work *w, uint8_t server)
     if (fsm_job_holds(&s->job) || returning_is_being_rebuilt(s)) return false;
     if (doubt_follow_problem(w, server) != NULL) return false;
     /* A replica that is ahead of its head would acknowledge what it has never received from there (A6). */
+    if (has_followed_since_undo(w, server) && !head_has(w, facts_of(w, server)->binlog)) {
+        MARK(fork_latecomer_followed_further);
+        return false;
+    }
     (void)TEXT_COPY(kept, s->fork.at);
     return position_intersect(w->cluster->flavour, kept, facts_of(w, server)->binlog) &&
            position_contains(w->cluster->flavour, facts_of(w, w->cluster->master)->binlog, kept);
