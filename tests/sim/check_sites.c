@@ -2,6 +2,7 @@
 #include "fsm/site.h"
 #include "lib/base/mark.h"
 #include "tests/sim/check_private.h"
+#include "tests/sim/site.h"
 
 static const char *name_of(const struct check_site *cs, unsigned server)
 {
@@ -38,6 +39,8 @@ static void on_log(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
     const struct check_site *cs = arg;
     struct world *w = cs->site->world;
     if (!check_is_standby(cs)) return;
+    /* It waited in a master that froze, and was replaced before its site stepped down: part of its tail (S5). */
+    if (trx->kind == MYSQLD_TRX_REIGN && cs->is_out[site_server_at(cs->site, mysqld_node(m))]) return;
     world_break(w, WORLD_SAFETY, "G2: Regent logs a transaction of kind %u on %s, in a standby site", trx->kind,
                 sim_node_name(w->sim, mysqld_node(m)));
 }
