@@ -8,7 +8,6 @@
  * stays, and is opened again if it answers. */
 #include "lib/base/mark.h"
 #include "model/position.h"
-#include "plan/rules/choose.h"
 #include "plan/rules/kind.h"
 #include "plan/site/move.h"
 
@@ -26,7 +25,7 @@ static bool is_current(const struct work *w, const struct work *its, uint8_t ser
 /* Its channel is being connected, or was since its head was read: the old primary may still send much. */
 static bool is_being_linked(const struct work *w, const struct work *its)
 {
-    if (its == NULL || choose_reached(w) == 0 || !work_reads(its, its->cluster->master)) return false;
+    if (its == NULL || !work_reads(its, its->cluster->master)) return false;
     const struct fsm_plan *running = fsm_plan_find(w->in->state, its->cluster->plan);
     if (running != NULL && running->kind == PLAN_LINK) return work_step_ms(w) < STILL_MS;
     const struct fsm_plan *last = work_newest_ended(its, PLAN_LINK);
