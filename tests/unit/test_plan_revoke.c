@@ -291,8 +291,10 @@ static void who_has_forgotten_ends_no_reign_that_was_open(void **state)
     assert_true(s->started_s[DB4] == 77);
     assert_false(s->found[DB4].set);
     never_open->opened = never_open->lossless = true;
-    never_open->started_s[DB4] = 77;
+    never_open->started_s[DB4] = h->view.managers[h->view.self].servers[DB4].facts.started_s = 77;
     assert_waits();
+    never_open->started_s[DB4] = 76; /* It has restarted since, so only the master of that reign can prove it. */
+    (void)assert_goes_on(DB3, "0-11-1234");
 }
 
 /* The candidate's own reign needs no fence, for it is the one to be opened. */
