@@ -31,10 +31,8 @@ bool problem_of_new_primary(const struct report_cluster *c, struct problem *p)
     (void)TEXT_COPY(p->command, "regent site status");
     if (c->input == NULL || c->view == NULL || !standby_is_refused(c->input)) return true;
     const char *source = fsm_site_channel(c->cluster)->spec.from;
-    problem_doing(p, "Regent keeps asking the servers of %s for them, which refuse: they lack those binary logs.",
-                  source);
-    problem_next(p, "Only if it may do without those transactions, which are then saved and undone in %s, open it.",
-                 source);
+    problem_doing(p, "Regent keeps asking %s, whose servers lack the binary logs that it needs.", source);
+    problem_next(p, "Open it only if you can do without those transactions. %s keeps them, or a saved copy.", source);
     TEXT_FORMAT(p->command, "regent site failover --to %s --accept-loss", c->cluster->name);
     return true;
 }
