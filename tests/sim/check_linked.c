@@ -74,12 +74,18 @@ static bool has_rows_of(const struct site *site, unsigned server, const struct s
     return true;
 }
 
-/* A server that is quarantined or does not replicate is the matter of L2. */
+/* A server that is quarantined, or does not replicate from its declared source, is the matter of L2: status must not
+ * show it as ok, and must say what to do. */
 static bool is_in_service(const struct check_site *cs, unsigned server)
 {
+    const struct fsm_cluster *c = site_cluster(cs->site);
+    struct mysqld *const *servers = cs->site->servers;
+    if (server == cs->master) return true;
+    if (cs->is_out[server]) return false;
+    if (mysqld_follows(servers[server], mysqld_node(servers[cs->master]))) return true;
+    bool is_chained = !c || (c->replicas_from_backup && c->backup < c->servers_n);
     bool is_receiving = false;
-    const struct mysqld *m = cs->site->servers[server];
-    return server == cs->master || (!cs->is_out[server] && mysqld_follows(m, mysqld_source(m, &is_receiving)));
+    return is_chained && mysqld_follows(servers[server], mysqld_source(servers[server], &is_receiving));
 }
 
 bool check_linked_is_equal(const struct check *check, struct text *why)
