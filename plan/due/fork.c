@@ -210,10 +210,17 @@ static bool has_followed_since_undo(const struct work *w, uint8_t server)
     return !text_equal(facts_of(w, server)->binlog, saved->tail.until);
 }
 
+/* The server's own fork may lie before the last one. What is between them is undone too, though it is not lost. */
+bool fork_head_has_shared(const struct work *w, uint8_t server)
+{
+    char shared[FSM_GTID_SIZE];
+    (void)TEXT_COPY(shared, w->cluster->last_fork);
+    return position_intersect(w->cluster->flavour, shared, facts_of(w, server)->binlog) && head_has(w, shared);
+}
+
 static bool is_ready(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    char kept[FSM_GTID_SIZE];
     if (!awaits_check(&s->fork) || !work_reads(w, server)) return false;
     if (s->maintenance || s->stopped != fsm_thread_none) return false; /* An operator wants it as it is. */
     if (fsm_job_holds(&s->job) || returning_is_being_rebuilt(s)) return false;
@@ -223,9 +230,9 @@ static bool is_ready(const struct work *w, uint8_t server)
         MARK(fork_latecomer_followed_further);
         return false;
     }
-    (void)TEXT_COPY(kept, s->fork.at);
-    return position_intersect(w->cluster->flavour, kept, facts_of(w, server)->binlog) &&
-           position_contains(w->cluster->flavour, facts_of(w, w->cluster->master)->binlog, kept);
+    if (fork_head_has_shared(w, server)) return true;
+    MARK(fork_latecomer_awaits_head);
+    return false;
 }
 
 void fork_begin_latecomer(struct work *w)

@@ -15,6 +15,8 @@ struct fork_verdict {
 void fork_judge(const struct work *w, uint8_t server, struct fork_verdict *verdict);
 /* True when 'position' has nothing beyond the fork of that server. */
 bool fork_admits(const struct work *w, uint8_t server, const char *position);
+/* True when the head has all that the server has of the primary's history up to the last fork. */
+bool fork_head_has_shared(const struct work *w, uint8_t server);
 
 /* S5: true when the relay log of the head may have the last copy of a write: the primary is lost, or has lost it. */
 bool fork_needs_relay_log(const struct work *w);

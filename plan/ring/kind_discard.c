@@ -222,12 +222,9 @@ static void save(struct work *w, const char *kept)
 }
 
 /* A6: it would acknowledge what it has never received from there. Its relay log may have taken it so far. */
-static bool is_ahead_of_head(const struct work *w, const char *kept)
+static bool is_ahead_of_head(const struct work *w)
 {
-    if (!is_for_fork(w) || !is_latecomer(w)) return false;
-    char shared[FSM_GTID_SIZE];
-    (void)TEXT_COPY(shared, fork_of(w)->at);
-    if (!position_intersect(w->cluster->flavour, shared, kept) || head_has(w, shared)) return false;
+    if (!is_for_fork(w) || !is_latecomer(w) || fork_head_has_shared(w, w->plan->from)) return false;
     MARK(discard_latecomer_is_ahead);
     return true;
 }
@@ -244,7 +241,7 @@ static void prepare(struct work *w)
         if (work_step_ms(w) >= GIVE_UP_MS) give_up(w, problem);
     } else if (verdict.obstacle != NULL) {
         give_up_for_good(w, verdict.obstacle);
-    } else if (is_ahead_of_head(w, verdict.kept)) {
+    } else if (is_ahead_of_head(w)) {
         give_up(w, "its head has not received all that it has yet");
     } else if (verdict.has_tail) {
         save(w, verdict.kept);
