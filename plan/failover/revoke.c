@@ -57,6 +57,7 @@ struct revoke {
     fsm_set unsaved; /* Those of them whose relay log could not be executed: it may be the last copy. */
     uint64_t started_s[FSM_SERVERS_MAX]; /* Their incarnations. */
     bool is_closed;  /* The old master is closed. */
+    bool is_apart;   /* It lacks transactions that the followers have, and they lack some of its own. */
     struct stop stop; /* Of the old master, from outside. */
     bool is_spared;   /* It is not stopped, since no server could send the target. */
     int64_t last_ms; /* Age of the youngest outcome that is needed. */
@@ -533,7 +534,17 @@ static bool choose_target(const struct work *w, struct revoke *r, enum fsm_fence
     }
     if (choose_among(w, r, kept, to, holder)) return true;
     /* No follower can send it: the closed master has at least what it acknowledged. */
-    return r->is_closed && choose_among(w, r, kept | FSM_BIT(old_master(w)), to, holder);
+    if (!r->is_closed) return false;
+    if (choose_among(w, r, kept | FSM_BIT(old_master(w)), to, holder)) return true;
+    /* Only an operator gives up what the old master alone has. That is saved when it rejoins (S5). */
+    bool can_go_on = to != old_master(w) && choose_among(w, r, kept & ~FSM_BIT(old_master(w)), to, holder);
+    if (can_go_on && w->plan->accept_loss) {
+        MARK(revoke_gives_up_closed_master);
+        return true;
+    }
+    (void)add_found(w, r, kept | FSM_BIT(old_master(w))); /* The reason of the failure is judged by the whole. */
+    r->is_apart = can_go_on && !has_target(w, r, old_master(w));
+    return false;
 }
 
 static void add_evidence(const struct work *w, const struct revoke *r, struct fsm_cmd_plan_step *step)
@@ -597,7 +608,8 @@ static void fail_diverged(struct work *w, const struct revoke *r)
         text_addf(&reason, ". Bring back the old master %s", work_name(w, old_master(w)));
         return;
     }
-    WORK_SAY(w, &reason, positions_contradict, w->cluster->name);
+    if (r->is_apart) WORK_SAY(w, &reason, master_is_apart, work_name(w, old_master(w)), w->cluster->name);
+    else WORK_SAY(w, &reason, positions_contradict, w->cluster->name);
 }
 
 static void wait_for_target(struct work *w, const struct revoke *r)

@@ -308,6 +308,7 @@ static bool was_tried(const struct work *w, uint8_t server)
         if (p->to != server || p->epoch <= w->cluster->epoch) continue;
         if (p->step != STEP_REVOKE) return true;
         if (phrase_has(p->reason, PHRASE_positions_contradict)) return true;
+        if (phrase_has(p->reason, PHRASE_master_is_apart)) return true;
         if (phrase_has(p->reason, PHRASE_holder_unfit)) return true;
     }
     return false;

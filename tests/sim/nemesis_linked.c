@@ -1,6 +1,7 @@
 /* Clusters with channels between them: a whole site fails, and an operator deals with that. See nemesis.h. */
 #include <string.h>
 
+#include "fsm/phrase.h"
 #include "lib/base/mark.h"
 #include "lib/base/text.h"
 #include "plan/channels.h"
@@ -92,6 +93,17 @@ static void ask(struct request r)
     if (site_cluster(r.site)) sim_run_as(w->sim, world_leader(w)->node, ask_as_leader, &r);
 }
 
+/* True when a failover has said that only --accept-loss ends the outage, although all servers are there. */
+static bool is_master_apart(const struct plan_input *in)
+{
+    const struct fsm_plan *plans = fsm_plans_of(in->state, in->cluster);
+    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
+        bool is_recent = p->cluster == in->cluster && p->epoch > in->state->clusters[in->cluster].epoch;
+        if (is_recent && phrase_has(p->reason, PHRASE_master_is_apart)) return true;
+    }
+    return false;
+}
+
 static bool judge_return(const struct request *r, const struct plan_input *in, struct fsm_command *command,
                          struct text *said)
 {
@@ -99,7 +111,7 @@ static bool judge_return(const struct request *r, const struct plan_input *in, s
     r->site->is_to_replace = strstr(said->base, "rebuild it from that cluster") != NULL;
     if (!strstr(said->base, "; regent failover ")) return false;
     memset(command, 0, sizeof *command); /* The operator does what the refusal says. */
-    return plan_operator_failover(in, FSM_SERVER_NONE, false, command, said) == FSM_OK;
+    return plan_operator_failover(in, FSM_SERVER_NONE, is_master_apart(in), command, said) == FSM_OK;
 }
 
 static bool judge_rebuild(const struct request *r, const struct plan_input *in, struct fsm_command *command,

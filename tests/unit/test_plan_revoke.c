@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "fsm/version.h"
 #include "plan/failover/failover.h"
 #include "plan/reject.h"
 #include "tests/unit/handmade.h"
@@ -675,6 +676,28 @@ static void no_loss_is_accepted_while_a_relay_log_is_executed(void **state)
     assert_non_null(strstr(PHRASE_SHOWN(s->reason), "relay log"));
 }
 
+/* The old master came back with more of its own, and db2 has meanwhile fetched more of another domain. */
+static void an_operator_can_give_up_a_closed_master_that_has_gone_apart(void **state)
+{
+    (void)state;
+    plan->by_operator = true;
+    cluster->reigns[0].lossless = false;
+    master_returns();
+    (void)is_closed(DB1, 10000, "0-11-1240,7-21-5");
+    (void)is_revoked(DB2, 10000, "0-11-1234,7-21-9", "0-11-1234,7-21-9");
+    h->view.readings[DB2].started_s++; /* It was restarted, so only the master proves the end of the reign. */
+    (void)is_revoked(DB3, 10000, "0-11-1234,7-21-5", "0-11-1234,7-21-5");
+    (void)is_revoked(DB4, 10000, "0-11-1234,7-21-5", "0-11-1234,7-21-5");
+    step_ms = 10000;
+    h->state.version = FSM_VERSION_CODES;
+    assert_true(phrase_has(assert_fails(), PHRASE_master_is_apart));
+    plan->accept_loss = true;
+    assert_goes_on(DB2, "0-11-1234,7-21-9");
+    /* Nothing is given up where the candidate can fetch it. */
+    (void)is_closed(DB1, 10000, "0-11-1240,7-21-9");
+    assert_int_equal(assert_goes_on(DB2, "0-11-1240,7-21-9")->holder, DB1);
+}
+
 /* The plan was begun for db3, which has then received what somebody wrote elsewhere: it has not executed it yet, so
  * only what REVOKE found tells. */
 static void a_follower_with_a_stranger_transaction_is_no_candidate(void **state)
@@ -820,6 +843,7 @@ int main(void)
         TEST(who_has_forgotten_can_give_what_it_executed),
         TEST(a_restarted_one_executes_its_relay_log_and_is_asked_again),
         TEST(no_loss_is_accepted_while_a_relay_log_is_executed),
+        TEST(an_operator_can_give_up_a_closed_master_that_has_gone_apart),
         TEST(one_plan_waits_for_a_long_relay_log),
         TEST(the_acker_of_a_silent_master_is_stopped_when_its_agent_rejects),
         TEST(an_agent_is_awaited_for_100_ms),
