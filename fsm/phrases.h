@@ -183,7 +183,7 @@ PHRASE(semi_sync_changed, "plan.", "semi-sync has changed meanwhile: see regent 
 PHRASE(holder_unfit, "plan.", "the acknowledged transactions cannot be fetched from {holder}: ", holder)
 PHRASE(positions_contradict, "plan.", "no replica has all that the others received, so no server can be promoted "
        "without loss: bring back the old master (last resort: regent failover {cluster} --accept-loss)", cluster)
-PHRASE(master_is_apart, "plan.", "{master} and its replicas each have transactions that the other lacks. To go on "
+PHRASE(master_is_apart, "plan.", "{master} and its replicas each have transactions that the other lacks. To continue "
        "without those of {master}, which are saved: regent failover {cluster} --accept-loss", master, cluster)
 PHRASE(no_proof, "plan.", "a failover could lose writes, because a semi-sync replica was restarted since it "
        "acknowledged, or writes were not protected: bring back the old master {old}", old)
