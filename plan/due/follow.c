@@ -530,12 +530,19 @@ static void describe_no_master(const struct work *w, struct text *t)
 }
 
 /* A plan SHAPE moves it, but only while the master can be read. */
-static void describe_without_backup(const struct work *w, const struct view_facts *f, struct text *t)
+static void describe_without_backup(const struct work *w, uint8_t server, struct text *t)
 {
+    const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = only_channel(f);
     const char *master = work_name(w, w->cluster->master);
     if (ch == NULL || ch->io != VIEW_IO_CONNECTING) return;
     if (evidence_channel_from(w->cluster, f, w->cluster->master) == ch) return;
+    if (choose_is_errant(w, f->binlog)) {
+        MARK(report_errant_below_lost_backup);
+        text_addf(t, "it has errant transactions, so it is not moved to %s: bring back its source, or run regent "
+                     "server rejoin %s %s --rebuild", master, w->cluster->name, work_name(w, server));
+        return;
+    }
     text_addf(t, "it follows the backup master; when that one is lost, it is moved to %s", master);
     if (!work_reads(w, w->cluster->master)) MARK(report_backup_lost_master_unread);
     if (!work_reads(w, w->cluster->master)) text_add(t, ", which this manager cannot read now: check the network");
@@ -573,7 +580,7 @@ enum replica_stop plan_report_stopped(const struct fsm_state *state, uint8_t clu
         return REPLICA_STOP_OTHER;
     }
     if (!is_amiss(&w, server, &o->facts)) {
-        describe_without_backup(&w, &o->facts, t);
+        describe_without_backup(&w, server, t);
         return REPLICA_STOP_OTHER;
     }
     if (!work_reads(&w, server) || (!work_reads(&w, c->master) && !is_safe_to_start(&w, server))) {
