@@ -84,13 +84,24 @@ static bool is_purged(const struct work *w, uint8_t server, const struct view_ch
     return position_contains(w->cluster->flavour, facts_of(w, w->cluster->master)->binlog, f->executed);
 }
 
+/* True when it has executed nothing of this reign. The master may have had an earlier one, whose tail was undone. */
+static bool is_before_reign(const struct work *w, uint8_t server)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (!fsm_plan_moves_master(p) || p->epoch != w->cluster->epoch) continue;
+        if (position_contains(w->cluster->flavour, p->target, facts_of(w, server)->executed)) return true;
+    }
+    return false;
+}
+
 /* MariaDB's numbers do not show it: the master's may have passed those of transactions that an earlier master sent to
  * this replica alone. */
 static bool may_have_more(const struct work *w, uint8_t server)
 {
     uint32_t master_id = w->cluster->servers[w->cluster->master].server_id;
-    return traits_of(w->cluster)->has_gtid_domains &&
-           !position_is_own(w->cluster->flavour, facts_of(w, server)->executed, "", master_id);
+    if (!traits_of(w->cluster)->has_gtid_domains) return false;
+    return !position_is_own(w->cluster->flavour, facts_of(w, server)->executed, "", master_id) ||
+           is_before_reign(w, server);
 }
 
 /* Only after a restart: a replica that lags by its load, or by the time that its copy took, would lag again. */

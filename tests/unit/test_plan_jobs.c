@@ -8,6 +8,7 @@
 
 #include "fsm/version.h"
 #include "plan/jobs.h"
+#include "plan/jobs/jobs_private.h"
 #include "plan/prove.h"
 #include "plan_world.h"
 #include "proto/convert.h"
@@ -364,6 +365,43 @@ static void a_copy_replaces_catching_up_when_it_is_faster(void **state)
     assert_false(job_of(DB4)->flags & JOB_KEEPS_OLD);
 }
 
+/* The flags of the rebuild of db4, which the master refuses. The master was promoted at 'target'. */
+static uint32_t flags_when_refused(const char *target)
+{
+    static struct fsm_state state;
+    struct plan_input in;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    run(1000);
+    world_input(w, &in, outcomes);
+    state = *w->state;
+    in.state = &state;
+    for (uint8_t i = 0; i < SERVERS_N; i++) in.hosts[i] = &hosts[i];
+    struct fsm_plan *promotion = &state.plans[0];
+    *promotion = (struct fsm_plan){.token = 1, .kind = PLAN_FAILOVER, .state = PLAN_STATE_FINISHED, .step = STEP_DONE,
+                                   .from = DB2, .to = DB1, .epoch = state.clusters[0].epoch};
+    (void)TEXT_COPY(promotion->target, target);
+    char own[FSM_GTID_SIZE];
+    TEXT_FORMAT(own, "0-%u-472", state.clusters[0].servers[DB1].server_id);
+    struct view_observation *seen = w->view->managers[w->view->self].servers;
+    TEXT_FORMAT(seen[DB1].facts.binlog, "0-%u-900", state.clusters[0].servers[DB1].server_id);
+    (void)TEXT_COPY(seen[DB4].facts.executed, own);
+    (void)TEXT_COPY(seen[DB4].facts.binlog, own);
+    seen[DB4].facts.channels[0].io = VIEW_IO_NO;
+    seen[DB4].facts.channels[0].io_errno = 1236;
+    const struct work work = {.in = &in, .cluster = &state.clusters[0], .update = w->update};
+    uint32_t flags = 0;
+    assert_string_equal(rebuild_find_cause(&work, DB4, &flags), "the binary logs that it needs are gone");
+    return flags;
+}
+
+/* The master wrote them in an earlier reign, and they were undone there before it was promoted again. */
+static void a_refused_replica_keeps_what_it_has_from_before_the_reign(void **state)
+{
+    (void)state;
+    assert_false(flags_when_refused("0-99-400") & JOB_KEEPS_OLD);
+    assert_true(flags_when_refused("0-99-856") & JOB_KEEPS_OLD);
+}
+
 /* An operator's copy onto db4, which is a member afterwards. */
 static void copy_data(uint32_t version, bool is_new)
 {
@@ -619,6 +657,7 @@ int main(void)
         TEST(a_stop_by_hand_prevents_the_swap),
         TEST(a_stop_by_hand_prevents_the_next_try),
         TEST(a_copy_replaces_catching_up_when_it_is_faster),
+        TEST(a_refused_replica_keeps_what_it_has_from_before_the_reign),
         TEST(the_first_copy_of_a_replica_delays_no_rebuild),
         TEST(a_later_copy_delays_the_next_rebuild),
         TEST(version_2_counts_the_first_copy),
