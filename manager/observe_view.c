@@ -59,20 +59,26 @@ void observe_managers(struct observe *o, struct observe_managers *group)
     MUST(group->n >= 1 && group->n <= VIEW_MANAGERS_MAX && group->self < group->n);
 }
 
+static void give_entry(struct observe_cluster *cl, uint8_t m, const struct port_manager *manager)
+{
+    struct view_manager *v = &cl->view.managers[m];
+    if (v->id == manager->id && text_equal(v->name, manager->name)) return;
+    manager_clear(cl, m, v->id != 0 || v->name[0] != '\0');
+    v->id = manager->id;
+    TEXT_COPY(v->name, manager->name);
+    v->transit_ms = 0;
+    cl->arrived[m] = MONO_NEVER;
+}
+
 static void follow_managers(struct observe_cluster *cl, const struct observe_managers *group)
 {
+    /* Entries that fall out of use are cleared too. This manager may return to one of them when the group grows again,
+     * and the old facts there would get the ages of its newest probes. */
+    static const struct port_manager nobody = {0};
+    for (uint8_t m = group->n; m < cl->view.managers_n; m++) give_entry(cl, m, &nobody);
+    for (uint8_t m = 0; m < group->n; m++) give_entry(cl, m, &group->managers[m]);
     cl->view.managers_n = group->n;
     cl->view.self = group->self;
-    for (uint8_t m = 0; m < group->n; m++) {
-        struct view_manager *v = &cl->view.managers[m];
-        const struct port_manager *manager = &group->managers[m];
-        if (v->id == manager->id && text_equal(v->name, manager->name)) continue;
-        manager_clear(cl, m, v->id != 0 || v->name[0] != '\0');
-        v->id = manager->id;
-        TEXT_COPY(v->name, manager->name);
-        v->transit_ms = 0;
-        cl->arrived[m] = MONO_NEVER;
-    }
 }
 
 void observe_cluster_follow(struct observe_cluster *cl, const struct fsm_cluster *declared,

@@ -101,6 +101,44 @@ static void what_was_seen_here_grows_old(void **state)
     assert_int_equal(seen(0, 1)->age_ms, 3);
 }
 
+static bool is_second_demoted;
+
+/* The voters as the last of them sees them: its own place in the list depends on the second. */
+static uint8_t list_managers(void *ctx, struct port_manager *out, uint8_t max, uint8_t *self)
+{
+    uint8_t n = fake_managers(ctx, out, max, self);
+    if (is_second_demoted) out[1] = out[--n];
+    *self = n - 1;
+    return n;
+}
+
+static void answer_probe(uint8_t server, const char *binlog)
+{
+    struct answer_server s = answer_replica();
+    struct db_result answer;
+    s.binlog = binlog;
+    answer_make(&s, &answer);
+    fake_pass(f, 1000);
+    observe_run(o);
+    assert_true(fake_fail(f, server, PORT_PROBE, answer));
+}
+
+/* With the age of a newer probe, an old position of the master would make its replicas seem ahead of it. */
+static void old_facts_do_not_return_with_a_demoted_manager(void **state)
+{
+    (void)state;
+    f->ports.peers.managers = list_managers;
+    answer_probe(0, "0-1-5");
+    assert_string_equal(seen(2, 0)->facts.binlog, "0-1-5");
+    is_second_demoted = true;
+    answer_probe(0, "0-1-9");
+    assert_string_equal(seen(1, 0)->facts.binlog, "0-1-9");
+    is_second_demoted = false;
+    observe_run(o);
+    assert_int_equal(seen(2, 0)->outcome, VIEW_NONE);
+    assert_false(seen(2, 0)->facts.set);
+}
+
 static struct innodb {
     const char *pending_n, *written, *flushed, *period_s, *row_locks_n;
 } innodb;
@@ -176,6 +214,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(all_that_another_told_grows_old),
         T(what_was_seen_here_grows_old),
+        T(old_facts_do_not_return_with_a_demoted_manager),
         T(commit_is_stuck_only_as_long_as_it_was_seen),
         T(write_is_stuck_only_behind_a_sync_that_hangs),
     };
