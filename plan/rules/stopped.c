@@ -129,13 +129,21 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
     if (evidence_channel_from(c, f, p->to) == NULL) return true;
     /* It may have followed the candidate before, or the verb has ended between CHANGE and START. Once repointed it
      * receives the reign row, which is past the target. */
-    bool is_demoted = p->kind == PLAN_SWITCHOVER && server == p->from;
-    if (p->kind != PLAN_FAILOVER && !is_demoted) return false;
+    if (p->kind != PLAN_FAILOVER && p->kind != PLAN_SWITCHOVER) return false;
     if (p->from == p->to && !p->found[server].set) return true; /* Unrevoked, it got that row by its old channel. */
     char received[FSM_GTID_SIZE];
     (void)TEXT_COPY(received, f->channels[0].received);
     errant_leave_out(w, received); /* The target has none of them either. */
-    return position_contains(c->flavour, p->target, received);
+    if (position_contains(c->flavour, p->target, received)) {
+        MARK(stopped_within_target);
+        return true;
+    }
+    /* It may have more than the target: an errant transaction of the candidate, which the promotion made valid. */
+    int64_t row_age_ms = (w->in->wall.us - p->step_at[STEP_ESTABLISH].us) / 1000; /* That step writes the row. */
+    if (row_age_ms < 0 || f->unmoved_ms <= row_age_ms) return false;
+    if (!position_contains(c->flavour, f->executed, received)) return false;
+    MARK(stopped_before_reign_row);
+    return true;
 }
 
 /* Regent stops an applier only after the receiver, and when all is executed. Only SALVAGE differs: GTID is off. */
