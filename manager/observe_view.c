@@ -1,6 +1,7 @@
 /* Observation, part two: the table of all managers' observations, with ages as of the moment of use. */
 #include "manager/observe_private.h"
 
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -59,10 +60,40 @@ void observe_managers(struct observe *o, struct observe_managers *group)
     MUST(group->n >= 1 && group->n <= VIEW_MANAGERS_MAX && group->self < group->n);
 }
 
+static bool is_entry_of(const struct view_manager *entry, const struct port_manager *manager)
+{
+    return entry->id == manager->id && text_equal(entry->name, manager->name);
+}
+
+static bool is_in_group(const struct view_manager *entry, const struct observe_managers *group)
+{
+    for (uint8_t m = 0; m < group->n; m++)
+        if (is_entry_of(entry, &group->managers[m])) return true;
+    return false;
+}
+
+/* The entry that manager 'm' of the group has; for a new manager, one that nobody needs. Those before 'm' are taken. */
+static uint8_t find_entry(const struct observe_cluster *cl, const struct observe_managers *group, uint8_t m)
+{
+    for (uint8_t k = m; k < VIEW_MANAGERS_MAX; k++)
+        if (is_entry_of(&cl->view.managers[k], &group->managers[m])) return k;
+    while (is_in_group(&cl->view.managers[m], group)) m++;
+    MUST(m < group->n);
+    return m;
+}
+
+static void swap_entries(struct observe_cluster *cl, uint8_t a, uint8_t b)
+{
+    struct view_manager *x = &cl->view.managers[a], *y = &cl->view.managers[b];
+    sparse_swap(x, y, offsetof(struct view_manager, servers) + cl->servers_n * sizeof x->servers[0]);
+    sparse_swap(cl->ages[a], cl->ages[b], sizeof cl->ages[a]);
+    sparse_swap(&cl->arrived[a], &cl->arrived[b], sizeof cl->arrived[a]);
+}
+
 static void give_entry(struct observe_cluster *cl, uint8_t m, const struct port_manager *manager)
 {
     struct view_manager *v = &cl->view.managers[m];
-    if (v->id == manager->id && text_equal(v->name, manager->name)) return;
+    if (is_entry_of(v, manager)) return;
     manager_clear(cl, m, v->id != 0 || v->name[0] != '\0');
     v->id = manager->id;
     TEXT_COPY(v->name, manager->name);
@@ -70,13 +101,17 @@ static void give_entry(struct observe_cluster *cl, uint8_t m, const struct port_
     cl->arrived[m] = MONO_NEVER;
 }
 
+/* When a voter goes or comes, the later ones move in the list, and their entries move with them. A blank entry would
+ * look like servers that cannot be reached, and the last facts of a dead server cannot be read again. */
 static void follow_managers(struct observe_cluster *cl, const struct observe_managers *group)
 {
-    /* Entries that fall out of use are cleared too. This manager may return to one of them when the group grows again,
-     * and the old facts there would get the ages of its newest probes. */
     static const struct port_manager nobody = {0};
+    for (uint8_t m = 0; m < group->n; m++) {
+        uint8_t has = find_entry(cl, group, m);
+        if (has != m) swap_entries(cl, m, has);
+        give_entry(cl, m, &group->managers[m]);
+    }
     for (uint8_t m = group->n; m < cl->view.managers_n; m++) give_entry(cl, m, &nobody);
-    for (uint8_t m = 0; m < group->n; m++) give_entry(cl, m, &group->managers[m]);
     cl->view.managers_n = group->n;
     cl->view.self = group->self;
 }

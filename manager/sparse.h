@@ -17,4 +17,16 @@ static inline void sparse_copy(void *to, const void *from, size_t size)
     }
 }
 
+/* Exchanges two areas, and writes only the bytes that differ. */
+static inline void sparse_swap(void *a, void *b, size_t size)
+{
+    unsigned char *x = a, *y = b;
+    for (size_t at = 0; at < size; at++) {
+        unsigned char was = x[at];
+        if (was == y[at]) continue;
+        x[at] = y[at];
+        y[at] = was;
+    }
+}
+
 #endif

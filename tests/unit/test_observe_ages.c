@@ -101,18 +101,28 @@ static void what_was_seen_here_grows_old(void **state)
     assert_int_equal(seen(0, 1)->age_ms, 3);
 }
 
-static bool is_second_demoted;
+static const char *voters; /* Their ids, in the order of the list. This manager is 3. */
 
-/* The voters as the last of them sees them: its own place in the list depends on the second. */
-static uint8_t list_managers(void *ctx, struct port_manager *out, uint8_t max, uint8_t *self)
+static uint8_t list_voters(void *ctx, struct port_manager *out, uint8_t max, uint8_t *self)
 {
-    uint8_t n = fake_managers(ctx, out, max, self);
-    if (is_second_demoted) out[1] = out[--n];
-    *self = n - 1;
+    uint8_t n = 0;
+    (void)ctx;
+    for (; voters[n] != '\0' && n < max; n++) {
+        out[n].id = (uint64_t)(voters[n] - '0');
+        TEXT_FORMAT(out[n].name, "m%c", voters[n]);
+        if (out[n].id == 3) *self = n;
+    }
     return n;
 }
 
-static void answer_probe(uint8_t server, const char *binlog)
+static void set_voters(const char *ids)
+{
+    voters = ids;
+    f->ports.peers.managers = list_voters;
+    observe_run(o);
+}
+
+static void read_master_at(const char *binlog)
 {
     struct answer_server s = answer_replica();
     struct db_result answer;
@@ -120,23 +130,42 @@ static void answer_probe(uint8_t server, const char *binlog)
     answer_make(&s, &answer);
     fake_pass(f, 1000);
     observe_run(o);
-    assert_true(fake_fail(f, server, PORT_PROBE, answer));
+    assert_true(fake_fail(f, 0, PORT_PROBE, answer));
 }
 
 /* With the age of a newer probe, an old position of the master would make its replicas seem ahead of it. */
-static void old_facts_do_not_return_with_a_demoted_manager(void **state)
+static void own_facts_move_when_a_voter_goes_and_returns(void **state)
 {
     (void)state;
-    f->ports.peers.managers = list_managers;
-    answer_probe(0, "0-1-5");
-    assert_string_equal(seen(2, 0)->facts.binlog, "0-1-5");
-    is_second_demoted = true;
-    answer_probe(0, "0-1-9");
-    assert_string_equal(seen(1, 0)->facts.binlog, "0-1-9");
-    is_second_demoted = false;
-    observe_run(o);
-    assert_int_equal(seen(2, 0)->outcome, VIEW_NONE);
-    assert_false(seen(2, 0)->facts.set);
+    set_voters("123");
+    read_master_at("0-1-5");
+    set_voters("13");
+    assert_int_equal(seen(1, 0)->outcome, VIEW_OK);
+    assert_string_equal(seen(1, 0)->facts.binlog, "0-1-5");
+    read_master_at("0-1-9");
+    set_voters("123");
+    assert_string_equal(seen(2, 0)->facts.binlog, "0-1-9");
+    assert_int_equal(seen(1, 0)->outcome, VIEW_NONE);
+    assert_false(seen(1, 0)->facts.set);
+}
+
+static void a_report_moves_with_its_manager_and_ends_with_it(void **state)
+{
+    static const struct {
+        const char *voters;
+        int place; /* Of manager 2; -1: its report is gone. */
+    } lists[] = {{"23", 0}, {"4523", 2}, {"324", 1}, {"34", -1}, {"324", -1}, {"342", -1}};
+    (void)state;
+    set_voters("123");
+    be_told();
+    fake_pass(f, 300);
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        set_voters(lists[i].voters);
+        for (uint8_t m = 0; voters[m] != '\0'; m++) {
+            assert_int_equal(seen(m, 0)->outcome, m == lists[i].place ? VIEW_TIMED_OUT : VIEW_NONE);
+            assert_int_equal(seen(m, 0)->age_ms, m == lists[i].place ? 305 : -1);
+        }
+    }
 }
 
 static struct innodb {
@@ -214,7 +243,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(all_that_another_told_grows_old),
         T(what_was_seen_here_grows_old),
-        T(old_facts_do_not_return_with_a_demoted_manager),
+        T(own_facts_move_when_a_voter_goes_and_returns),
+        T(a_report_moves_with_its_manager_and_ends_with_it),
         T(commit_is_stuck_only_as_long_as_it_was_seen),
         T(write_is_stuck_only_behind_a_sync_that_hangs),
     };
