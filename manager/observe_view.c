@@ -72,7 +72,7 @@ static bool is_in_group(const struct view_manager *entry, const struct observe_m
     return false;
 }
 
-/* The entry that manager 'm' of the group has; for a new manager, one that nobody needs. Those before 'm' are taken. */
+/* The entry that manager 'm' of the group has; for a new manager, a free one. Those before 'm' are taken. */
 static uint8_t find_entry(const struct observe_cluster *cl, const struct observe_managers *group, uint8_t m)
 {
     for (uint8_t k = m; k < VIEW_MANAGERS_MAX; k++)
@@ -105,13 +105,13 @@ static void give_entry(struct observe_cluster *cl, uint8_t m, const struct port_
  * look like servers that cannot be reached, and the last facts of a dead server cannot be read again. */
 static void follow_managers(struct observe_cluster *cl, const struct observe_managers *group)
 {
-    static const struct port_manager nobody = {0};
+    static const struct port_manager none = {0};
     for (uint8_t m = 0; m < group->n; m++) {
         uint8_t has = find_entry(cl, group, m);
         if (has != m) swap_entries(cl, m, has);
         give_entry(cl, m, &group->managers[m]);
     }
-    for (uint8_t m = group->n; m < cl->view.managers_n; m++) give_entry(cl, m, &nobody);
+    for (uint8_t m = group->n; m < cl->view.managers_n; m++) give_entry(cl, m, &none);
     cl->view.managers_n = group->n;
     cl->view.self = group->self;
 }

@@ -143,10 +143,16 @@ static uint8_t choose_replacement(const struct work *w)
     return listed != FSM_SERVER_NONE ? listed : choose_backup(w, ~(fsm_set)0);
 }
 
+static bool is_untried(const struct work *w, uint8_t server)
+{
+    return evidence_is_untried(evidence_self(w->in->view, server));
+}
+
 /* A replica to join A while fewer than 'wanted' ackers work. Members of A are brought back by plans FOLLOW. */
 static uint8_t choose_further(const struct work *w, unsigned wanted)
 {
     if (fsm_set_count(ackers_working(w)) >= wanted) return FSM_SERVER_NONE;
+    if (work_select(w, work_reign(w)->ackers, is_untried) != 0) return FSM_SERVER_NONE; /* It may work, too. */
     if (evidence_has_older(w->cluster, w->in->view, work_ended_ms(w))) return FSM_SERVER_NONE;
     return choose_backup(w, ~work_reign(w)->ackers);
 }

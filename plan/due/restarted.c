@@ -156,11 +156,13 @@ static bool is_early(const struct work *w)
     return work_is_settling(w, work_decided_ms(w));
 }
 
-/* A manager that has just started would take a replica that it has not probed for a lost one. */
+/* After its start, or a new declaration, a manager would take a replica that it has not probed for a lost one. */
 static bool has_unprobed(const struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (evidence_self(w->in->view, i)->outcome == VIEW_NONE) return w->in->led_ms < evidence_fresh_ms(w->cluster);
+        const struct view_observation *o = evidence_self(w->in->view, i);
+        if (evidence_is_untried(o)) return true;
+        if (o->outcome == VIEW_NONE && w->in->led_ms < evidence_fresh_ms(w->cluster)) return true;
     }
     return false;
 }

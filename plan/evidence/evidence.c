@@ -33,6 +33,11 @@ bool evidence_fails(const struct fsm_cluster *cluster, const struct view_observa
     return is_fresh(cluster, o) && !view_outcome_is_alive(o->outcome);
 }
 
+bool evidence_is_untried(const struct view_observation *o)
+{
+    return o->outcome == VIEW_NONE && o->error[0] == '\0'; /* With an error it cannot try, and may never. */
+}
+
 int64_t evidence_asked_ms(const struct view_observation *o)
 {
     return o->age_ms < 0 ? INT64_MAX : o->age_ms + o->took_ms;

@@ -177,6 +177,16 @@ static enum witness late_witness(const struct fsm_cluster *cluster, const struct
     return evidence_failed_within(cluster, view, server, within_ms) ? WITNESS_NONE : WITNESS_STALE;
 }
 
+/* The testimony of a follower of which there is no recent answer. Until a manager has tried to read it, it may well
+ * hear the master. */
+static enum witness unread_witness(const struct view *view, uint8_t server)
+{
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        if (evidence_heard(view, m) && !evidence_is_untried(&view->managers[m].servers[server])) return WITNESS_NONE;
+    }
+    return WITNESS_STALE;
+}
+
 static bool is_connected(const struct fsm_cluster *cluster, const struct view_observation *o)
 {
     const struct view_channel *ch = evidence_channel_from(cluster, &o->facts, cluster->master);
@@ -190,7 +200,7 @@ static enum witness witness_of_death(const struct fsm_cluster *cluster, const st
 {
     const struct view_observation *o = evidence_asked_last(cluster, view, server);
     const struct view_observation *newest = evidence_best(cluster, view, server);
-    if (o == NULL) return WITNESS_NONE;
+    if (o == NULL) return unread_witness(view, server);
     if (newest->age_ms <= within_ms && is_connected(cluster, newest)) return WITNESS_HEARS;
     if (!evidence_is_after(o, within_ms)) return late_witness(cluster, view, server, within_ms);
     const struct view_channel *ch = evidence_channel_from(cluster, &o->facts, cluster->master);
@@ -231,7 +241,7 @@ static enum witness witness_of_silence(const struct fsm_cluster *cluster, const 
                                        int64_t within_ms)
 {
     const struct view_observation *o = evidence_best(cluster, view, server);
-    if (o == NULL) return WITNESS_NONE;
+    if (o == NULL) return unread_witness(view, server);
     if (o->age_ms > within_ms) return late_witness(cluster, view, server, within_ms);
     enum witness newest = silence_by(cluster, server, o);
     if (silence_by(cluster, server, evidence_asked_last(cluster, view, server)) != WITNESS_HEARS) return newest;

@@ -21,6 +21,7 @@ struct world_server {
     bool never_attaches;        /* FOLLOW does not end in a connected receiver. */
     bool source_enabled, replica_flag;
     uint32_t acks_n; /* Acknowledgements that a commit waits for; 0: there is no such setting. */
+    bool is_untried; /* No manager's first probe of it has ended, as after a new declaration. */
     bool is_starved; /* Its receiver is connected, and gets nothing. */
     int64_t down_at; /* Since when dead or frozen. */
     int64_t frozen_ms; /* How long it was frozen before it died. */
@@ -262,7 +263,9 @@ static inline void world_observe(struct world *w, uint8_t m, uint8_t i)
     int64_t age = m == w->view->self ? 3 : 6 + 3 * m;
     bool is_late = s->frozen && since < 500;
     o->took_ms = m == w->view->self ? 2 : 102; /* As manager/observe_view.c counts what is told. */
-    if (s->cut[m]) {
+    if (s->is_untried) {
+        *o = (struct view_observation){.age_ms = -1, .ok_age_ms = -1, .alive_age_ms = -1};
+    } else if (s->cut[m]) {
         world_fail(o, VIEW_TIMED_OUT, w->now - s->cut_at[m], 2);
     } else if (!s->alive) {
         world_fail(o, VIEW_REFUSED, since, 2);

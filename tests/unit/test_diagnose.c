@@ -459,6 +459,20 @@ static void test_unreadable_follower_does_not_veto(void **state)
     assert_row(WAITING);
 }
 
+/* After a new declaration the refusals come first. The replica whose login takes longer may still hear the master. */
+static void test_untried_follower_vetoes(void **state)
+{
+    (void)state;
+    w->servers[DB3].is_untried = true;
+    world_look(w);
+    killed();
+    assert_row(WAITING);
+    frozen();
+    assert_row(WAITING);
+    TEXT_COPY(seen(M1, DB3)->error, "the credentials file has no such group"); /* That one may never be probed. */
+    assert_row(SILENT);
+}
+
 static void test_newer_answer_contradicts(void **state)
 {
     (void)state;
@@ -768,6 +782,7 @@ int main(void)
         T(test_gone_comes_sooner_when_all_managers_are_refused), T(test_gone_waits_as_long_as_the_cluster_file_says),
         T(test_refusals_of_a_proxy_need_the_timeout),
         T(test_follower_read_before_the_refusals_is_no_proof), T(test_unreadable_follower_does_not_veto),
+        T(test_untried_follower_vetoes),
         T(test_newer_answer_contradicts), T(test_old_attempts_count_for_nothing), T(test_silent_needs_the_timeout),
         T(test_heartbeat_vetoes), T(test_silence_must_be_seen_now), T(test_silent_with_lost_connections),
         T(test_answer_from_before_a_pause_hides_no_follower),

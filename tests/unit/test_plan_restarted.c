@@ -70,6 +70,20 @@ static void assert_stays_closed(const char *why)
     assert_true(w->servers[DB1].read_only);
 }
 
+static void test_untried_acker_is_awaited(void **state)
+{
+    (void)state;
+    begin(2, DURABILITY_PREFER_LOSSLESS);
+    world_run(w, 5000);
+    w->servers[DB2].is_untried = true;
+    world_restart(&w->servers[DB1]);
+    world_run(w, 400);
+    assert_true(w->servers[DB1].read_only);
+    w->servers[DB2].is_untried = false;
+    world_run(w, 1000);
+    assert_reopened(true);
+}
+
 static void test_third_restart_in_ten_minutes_is_a_failover(void **state)
 {
     (void)state;
@@ -284,7 +298,7 @@ int main(void)
         T(test_degraded_without_an_acker), T(test_leader_or_master_lost_at_each_step),
         T(test_failure_at_open_does_not_look_closed_by_hand), T(test_opened_by_hand_first),
         T(test_closed_by_hand_after_it_booted_open), T(test_refusals_of_the_state),
-        T(test_third_restart_with_the_last_writes_is_a_failover),
+        T(test_third_restart_with_the_last_writes_is_a_failover), T(test_untried_acker_is_awaited),
     };
     return cmocka_run_group_tests_name("plan_restarted", tests, NULL, NULL);
 }

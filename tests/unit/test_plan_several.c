@@ -91,6 +91,18 @@ static void keep_busy(void)
     run(100);
 }
 
+static void untried_acker_is_not_replaced(void **state)
+{
+    (void)state;
+    begin(5, DURABILITY_LOSSLESS);
+    uint64_t index = w->state->index;
+    w->servers[DB3].is_untried = true;
+    run(300);
+    w->servers[DB3].is_untried = false;
+    run(3000);
+    assert_int_equal(w->state->index, index);
+}
+
 static unsigned events(const char *kind)
 {
     unsigned n = 0;
@@ -523,6 +535,7 @@ int main(void)
         T(partner_that_does_not_attach_is_replaced),
         T(partner_takes_the_place_of_the_first_acker),
         T(restarted_master_gets_its_count_again),
+        T(untried_acker_is_not_replaced),
         T(switchover_keeps_k),
         T(switchover_is_undone_when_a_partner_lacks_writes),
     };
