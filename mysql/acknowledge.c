@@ -4,12 +4,13 @@
 
 #include <string.h>
 
-static const char head[] = "ACKNOWLEDGE";
+static const char head[] = "ACKNOWLEDGE", staying[] = " AND STAY";
 
 void acknowledge_write(const struct acknowledge *a, struct text *to)
 {
     text_add(to, head);
-    if (a->replicas_n > 0) text_addf(to, " %u", (unsigned)a->replicas_n);
+    if (a->stays) text_add(to, staying);
+    else if (a->replicas_n > 0) text_addf(to, " %u", (unsigned)a->replicas_n);
     text_addf(to, "\n%s\n%u\n%s\n%s", a->log, (unsigned)a->pos, a->user, a->password);
 }
 
@@ -31,7 +32,9 @@ bool acknowledge_read(const char *text, struct acknowledge *a)
     const char *at = text + sizeof(head) - 1;
     if (strncmp(text, head, sizeof(head) - 1) != 0) return false;
     if (!take_line(&at, number, sizeof(number))) return false;
-    if (number[0] != '\0' && (!text_to_u64(number + 1, &replicas_n) || replicas_n > FSM_SERVERS_MAX)) return false;
+    a->stays = text_equal(number, staying);
+    bool has_count = number[0] != '\0' && !a->stays;
+    if (has_count && (!text_to_u64(number + 1, &replicas_n) || replicas_n > FSM_SERVERS_MAX)) return false;
     a->replicas_n = (uint32_t)replicas_n;
     bool is_whole = take_line(&at, a->log, sizeof(a->log)) && take_line(&at, number, sizeof(number)) &&
                     take_line(&at, a->user, sizeof(a->user)) && TEXT_COPY(a->password, at);

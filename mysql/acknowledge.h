@@ -23,6 +23,7 @@ struct acknowledge {
     uint32_t replicas_n;           /* MySQL: the acks that a commit waits for. Each is sent in a connection of its own,
                                       and the session stays as it is. 0: MariaDB. */
     uint32_t pos;                  /* The protocol has four bytes for it. */
+    bool stays;                    /* MariaDB: the connection lasts for a moment, so that the master sees an acker. */
 };
 
 /* Writes the text of a request. */

@@ -12,7 +12,10 @@
 #include "mysql/conn/db_dump.h"
 #include "mysql/conn/db_impl.h"
 
-enum { ANSWER_MS = 1000 }; /* For the first event. */
+enum {
+    ANSWER_MS = 1000, /* For the first event. */
+    STAY_MS = 200,    /* Long enough for another thread of a busy master to get a processor. */
+};
 
 /* Heartbeats (period in nanoseconds) let the master notice soon that the session is gone. Until then it counts the
  * session as an acker. */
@@ -47,9 +50,12 @@ void db_session_acknowledge(struct db_session *session, const struct acknowledge
     MYSQL *mysql = session->mysql;
     struct pollfd answer = {.fd = db_session_fd(session), .events = POLLIN};
     bool is_sent = mysql_change_user(mysql, a->user, a->password, NULL) == 0 && mysql_query(mysql, settings) == 0 &&
-                   db_ask_for_log(mysql, a->log, a->pos, 0);
+                   (a->stays ? db_follow_log(mysql, a->log, a->pos) : db_ask_for_log(mysql, a->log, a->pos, 0));
     reply->result.session_lost = true; /* The session has changed its account: it is useless for other requests. */
-    if (is_sent && poll(&answer, 1, ANSWER_MS) == 1) return;
+    if (is_sent && poll(&answer, 1, ANSWER_MS) == 1) {
+        if (a->stays) (void)poll(NULL, 0, STAY_MS);
+        return;
+    }
     reply->result.code = mysql_errno(mysql);
     reply->result.status = is_sent ? DB_TIMED_OUT : DB_ERROR;
     (void)TEXT_COPY(reply->result.error, is_sent ? "the master does not answer the replication account"

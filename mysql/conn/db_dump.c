@@ -38,6 +38,12 @@ bool db_ask_for_log(MYSQL *mysql, const char *log, uint32_t pos, uint32_t server
     return ask_by_file(mysql, log, pos, server_id, DUMP_NON_BLOCK | DUMP_STATEMENTS);
 }
 
+bool db_follow_log(MYSQL *mysql, const char *log, uint32_t pos)
+{
+    uint32_t unique_id = FOLLOWER_ID - 1 - (uint32_t)(mysql_thread_id(mysql) % UINT16_MAX);
+    return ask_by_file(mysql, log, pos, unique_id, 0);
+}
+
 /* Not in strict mode, in which a rebuilt server refuses the very position at which its log begins. */
 bool db_follow_position(MYSQL *mysql, const struct gtid_pos *after)
 {

@@ -16,5 +16,7 @@ bool db_ask_for_rest(struct st_mysql *mysql, const struct gtid_set *kept);
 /* For MariaDB and for MySQL. The server waits at the end of its log, with a heartbeat each second. */
 bool db_follow_position(struct st_mysql *mysql, const struct gtid_pos *after);
 bool db_follow_set(struct st_mysql *mysql, const struct gtid_set *after);
+/* From a file and position on, with the session's own heartbeats. Each session has another server id. */
+bool db_follow_log(struct st_mysql *mysql, const char *log, uint32_t pos);
 
 #endif

@@ -4,19 +4,32 @@
  * the second session, and the commits are answered. Failure modes: the commits are acknowledged without help: nothing
  * is left to do; the replication account may not log in from this manager: the verb fails; the acker has not received
  * all of the waiting commits: the deadline passes, and the next attempt uses the acker's newer position. */
+#include "model/traits.h"
 #include "mysql/acknowledge.h"
 #include "mysql/verbs/verbs.h"
 
-enum { STAGE_LOOKED = 1u << 0, STAGE_SENT = 1u << 1 };
+enum { STAGE_LOOKED = 1u << 0, STAGE_SENT = 1u << 1, STAGE_STAYED = 1u << 2 };
 
 enum { MARK_YES_TX = 1 }; /* The first mark is that of script_waited_ms(). */
 
-enum { LOOK_MS = 20 }; /* On a busy master some commit waits at nearly every moment. */
+enum {
+    LOOK_MS = 20,      /* On a busy master some commit waits at nearly every moment. */
+    DEADLOCK_MS = 300, /* By then the first request has had its effect. */
+};
 
-static enum verb_next send_acknowledgement(struct script *s)
+/* MariaDB's deadlock (plan/ackers/stall.c) ends when its thread for acknowledgements wakes up and finds an acker. On a
+ * busy host the usual request is over before that. */
+static bool seems_deadlocked(struct script *s)
+{
+    if (!traits_of_flavour(s->run->flavour)->ack_thread_deadlocks) return false;
+    return s->facts->source_clients == 0 && script_waited_ms(s) >= DEADLOCK_MS;
+}
+
+static enum verb_next send_acknowledgement(struct script *s, bool stays)
 {
     struct verb_run *run = s->run;
-    struct acknowledge a = {.pos = (uint32_t)run->verb.source_log_pos, .replicas_n = s->facts->mysql.acks_n};
+    struct acknowledge a = {.pos = (uint32_t)run->verb.source_log_pos, .replicas_n = s->facts->mysql.acks_n,
+                            .stays = stays};
 
     bool is_whole = TEXT_COPY(a.user, run->repl_user) && TEXT_COPY(a.password, run->repl_password) &&
                     TEXT_COPY(a.log, run->verb.source_log) && run->verb.source_log_pos <= UINT32_MAX;
@@ -43,6 +56,7 @@ enum verb_next script_acknowledge(struct script *s)
                            run->aside_error);
     }
     if (script_waited_ms(s) < LOOK_MS) return script_poll(s, "a commit to be acknowledged");
-    if (script_once(s, STAGE_SENT)) return send_acknowledgement(s);
+    if (script_once(s, STAGE_SENT)) return send_acknowledgement(s, false);
+    if (seems_deadlocked(s) && script_once(s, STAGE_STAYED)) return send_acknowledgement(s, true);
     return script_poll(s, "the waiting commits to be answered");
 }

@@ -25,12 +25,24 @@ def starved(thread):
         ptrace(PTRACE_DETACH, thread, 0, 0)
 
 
+def make_slow_to_wake(master, thread):
+    """As on a busy host: it gets the processor only when the thread that has woken it waits."""
+    processor = {min(os.sched_getaffinity(0))}
+    for each in map(int, os.listdir(f"/proc/{master.process.pid}/task")):
+        with contextlib.suppress(ProcessLookupError):
+            os.sched_setaffinity(each, processor)
+            os.sched_setscheduler(each, os.SCHED_FIFO, os.sched_param(1 if each == thread else 2))
+
+
 def wait_ackers(master, n):
     wait_for(f"{n} ackers", 30, lambda: master.status("Rpl_semi_sync_master_clients") == str(n))
 
 
 @pytest.mark.mariadb_in_full
-def test_a_pair_writes_again(scene):
+@pytest.mark.parametrize("is_busy", [False, True])
+def test_a_pair_writes_again(scene, is_busy):
+    if is_busy and os.geteuid() != 0:
+        pytest.skip("only root can give threads a priority")
     stage = Stage(scene, servers_n=2)
     master, acker = stage.cluster.servers
     master.append_option("performance_schema=1")
@@ -38,6 +50,8 @@ def test_a_pair_writes_again(scene):
     with stage.group.paused():
         acker.sql("STOP SLAVE IO_THREAD")
         wait_for("the thread sleeps", 30, lambda: "slave connection" in master.sql(ACK_THREAD)[0]["processlist_state"])
+        if is_busy:
+            make_slow_to_wake(master, master.sql(ACK_THREAD)[0]["thread_os_id"])
         with starved(master.sql(ACK_THREAD)[0]["thread_os_id"]):
             acker.sql("START SLAVE IO_THREAD")
             wait_ackers(master, 1)

@@ -93,6 +93,21 @@ static void test_told_once(void **state)
     assert_int_equal(run.outcome.state, VERB_STATE_DONE);
 }
 
+static void test_stays_once_when_the_master_counts_no_acker(void **state)
+{
+    (void)state;
+    struct acknowledge a;
+    unsigned sent_n = 0;
+    begin();
+    for (enum verb_next next = ask("3", "5"); next != VERB_END; next = ask("3", "5")) {
+        if (next != VERB_SEND_SECOND_SESSION) continue;
+        assert_true(acknowledge_read(run.sql, &a));
+        assert_int_equal(a.stays, ++sent_n == 2);
+        assert_int_equal(verb_next(&run, NULL), VERB_SEND);
+    }
+    assert_int_equal(sent_n, 2);
+}
+
 static void test_slow_answers_do_not_prolong_the_look(void **state)
 {
     (void)state;
@@ -107,6 +122,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_text), cmocka_unit_test(test_other_texts), cmocka_unit_test(test_flowing),
         cmocka_unit_test(test_told_once), cmocka_unit_test(test_slow_answers_do_not_prolong_the_look),
+        cmocka_unit_test(test_stays_once_when_the_master_counts_no_acker),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
