@@ -16,7 +16,7 @@ int64_t evidence_fresh_ms(const struct fsm_cluster *cluster);
 bool evidence_ok(const struct fsm_cluster *cluster, const struct view_observation *o);
 bool evidence_fails(const struct fsm_cluster *cluster, const struct view_observation *o);
 
-/* The manager's first attempt has not ended: it has just started, or the cluster was declared anew. */
+/* The manager's first attempt has not ended: it has just started, or the cluster was declared again. */
 bool evidence_is_untried(const struct view_observation *o);
 
 /* How long ago the request of the newest attempt was sent; INT64_MAX: never. The server answered at some moment between
