@@ -6,10 +6,13 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/position.h"
+#include "model/traits.h"
 #include "mysql/verbs/verbs.h"
 
 enum { STAGE_DID = 1u << 0, STAGE_EVENTS = 1u << 1, STAGE_OUTSIDE = 1u << 2, STAGE_CUT_OFF = 1u << 3,
-       STAGE_LOGGED = 1u << 4 };
+       STAGE_LOGGED = 1u << 4, STAGE_RESTARTED = 1u << 5 };
+
+enum { DEADLOCK_MS = 1000 }; /* An acker attaches much sooner. */
 
 enum { MARK_NO_TX = 0, MARK_STARTED = 1 };
 
@@ -204,6 +207,30 @@ enum verb_next script_cut_off(struct script *s)
     return script_send(s);
 }
 
+/* MariaDB deadlocks when its only acker leaves right after it came, and that one can then never attach. Switching
+ * semi-sync off and on ends it. That is done only where nothing can commit without an ack meanwhile. */
+static bool must_restart_semi_sync(struct script *s)
+{
+    const struct view_facts *facts = s->facts;
+
+    if (!traits_of_flavour(s->run->flavour)->ack_thread_deadlocks) return false;
+    if (script_waited_ms(s) < DEADLOCK_MS || facts->source_clients > 0) return false;
+    if (!facts->read_only) return false;        /* Clients commit. */
+    if (facts->wait_sessions > 0) return false; /* These would get their OK. */
+    for (unsigned c = 0; c < script_channels(facts); c++) {
+        if (facts->channels[c].applier) return false; /* It commits on a read-only server, too. */
+    }
+    return true;
+}
+
+static enum verb_next restart_semi_sync(struct script *s)
+{
+    script_block(s);
+    script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
+    script_set_semi_sync(s, WORD_SOURCE_ENABLED, "1");
+    return script_send(s);
+}
+
 enum verb_next script_attached(struct script *s)
 {
     const struct view_facts *facts = s->facts;
@@ -222,6 +249,7 @@ enum verb_next script_attached(struct script *s)
     }
     if (has_ackers(s)) return script_done(s);
     if (script_must_cut_off(s) && script_once(s, STAGE_CUT_OFF)) return script_cut_off(s);
+    if (must_restart_semi_sync(s) && script_once(s, STAGE_RESTARTED)) return restart_semi_sync(s);
     text_addf(&text, "%u semi-sync replicas to be attached and no other: %u are",
               (unsigned)s->run->verb.k, facts->source_clients);
     return script_poll(s, awaited);

@@ -3,6 +3,8 @@ up. The old dump thread waits for that thread, and each new one of the same repl
 import contextlib
 import ctypes
 import os
+import signal
+import struct
 
 import pytest
 from jepsen.nemesis.faults import Stage
@@ -10,6 +12,7 @@ from jepsen.stage.cluster import Writer
 from jepsen.stage.scene import wait_for
 
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT, WAIT_FOR_THREAD = 17, 0x4206, 0x4207, 0x40000000
+COM_BINLOG_DUMP, DUMP_NON_BLOCK = 18, 1
 ACK_THREAD = "SELECT thread_os_id, processlist_state FROM performance_schema.threads WHERE name LIKE '%ack_receiver'"
 
 
@@ -65,3 +68,33 @@ def test_a_pair_writes_again(scene, is_busy):
     writer.stop()
     assert master.status("Rpl_semi_sync_master_no_tx") == "0"
     stage.cluster.check(master)
+
+
+def come_and_go(master, server_id):
+    """As a semi-sync replica whose first request is refused."""
+    session = master.connect()
+    session.query("SET @rpl_semi_sync_slave = 1, @master_binlog_checksum = 'NONE', @mariadb_slave_capability = 4")
+    session._execute_command(COM_BINLOG_DUMP, struct.pack("<IHI", 4, DUMP_NON_BLOCK, server_id))
+    wait_for("its thread waits", 30, lambda: "finalize termination" in str(master.sql("SHOW PROCESSLIST")))
+    session.close()
+
+
+@pytest.mark.mariadb_in_full
+def test_a_candidate_gets_its_acker(scene):
+    stage = Stage(scene, servers_n=3)
+    master, candidate, acker = stage.cluster.servers
+    candidate.append_option("performance_schema=1")
+    stage.set_up(durability="lossless")
+    account = f"ALTER USER '{stage.cluster.secrets['replication']}' ACCOUNT"
+    candidate.sql(f"{account} LOCK", logged=False)
+    master.kill()
+    wait_for("it waits for its acker", 30, lambda: "slave connection" in str(candidate.sql(ACK_THREAD)))
+    for manager in stage.group.managers:  # They would end the deadlock before it is complete.
+        manager.process.send_signal(signal.SIGSTOP)
+    with starved(candidate.sql(ACK_THREAD)[0]["thread_os_id"]):
+        come_and_go(candidate, acker.value("@@server_id"))
+    candidate.sql(f"{account} UNLOCK", logged=False)
+    for manager in stage.group.managers:
+        manager.process.send_signal(signal.SIGCONT)
+    stage.group.wait_cluster(lambda c: c["epoch"] > 1 and c["lossless"], "the failover ends", 60)
+    assert candidate.is_writable() and candidate.status("Rpl_semi_sync_master_no_tx") == "0"
