@@ -482,7 +482,7 @@ def test_maintenance_does_what_its_dry_run_says(scene):
     status, dry = ask("on", "db2", dry_run=True)
     assert dry.pop("step_details") == [{"code": None, "label": "", "text": step} for step in dry["steps"]]
     assert (status, dry) == (200, {"dry_run": True, "result": "ok", "steps": [
-        "db3 replaces db2 as the acker", "db2 is in maintenance for 1 h: it may be stopped"]})
+        "db3 replaces db2 as the semi-sync replica", "db2 is in maintenance for 1 h: it may be stopped"]})
     assert dry["steps"][0] in group.regent("maintenance", "on", "db2", "--reason", "kernel", "--dry-run")[1]
     assert "db2 takes over" in ask("on", "db1", dry_run=True)[1]["steps"][0]
     assert ask("on", "db9", dry_run=True)[0] == 404 and api.ask(follower, "/v1/actions?cluster=x")[0] == 404

@@ -220,7 +220,7 @@ def test_recipe_for_a_commit_without_an_answer(scene):
 
 @pytest.mark.only_in_full
 def test_released_files_hold_nothing_and_a_running_transaction_ends(scene, monkeypatch):
-    monkeypatch.setattr("jepsen.stage.outside.EXAMPLES", str(PAGE.parents[1] / "tests/compat/haproxy"))
+    monkeypatch.setattr("jepsen.stage.outside.EXAMPLES", str(PAGE.parents[2] / "tests/compat/haproxy"))
     site = Site(scene)
     by_http = Haproxy(site.api, site.stage.cluster, "http-check")
     db1, db2, _ = site.servers

@@ -17,6 +17,7 @@ from test_site_moves import wait_unseen
 from jepsen.nemesis import disk
 from jepsen.stage.agents import Agents
 from jepsen.stage.backups import PATIENCE_S, BackupStage
+from jepsen.stage.managers import SANITIZERS
 from jepsen.stage.scene import Scene, tail, wait_for
 from jepsen.stage.servers import Server
 from jepsen.stage.sites import Sites
@@ -156,7 +157,9 @@ def peak_kb(agent: Any) -> int:
 
 
 @pytest.mark.only_in_full
-def test_large_and_compressed_transactions_take_no_memory_and_are_restored(scene: Scene) -> None:
+def test_large_and_compressed_transactions_take_no_memory_and_are_restored(scene: Scene, monkeypatch: Any) -> None:
+    # ASan keeps 16 MB of freed memory, which is not the archiver's.
+    monkeypatch.setitem(SANITIZERS, "ASAN_OPTIONS", SANITIZERS["ASAN_OPTIONS"] + ":quarantine_size_mb=1")
     stage, is_mysql = start(scene, every="1d"), scene.flavour == "mysql"
     master, replica = stage.cluster.servers
     stage.wait_archived()

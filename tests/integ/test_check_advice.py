@@ -113,6 +113,7 @@ def test_a_managed_cluster_is_left_to_regent(scene):
     stage = Stage(scene, servers_n=3)
     for server in stage.cluster.servers:
         server.append_option("binlog_expire_logs_seconds=3600")
+        server.append_option("loose_slave_parallel_threads=8")
     stage.set_up()
     cluster, group = stage.cluster, stage.group
     group.switch_over("shop", "--to", "db2")

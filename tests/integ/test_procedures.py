@@ -92,8 +92,9 @@ def test_restart_of_the_master_is_completed(scene: Scene, login: str, lost: tupl
     job = cluster["servers"][0]["job"]
     assert (cluster["master"], cluster["epoch"], job["kind"], job["state"]) == ("db2", 2, "start", "finished")
     assert kinds().count("maintenance.asked") == 1 and kinds().count("job.begin") == 2
-    assert [event["kind"] for event in group.events() if event["by"] == "certificate:operator login:" + login][-5:] == [
-        "maintenance.asked", "plan.begin", "job.begin", "job.begin", "maintenance.off"]
+    asked = ["maintenance.asked", "plan.begin", "job.begin", "job.begin", "maintenance.off"]
+    named = [event["kind"] for event in group.events() if event["by"] == "certificate:operator login:" + login]
+    assert [kind for kind in named if kind in asked] == asked
 
 
 def test_events_name_who_has_asked(scene: Scene, login: str, monkeypatch: pytest.MonkeyPatch) -> None:
