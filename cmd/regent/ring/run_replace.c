@@ -274,7 +274,7 @@ static enum client_code run(struct replacing *r)
         SAY(&r->s, "%s takes a backup, drops its %u NDB tables, gets those of %s, and returns to its ring\n", r->name,
             r->s.found.tables_n, r->from);
         if (cli->dry_run) return CLIENT_OK;
-        if (question_is_due(cli) && !question_confirm("Replace", r->name, "")) return CLIENT_REFUSED;
+        if (question_is_due(cli) && !question_confirm("Replace", r->name, "")) return CLIENT_FAILED;
         rv = replace(r);
     }
     if (rv == 0) return take_back(r);
