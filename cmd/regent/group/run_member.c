@@ -31,7 +31,7 @@ static void print_next(json_t *json, const char *address)
     fprintf(stderr,
             "\nId %s is reserved for %s until %s. On the host of %s:\n"
             "  1. write the line above into a file that only regentd can read (mode 0600)\n"
-            "  2. with TLS: regent pki issue manager %s --id %s\n"
+            "  2. with TLS: regent pki issue manager %s --id %s --host HOST --dir CA_DIR, where the CA is\n"
             "  3. a configuration with node: %s, listen: %s, and no group\n"
             "  4. regentd --config FILE --join %s --token-file FILE\n",
             id, name, field(json, "expires"), name, name, id, name, address != NULL ? address : "HOST:PORT",
