@@ -4,6 +4,7 @@
  * them otherwise; then the detour. Then the server of that cluster. A source that still fits is kept. */
 #include "fsm/fork.h"
 #include "fsm/kind.h"
+#include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
@@ -261,6 +262,19 @@ static bool is_at(const struct choosing *c)
            text_equal(c->link->source_host, host);
 }
 
+/* A switchover drops the links of the master first. One that fails may have stopped a link, and not dropped it. */
+static bool is_left_by_switchover(const struct choosing *c)
+{
+    const struct fsm_plan *newest = NULL;
+    FOR_EACH_PLAN(c->w, p) {
+        bool has_linked = p->kind == PLAN_LINK && text_equal(p->link.channel, c->channel->spec.name);
+        bool has_unlinked = p->kind == PLAN_SWITCHOVER && p->step_at[STEP_PREPARE].us != 0;
+        if (p->from != c->w->cluster->master || (!has_linked && !has_unlinked)) continue;
+        if (newest == NULL || p->token > newest->token) newest = p;
+    }
+    return newest != NULL && newest->kind == PLAN_SWITCHOVER && newest->state != PLAN_STATE_FINISHED;
+}
+
 /* For a link whose source is the committed one. What an operator has stopped stays so, and so does an applier that has
  * met a conflict. */
 static const char *judge_link(const struct choosing *c)
@@ -275,6 +289,10 @@ static const char *judge_link(const struct choosing *c)
     bool is_refused =
         link->io != VIEW_IO_YES && link->io_errno != 0 && (link->io == VIEW_IO_NO || link->io_errno / 1000 != 2);
     if (is_refused) return "receiver-failed";
+    if (link->io == VIEW_IO_NO && is_left_by_switchover(c)) {
+        MARK(link_left_by_switchover);
+        return "link-stopped";
+    }
     /* MariaDB stops at the end of a catch-up, and the donor may have got more since. */
     bool has_paused = link->io == VIEW_IO_NO && !text_equal(c->channel->source.cluster, c->channel->spec.from);
     return has_paused ? "link-stopped" : NULL;
