@@ -110,7 +110,7 @@ def test_documented_file_and_printed_rebuild(scene):
     assert replica.process.wait(300) == 0
     replica.start()
     replica.wait_ready()
-    master.type(re.search(r"once: (.*)\. Then", steps)[1])
+    master.type(re.search(r"once: (.*)\. ADMIN", steps)[1])
     with pytest.raises(pymysql.MySQLError, match=str(START_IT_AGAIN)):
         replica.type(*lines[:2])
     replica.process.wait(120)

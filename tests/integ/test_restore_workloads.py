@@ -12,7 +12,6 @@ from typing import Any, Iterator
 
 import pymysql
 import pytest
-from jepsen.stage import mysql
 from jepsen.stage.backups import PATIENCE_S, BackupStage, time_text
 from jepsen.stage.scene import Scene, wait_for
 from jepsen.stage.servers import Server
@@ -247,8 +246,8 @@ def test_a_keyring_is_not_shared_and_refuses_the_backup(scene: Scene) -> None:
     back_up(stage, "first")
     agent = stage.agents["db2"]
     agent.stop()
-    with mysql.chosen(install_with_keyring(scene, agent.server)):
-        agent.write_config()
+    agent.mysqld_program = install_with_keyring(scene, agent.server)
+    agent.write_config()
     agent.mysqld.kill()
     agent.start()
     stage.agents.wait_job("db2", "db2 is started", lambda job: (job["kind"], job["state"]) == ("start", "finished"))

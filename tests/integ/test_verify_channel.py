@@ -177,13 +177,14 @@ def test_busy_rows_and_lag_make_no_difference_and_hide_none(scene: Scene) -> Non
     assert (code, found(result), result["left_out"]) == (1, [("changed", "'both', 1")], [])
     wait_for("the alarm", 60, lambda: "channel_data" in ring.regent("--json", "alarm", "list", check=False)[1])
     ring.master("east").sql(change(1, 33))
-    # At any lag a busy row may be seen equal, and is verified then: so may 5 and 6. Rows 7 and 8 are never equal.
-    ring.master("west").sql(change(7, 10**6), change(8, 10**6), logged=False)
+    # At any lag a busy row may be seen equal, and is verified then: so may 5 to 7. Row 8 is never equal.
+    ring.master("west").sql(change(8, 10**6), logged=False)
     with counters(ring, waits=False):
         code, result = verify(ring)
     assert (code, found(result)) == (4, [])
-    for key in (7, 8):
-        assert f"'both', {key} is written faster" in str(result["left_out"])
+    east, west = (ring.master(name).value(f"changes FROM {TABLE} WHERE (owner, id) = ('both', 8)") for name in PAIR)
+    assert east < 10**6 < west
+    assert "'both', 8 is written faster" in str(result["left_out"])
 
     on_link(ring, "west-east", "STOP SLAVE {} SQL_THREAD")
     ring.burst("west", 1)
