@@ -115,8 +115,8 @@ def test_ordinary_cluster(scene, ordinary, terminal, durability):
         assert point in needs
         wait_for(f"the line is gone: {point}", 20, lambda p=point: p not in wanting(path), 0.2)
     ordinary.wait_followers(ordinary.master, ordinary.servers[1:])
-    code, out, _ = check("cluster", "check", path)
-    assert code == 0, out
+    # MySQL counts the former connection of a restarted IO thread until its own thread has ended.
+    wait_for(lambda: check("cluster", "check", path)[1], 20, lambda: check("cluster", "check", path)[0] == 0, 0.2)
     ours, theirs = terminal
     subprocess.run([binary("regent"), "cluster", "check", path], stdout=theirs, timeout=60, check=True)
     assert os.read(ours, 100).startswith(b"Nothing blocks a failover"), "a person gets the list alone"

@@ -159,6 +159,7 @@ def test_the_last_copy_of_a_write_is_in_the_relay_log_of_the_head(sites: Sites, 
     master, backup = sites["east"].servers
     head = sites["west"].master
     backup.kill()
+    backup.process.wait()
     sites.wait_flowing()
     if has_conflict:
         head.force(f"DELETE FROM {TABLE}", logged=False)
