@@ -140,7 +140,8 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
     }
     /* It may have more than the target: an errant transaction of the candidate, which the promotion made valid. */
     int64_t row_age_ms = (w->in->wall.us - p->step_at[STEP_ESTABLISH].us) / 1000; /* That step writes the row. */
-    if (row_age_ms < 0 || f->unmoved_ms <= row_age_ms) return false;
+    if (row_age_ms <= 0) return false; /* The clock does not tell, or this is a report, which has none. */
+    if (f->unmoved_ms <= row_age_ms) return false;
     if (!position_contains(c->flavour, f->executed, received)) return false;
     MARK(stopped_before_reign_row);
     return true;
