@@ -107,7 +107,7 @@ static uint8_t list_voters(void *ctx, struct port_manager *out, uint8_t max, uin
 {
     uint8_t n = 0;
     (void)ctx;
-    for (; voters[n] != '\0' && n < max; n++) {
+    for (; n < max && voters[n] != '\0'; n++) {
         out[n].id = (uint64_t)(voters[n] - '0');
         TEXT_FORMAT(out[n].name, "m%c", voters[n]);
         if (out[n].id == 3) *self = n;
