@@ -208,7 +208,8 @@ enum verb_next script_cut_off(struct script *s)
 }
 
 /* MariaDB deadlocks when its only acker leaves right after it came, and that one can then never attach. Switching
- * semi-sync off and on ends it. That is done only where nothing can commit without an ack meanwhile. */
+ * semi-sync off and on ends it. That is done only where no client can commit without an ack meanwhile. An account that
+ * read_only does not stop can, as it could before PROMOTE; the ack of the reign row then covers its commit. */
 static bool must_restart_semi_sync(struct script *s)
 {
     const struct view_facts *facts = s->facts;
@@ -225,7 +226,15 @@ static bool must_restart_semi_sync(struct script *s)
 
 static enum verb_next restart_semi_sync(struct script *s)
 {
+    char condition[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(condition);
+
+    /* A commit may have begun to wait since the reading. */
+    text_addf(&text, "(SELECT COUNT(*) FROM %s WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS'"
+                     " AND VARIABLE_VALUE + 0 = 0) = 1 AND @@GLOBAL.read_only", s->dialect->status_table);
+    MUST(!text.cut);
     script_block(s);
+    script_signal_unless(s, condition, GUARD_WRITTEN);
     script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
     script_set_semi_sync(s, WORD_SOURCE_ENABLED, "1");
     return script_send(s);

@@ -25,7 +25,7 @@ enum script_guard {
     GUARD_OPEN = 30012,      /* CATCH_UP, FOLLOW, SALVAGE: the server is open, so clients' commits may wait there. */
     GUARD_APPLIES = 30013,   /* ENROL: the applier did not execute all that was received, so nothing is changed. */
     GUARD_UNDO = UNDO_IMPOSSIBLE, /* REJOIN: the tail of the binary log cannot be undone; the message says why. */
-    GUARD_WRITTEN = 30015,   /* REJOIN: the binary log has grown since it was read. */
+    GUARD_WRITTEN = 30015,   /* REJOIN, ATTACHED: the server was written to since it was read. */
     GUARD_GALERA = 30020,    /* ENROL: wsrep_on is set. */
 };
 

@@ -103,6 +103,35 @@ static void attached_needs_a_master_whose_commits_wait(void **state)
     (void)fails(&v);
 }
 
+/* Between off and on a commit gets OK without an ack. */
+static void semi_sync_is_restarted_only_where_no_client_commits(void **state)
+{
+    static const char off[] = "SET GLOBAL rpl_semi_sync_master_enabled = 0";
+    struct verb v = a_verb(VERB_ATTACHED);
+    (void)state;
+    v.deadline_ms = 1500;
+    for (unsigned i = 0; i < 4; i++) {
+        as_promoted();
+        if (i == 0) model.s.read_only = "0";
+        if (i == 1) model.s.waiting = "1";
+        if (i == 2) model.s.channels[0].sql = "Yes";
+        if (i == 3) model.s.clients = "2";
+        (void)fails(&v);
+        assert_null(strstr(model.log, off));
+    }
+    as_promoted();
+    (void)fails(&v);
+    assert_int_equal(model.blocks, 1);
+    assert_string_equal(model.s.source_enabled, "1");
+    const char *check = strstr(model.log, "WAIT_SESSIONS' AND VARIABLE_VALUE + 0 = 0) = 1 AND @@GLOBAL.read_only");
+    assert_non_null(check);
+    assert_non_null(strstr(check, off));
+
+    as_promoted();
+    model.fail_code = 30015;
+    assert_non_null(strstr(fails(&v), "written to meanwhile"));
+}
+
 static void no_row_is_written_whose_commit_would_not_wait(void **state)
 {
     struct verb v = a_verb(VERB_REIGN_ROW);
@@ -192,6 +221,7 @@ int main(void)
         T(promote_of_an_async_cluster_sets_no_semi_sync),
         T(promote_leaves_no_replica),
         T(attached_needs_a_master_whose_commits_wait),
+        T(semi_sync_is_restarted_only_where_no_client_commits),
         T(no_row_is_written_whose_commit_would_not_wait),
         T(nothing_is_opened_whose_commits_would_not_wait),
         T(close_counts_from_when_it_was_seen_closed),
