@@ -3,7 +3,10 @@
  * Happy path: the session changes to the replication account, declares itself a semi-sync replica, and requests the
  * binary log from the position on. As soon as the master begins to send, it has taken the acknowledgement, and the
  * session ends. Failure modes: the account may not log in from this host (the error is reported); the master refuses
- * the request itself: its answer is not read, and the caller sees that the commits still wait. */
+ * the request itself: its answer is not read, and the caller sees that the commits still wait.
+ *
+ * A session that stays acknowledges nothing more, but the master counts it. If the real acker attaches meanwhile, a
+ * probe may see one acker too many: the proof of the reign is then withdrawn, and given again afterwards. */
 #include <mysql.h>
 #include <poll.h>
 
