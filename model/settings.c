@@ -90,8 +90,8 @@ const struct server_setting server_settings[] = {
      .why = "an IO thread leaves a silent master soon",
      .finding = "IO threads leave a silent master after this time (s)"},
     {SETTING_KILL_CONN_TIMEOUT, "rpl_semi_sync_slave_kill_conn_timeout", "1", PART_REPLICATION,
-     ONLY_MARIADB | AGENT_WRITES, RULE_AT_MOST, .why = "leaving a frozen master takes this long",
-     .finding = "leaving a frozen master takes this long (s): it is part of the outage"},
+     ONLY_MARIADB | AGENT_WRITES, RULE_AT_MOST, .why = "leaving a frozen master can take this long",
+     .finding = "leaving a frozen master can take this long (s): it is part of the outage"},
 
     {SETTING_WORKERS, "slave_parallel_threads", "8", PART_APPLIERS, .why = "one SQL thread falls behind a busy master",
      .finding = "one SQL thread falls behind a busy master, and a failover waits for its backlog"},
