@@ -266,9 +266,11 @@ static void note_resumed(const struct observe *o, struct observe_server *s, cons
     const struct fsm_state *state = o->ports->consensus.state(o->ports->ctx);
     bool runs = is->channels_n == 1 && is->channels[0].io == VIEW_IO_YES && is->channels[0].applier;
     bool has_ended = state->clusters[s->cluster].plan != is->token && is->token % FSM_TOKEN_STEP <= state->index;
+    /* A STOP waits for a receiver whose disk is full, which shows as running for minutes, and receives nothing. */
+    bool has_received = was->channels[0].receive_mark != is->channels[0].receive_mark;
     if (!is_same || !runs || !has_ended) s->resumed_at = MONO_NEVER;
     else if (!mono_is_set(s->resumed_at)) s->resumed_at = now_of(o);
-    else is->has_resumed = mono_since_ms(now_of(o), s->resumed_at) - s->took_ms >= LAST_VERB_MS;
+    else if (has_received) is->has_resumed = mono_since_ms(now_of(o), s->resumed_at) - s->took_ms >= LAST_VERB_MS;
 }
 
 static void note_stopped(struct observe_server *s, const struct view_facts *was, struct view_facts *is, struct mono now)

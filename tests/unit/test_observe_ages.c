@@ -237,6 +237,23 @@ static void write_is_stuck_only_behind_a_sync_that_hangs(void **state)
     assert_int_equal(stuck_after_ms(9, "updating", (struct innodb){"1", "0", "0", "1", "0"}), 3000);
 }
 
+/* The STOP of a failed plan waits for a receiver whose disk is full. When it ends, that stop is still the plan's. */
+static void a_receiver_that_receives_nothing_has_not_resumed(void **state)
+{
+    struct answer_server s = answer_replica();
+    struct db_result answer;
+    (void)state;
+    f->state->index = 100; /* The plan of its token is over. */
+    for (unsigned i = 0; i <= 20; i++) {
+        if (i == 20) s.channels[0].heartbeats = "8";
+        answer_make(&s, &answer);
+        observe_run(o);
+        assert_true(fake_fail(f, 1, PORT_PROBE, answer));
+        assert_int_equal(seen(0, 1)->facts.has_resumed, i == 20);
+        fake_pass(f, 1000);
+    }
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -247,6 +264,7 @@ int main(void)
         T(a_report_moves_with_its_manager_and_ends_with_it),
         T(commit_is_stuck_only_as_long_as_it_was_seen),
         T(write_is_stuck_only_behind_a_sync_that_hangs),
+        T(a_receiver_that_receives_nothing_has_not_resumed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
