@@ -3,6 +3,7 @@
  * Its applications may have gone on in any cluster of the ring, also in one that it is not declared to read. */
 #include <inttypes.h>
 
+#include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/rules/ring.h"
 
@@ -90,6 +91,12 @@ bool ring_would_miss(const struct work *w, struct text *t)
     return false;
 }
 
+/* An author that was lost since then returns only after a cluster that takes writes (has_outlived). */
+static bool returns_later(const struct work *w, uint8_t author)
+{
+    return w->cluster->ring.is_open && w->in->state->clusters[author].ring.absence == ABSENCE_LOST;
+}
+
 uint8_t ring_find_awaited(const struct work *w)
 {
     enum fsm_flavour flavour = w->cluster->flavour;
@@ -101,7 +108,9 @@ uint8_t ring_find_awaited(const struct work *w)
         if (!ring_part(w->in->state, ring_one(c), w->cluster->ring.due, due)) return c;
         /* A failover there may have dropped some of it. */
         if (author != NULL) (void)position_intersect(flavour, due, author->binlog);
-        if (!position_contains(flavour, has, due)) return c;
+        if (position_contains(flavour, has, due)) continue;
+        if (!returns_later(w, c)) return c;
+        MARK(ring_author_returns_later);
     }
     return RING_NONE;
 }
