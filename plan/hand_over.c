@@ -146,6 +146,20 @@ static bool is_master_only_slow(const struct fsm_cluster *cluster, const struct 
     return view->managers[manager].servers[cluster->master].took_ms >= view_deadline_ms(cluster->timeout_ms) / 5;
 }
 
+/* The ackers of the plan that fail to connect to its candidate. To reach one of them helps no leader. */
+static fsm_set find_cut_off(const struct fsm_cluster *cluster, const struct fsm_plan *plan, const struct view *view)
+{
+    fsm_set cut_off = 0;
+    if (plan->step != STEP_ESTABLISH || plan->to >= cluster->servers_n) return 0;
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (!fsm_set_has(fsm_plan_ackers(plan), i)) continue;
+        const struct view_observation *o = evidence_best(cluster, view, i);
+        const struct view_channel *ch = o != NULL ? evidence_channel_from(cluster, &o->facts, plan->to) : NULL;
+        if (ch != NULL && ch->io == VIEW_IO_CONNECTING && ch->io_errno != 0) cut_off |= FSM_BIT(i);
+    }
+    return cut_off;
+}
+
 uint8_t plan_hand_over(const struct fsm_state *state, uint8_t cluster, const struct view *view, bool *is_urgent)
 {
     const struct fsm_cluster *c = &state->clusters[cluster];
@@ -154,12 +168,16 @@ uint8_t plan_hand_over(const struct fsm_state *state, uint8_t cluster, const str
     *is_urgent = false;
     if (plan == NULL || plan->state != PLAN_STATE_RUNNING) return better_placed(c, view);
     fsm_set servers = needed(c, plan), ackers = possible_ackers(c, plan);
+    fsm_set cut_off = ackers != 0 ? find_cut_off(c, plan, view) : 0;
+    servers &= ~cut_off;
+    ackers &= ~cut_off;
     bool is_stuck = has_lost(c, view, servers), is_short = has_lost(c, view, ackers);
     for (uint8_t m = 0; (is_stuck || is_short) && m < view->managers_n; m++) {
         if (m == view->self || !evidence_heard(view, m)) continue;
         *is_urgent = is_stuck && reaches_all(c, &view->managers[m], servers);
         bool is_better = is_short && reaches_more(c, view, m, ackers);
         if (is_better && !*is_urgent) MARK(hand_over_for_acker);
+        if (is_better && !reaches_all(c, &view->managers[m], cut_off)) MARK(hand_over_from_cut_off_acker);
         if (!*is_urgent && !is_better) continue;
         if (fsm_plan_switches_over(plan) && is_master_only_slow(c, view, m)) *is_urgent = false;
         return m;

@@ -19,7 +19,8 @@ bool plan_hand_over_hurts(const struct fsm_state *state, uint8_t cluster, const 
  * '*is_urgent' is set when that voter reaches all servers that the plan needs, and this manager has not reached one of
  * them for the cluster's timeout. These cases are not urgent, and should last a while before the leader acts:
  * - the master of a switchover is slow to answer that voter too;
- * - a plan of a lossless cluster needs an acker, and a voter reaches more of the possible ackers;
+ * - a plan of a lossless cluster needs an acker, and a voter reaches more of the possible ackers. One that fails to
+ *   connect to the candidate does not count;
  * - no plan runs, but one is due (a verdict that acts, an unfinished failover, a server that is open beside the master)
  *   and may be about to be committed: a voter reaches more of the servers with which it would begin. In the last two
  *   cases the voter also reaches every such server that this manager reaches, so that no two managers hand over to each
