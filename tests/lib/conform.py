@@ -429,9 +429,19 @@ class Stand:
         self.servers[name].thaw()
         self.frozen.discard(name)
 
+    def try_purge(self, server):
+        """While a commit waits, each of the two statements may wait too."""
+        for sql in ("FLUSH NO_WRITE_TO_BINLOG BINARY LOGS", "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY"):
+            with server.connect() as session:
+                session._execute_command(COMMAND.COM_QUERY, sql)
+                select.select([session._sock], [], [], 1)
+
     def purge(self, name):
         """All binlogs but the last; a file that a dump thread still reads is tried again."""
         server = self.servers[name]
+        if any(row["Value"] != "0" for row in server.sql("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%_wait_sessions'")):
+            self.try_purge(server)
+            return
         server.sql("FLUSH NO_WRITE_TO_BINLOG BINARY LOGS")
 
         def is_purged():

@@ -380,7 +380,8 @@ void mysqld_lose_writes(struct mysqld *m, unsigned n)
 void mysqld_purge(struct mysqld *m, uint64_t keep_n)
 {
     size_t n = m->log.published_n > keep_n ? m->log.published_n - (size_t)keep_n : 0;
-    if (n > m->log.purged_n) m->log.purged_n = n;
+    /* The file of a commit that waits stays (FACTS.md GT-9, FACTS-mysql.md MS-12). */
+    while (m->log.purged_n < n && (m->log.e[m->log.purged_n].t.flags & F_ENGINE) != 0) m->log.purged_n++;
 }
 
 /* --- what the checkers see -------------------------------------------------------------------------------------- */
