@@ -35,7 +35,7 @@ static bool fail_opening(struct work *w)
     uint8_t to = w->plan->to;
     enum diagnosis_row row = choose_row(w, to, w->plan->epoch);
     bool is_gone = work_step_ms(w) >= FAILOVER_LOST_MS && (row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT);
-    if (!is_gone && work_step_ms(w) < OPEN_MS) return false;
+    if (!is_gone && !work_is_overdue(w, OPEN_MS)) return false;
     if (is_gone) {
         MARK(opening_gone);
         WORK_FAIL(w, candidate_gone, work_name(w, to));

@@ -124,7 +124,7 @@ static void await_master(struct work *w)
     bool is_lost = is_for_fork(w) && work_is_lost(w, w->plan->from, w->cluster->timeout_ms);
     WORK_WHY(w, "%s: waiting for %s (%s)", work_doing(w), work_name(w, w->plan->from), error);
     if (is_hopeless(w, o)) give_up_for_good(w, error);
-    else if (is_lost || work_step_ms(w) >= GIVE_UP_MS) give_up(w, error);
+    else if (is_lost || work_is_overdue(w, GIVE_UP_MS)) give_up(w, error);
 }
 
 /* --- SHUT, PREPARE --- */
@@ -238,7 +238,7 @@ static void prepare(struct work *w)
     else problem = ring_sent(w, facts_of(w, w->plan->from)->binlog, verdict.kept);
     if (problem != NULL) {
         WORK_WHY(w, "prepare: %s", problem);
-        if (work_step_ms(w) >= GIVE_UP_MS) give_up(w, problem);
+        if (work_is_overdue(w, GIVE_UP_MS)) give_up(w, problem);
     } else if (verdict.obstacle != NULL) {
         give_up_for_good(w, verdict.obstacle);
     } else if (is_ahead_of_head(w)) {
@@ -330,7 +330,7 @@ static void walk(struct work *w, enum fsm_step next)
     struct text why = work_why(w);
     text_addf(&why, "%s: waiting for ", work_doing(w));
     work_names(&why, w->cluster, late);
-    if (late == 0 || work_step_ms(w) >= GIVE_UP_MS) advance(w, next, late | lost);
+    if (late == 0 || work_is_overdue(w, GIVE_UP_MS)) advance(w, next, late | lost);
 }
 
 /* True when it has ended the plan. A head that is only closed may wait for this very latecomer, as its acker. */

@@ -82,6 +82,8 @@ void work_target(struct verb *verb, const char *target);
 
 /* How long ago the current step began, also when it was committed again since. Milliseconds. */
 int64_t work_step_ms(const struct work *w);
+/* True when the step has taken 'limit_ms', also under several leaders. This one has tried for WORK_GIVE_UP_MS. */
+bool work_is_overdue(const struct work *w, int64_t limit_ms);
 
 /* An empty command of 'kind', to be proposed. */
 struct fsm_command *work_propose(struct work *w, enum fsm_command_kind kind);

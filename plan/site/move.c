@@ -107,6 +107,6 @@ void move_await_opening(struct work *w)
     const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
     if (primary == NULL || !text_equal(primary->name, w->plan->site)) WORK_FAIL(w, site_replaced, w->plan->site);
     else if (is_seen_open(w, primary)) (void)work_advance(w, STEP_DONE);
-    else if (work_step_ms(w) >= OPEN_MS) WORK_FAIL(w, site_not_open, primary->name);
+    else if (work_is_overdue(w, OPEN_MS)) WORK_FAIL(w, site_not_open, primary->name);
     else WORK_WHY(w, "waiting until %s is writable: see regent explain %s", primary->name, primary->name);
 }

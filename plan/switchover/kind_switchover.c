@@ -152,7 +152,7 @@ static bool cannot_open(const struct work *w)
 {
     uint8_t to = w->plan->to;
     const struct verb_outcome *o = work_outcome(w, to, VERB_OPEN);
-    if (switchover_has_lost_master(w) || work_step_ms(w) >= OPEN_MS) return true;
+    if (switchover_has_lost_master(w) || work_is_overdue(w, OPEN_MS)) return true;
     if (!switchover_has_read(w, to)) return false; /* It may be open already. */
     if (o != NULL && o->state != VERB_STATE_FAILED) return false; /* It may open at any moment. */
     if (work_step_ms(w) >= ACKER_MS) return true;
