@@ -144,6 +144,7 @@ const struct dialect dialect_mariadb = {
     .has_forgotten = maria_has_forgotten,
     .has_written = maria_has_written,
     .has_own_transactions = maria_has_own_transactions,
+    .continues_after_own = maria_continues_after_own,
     .can_resume = maria_can_resume,
     .scripts = {
         [VERB_ENROL] = maria_enrol,

@@ -6,7 +6,9 @@
  *
  * Failure modes: the manager or the server is lost in between: each step shows on the server, and the next attempt
  * continues behind it; the binary log has grown since it was saved: the verb fails, and changes nothing. */
+#include "lib/base/mark.h"
 #include "lib/longtext.h"
+#include "model/position.h"
 #include "mysql/mariadb/verbs.h"
 #include "mysql/verbs/tail.h"
 
@@ -44,6 +46,25 @@ static enum verb_next set_position(struct script *s)
     add_unchanged(s);
     script_set_global(s, "gtid_slave_pos", "@@GLOBAL.gtid_binlog_pos");
     return script_send(s);
+}
+
+/* The candidate of a failed failover has written its reign row. If the next candidate ends with that very transaction,
+ * the two are equal, and only gtid_slave_pos is behind. */
+bool maria_continues_after_own(struct script *s)
+{
+    const struct view_facts *facts = s->facts;
+    const struct verb *verb = &s->run->verb;
+
+    if (verb->kind != VERB_FOLLOW || !verb->is_acker || !script_is_target(s, facts->binlog)) return false;
+    if (position_conflicts(FLAVOUR_MARIADB, facts->binlog, verb->target)) return false; /* Only the numbers agree. */
+    if (facts->outside_n > 0) return false; /* The position of that channel would be set too. */
+    if (!script_once(s, STAGE_POSITION)) return false;
+    MARK(verb_continues_after_own);
+    script_block(s);
+    for (unsigned c = 0; c < script_channels(facts); c++) script_on_channel(s, "STOP", facts->channels[c].name, "");
+    add_unchanged(s);
+    script_set_global(s, "gtid_slave_pos", "@@GLOBAL.gtid_binlog_pos");
+    return true;
 }
 
 /* Where the tail is kept. */

@@ -35,6 +35,7 @@ enum script_place maria_place(const struct view_facts *facts, const char *target
 bool maria_has_forgotten(const struct script *s, unsigned c);
 bool maria_has_written(const struct script *s);
 bool maria_has_own_transactions(const struct script *s);
+bool maria_continues_after_own(struct script *s);
 bool maria_can_resume(const struct script *s);
 
 /* gaps.c */

@@ -82,6 +82,8 @@ struct dialect {
     /* Such a server must not attach: its start position would acknowledge transactions that it never received (A6), or
      * the source would refuse it. */
     bool (*has_own_transactions)(const struct script *s);
+    /* True when it has written a request that lets such a server follow from the verb's target. May be NULL. */
+    bool (*continues_after_own)(struct script *s);
     /* True when a frozen master could follow from where it is. NULL: it always can. */
     bool (*can_resume)(const struct script *s);
 

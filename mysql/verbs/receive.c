@@ -375,6 +375,7 @@ static enum verb_next point(struct script *s, bool is_acker)
     }
     /* Not checked before: a working applier writes the binlog before its position. */
     if (s->dialect->has_own_transactions(s)) {
+        if (s->dialect->continues_after_own != NULL && s->dialect->continues_after_own(s)) return script_send(s);
         return script_fail(s, "the server has transactions of its own (%s): it must be rewound or rebuilt first",
                            facts->binlog);
     }

@@ -224,6 +224,13 @@ static void revoke_replaced(struct work *w)
     }
 }
 
+/* MariaDB: true when the candidate's last transaction is of the acker, such as the reign row of a failed failover. */
+static bool has_written_target(const struct work *w, uint8_t acker)
+{
+    if (!traits_of(w->cluster)->has_gtid_domains || w->plan->step != STEP_ESTABLISH) return false;
+    return position_is_own(w->cluster->flavour, w->plan->target, "", w->cluster->servers[acker].server_id);
+}
+
 /* Asks the acker to follow. An acker that followed and was restarted since has stopped receiving: it is asked again
  * after a REVOKE, because a verb that is done is not repeated. */
 static void ask_acker(struct work *w, uint8_t acker)
@@ -239,6 +246,7 @@ static void ask_acker(struct work *w, uint8_t acker)
     if (is_over || (r != NULL && r->state == VERB_STATE_RUNNING)) return;
     struct verb *follow = work_ask_follow(w, acker, w->plan->to, true);
     if (follow == NULL) return;
+    if (has_written_target(w, acker)) work_target(follow, w->plan->target);
     /* Without this acker no client can write, so a report that locks it has to give way. */
     follow->ends_locks = needs_acker(w) && next_acker(w, acker) == FSM_SERVER_NONE;
 }
