@@ -367,34 +367,39 @@ void agents_poke(struct agents *agents, uint8_t cluster)
     agents->poked[cluster] = true;
 }
 
-static void make_order(struct agent *agent, struct host_order *order)
+/* False when the order has to wait. After a new declaration the old probes must end, and the server be probed again.
+ * Until then an order would tell the agent that its server is not declared, or has no duties. */
+static bool make_order(struct agent *agent, struct host_order *order)
 {
     struct agents *a = agent->owner;
     const struct fsm_cluster *c = fsm_cluster_find(state_of(a), agent->view.report.cluster);
     uint8_t server = c != NULL ? fsm_server_find(c, agent->view.report.server) : FSM_SERVER_NONE;
     const char *user, *password;
     struct plan_input input;
-    if (server == FSM_SERVER_NONE || !driver_input(a->driver, fsm_cluster_index(state_of(a), c), &input)) return;
-    if (c->watch_only) return; /* W1: the empty order, as for a server that is not declared. */
-    sample_lag(agent, evidence_self(input.view, server));
+    if (server == FSM_SERVER_NONE || c->watch_only) return true; /* The empty order (W1). */
+    if (!driver_input(a->driver, fsm_cluster_index(state_of(a), c), &input)) return false;
+    const struct view_observation *seen = evidence_self(input.view, server);
+    if (seen->outcome == VIEW_NONE && seen->error[0] == '\0') return false; /* With an error no probe will come. */
+    sample_lag(agent, seen);
     jobs_order(&input, server, order);
     order->is_archiver = archiver_order(&input, server, &a->archiver);
     if (awaits_answer(agent)) jobs_add_question(&input, &agent->question, order);
     if (awaiting_token(agent) != 0) reject_order(&input, server, order);
     if (agent->view.report.has_vip) order->writes = judge_writes(&input, server);
-    const struct view_facts *facts = &evidence_self(input.view, server)->facts;
+    const struct view_facts *facts = &seen->facts;
     bool has_failed = facts->channels_n > 0 && facts->channels[0].sql_errno != 0;
     bool is_asked = mono_before(clock_mono(), a->positions_until) || mono_before(clock_mono(), agent->positions_until);
     order->wants_positions = has_failed || is_asked;
     struct text accounts = TEXT_ON(order->accounts);
     if (order->step == JOB_STEP_SWAP && (order->flags & JOB_RESTORES_CLUSTER) != 0) credentials_list(c, &accounts);
-    if (!order->needs_account) return;
+    if (!order->needs_account) return true;
     /* Without it the job fails, and says why. */
     const struct fsm_cluster *from = order->peer_site[0] != '\0' ? fsm_cluster_find(input.state, order->peer_site) : c;
     uint8_t place = fsm_cluster_index(input.state, from);
-    if (!a->ports->servers.replication_account(a->ports->ctx, place, &user, &password)) return;
+    if (!a->ports->servers.replication_account(a->ports->ctx, place, &user, &password)) return true;
     TEXT_COPY(order->user, user);
     TEXT_COPY(order->password, password);
+    return true;
 }
 
 static bool spell_out(char position[HOST_POSITION_SIZE])
@@ -422,8 +427,11 @@ static void send_order(struct agent *agent, bool leads)
     struct host_order order = {.is_redirect = !leads};
     void *data = NULL;
     size_t size = 0;
-    if (leads) make_order(agent, &order);
-    else agent->owner->hooks.leader(agent->owner->hooks.arg, order.leader);
+    if (leads && !make_order(agent, &order)) {
+        agent->is_due = agent->list->is_due = true; /* A probe that ends brings the next round. */
+        return;
+    }
+    if (!leads) agent->owner->hooks.leader(agent->owner->hooks.arg, order.leader);
     agent->writes = order.writes;
     agent->is_due = false;
     int rc = agent_order_encode(&order, &data, &size);

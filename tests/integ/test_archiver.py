@@ -123,6 +123,28 @@ def test_a_tail_is_never_archived_and_its_gtid_is_used_again(scene: Scene) -> No
     assert b"\x04tail" not in check(stage, "before between after")
 
 
+@pytest.mark.mariadb_in_full
+def test_a_new_declaration_does_not_interrupt_it(scene: Scene) -> None:
+    """The leader cannot judge the cluster until its probe of the frozen server has ended."""
+    stage = BackupStage(scene, servers_n=3)
+    stage.start(every="0s", prove="0s")
+    *running, frozen = stage.cluster.servers
+    stage.agents[frozen.name].kill()
+
+    def readers() -> list[Any]:
+        return [row["ID"] for server in running for row in server.sql(READERS.replace("COUNT(*)", "SELECT ID"))]
+
+    stage.wait_archived("archived_to")
+    before = wait_for("an archiver reads", PATIENCE_S, readers)
+    frozen.freeze()
+    for days in range(20, 25):
+        stage.declare(every="0s", prove="0s", keep=f"{days}d")
+        stage.master().sql(create(f"t{days}"))
+        stage.wait_archived("archived_to")
+    frozen.thaw()
+    assert readers() == before
+
+
 def write_all_kinds(master: Server, is_mysql: bool) -> str:
     master.sql(create("plain", "MyISAM"), insert("myisam", "plain"), "ANALYZE TABLE shop.plain",
                "BEGIN", insert("kept"), "SAVEPOINT s", insert("dropped"), "ROLLBACK TO s", "COMMIT",
