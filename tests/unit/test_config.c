@@ -230,7 +230,7 @@ static void the_examples_are_right(void **state)
     (void)state;
     if (config_read(&config, "docs/regentd.yaml.example", &e) != 0) fail_msg("%s", e.text);
     assert_int_equal(config.group_n, 3);
-    assert_string_equal(config.group[2].address, "127.0.0.1:7403");
+    assert_string_equal(config.group[2].address, "127.0.0.1:7421");
     assert_string_equal(config.socket, "/run/regent/regentd.sock");
     reread_config(&config);
     if (config_read_cluster(&spec, "docs/cluster.yaml.example", &e) != 0) fail_msg("%s", e.text);
