@@ -103,12 +103,23 @@ static const struct fsm_plan *find_last_plan(const struct work *w, uint8_t serve
     return p;
 }
 
+/* PROTECT restarts the receivers of other replicas, and does not wait for one that has to execute its relay log. */
+static bool is_left_by_protect(const struct work *w, uint8_t server)
+{
+    const struct view_channel *ch = &facts_of(w, server)->channels[0];
+    if (w->cluster->servers[server].stopped != fsm_thread_none) return false; /* That plan has only detached it, */
+    if (ch->io_errno != 0) return false;                                      /* and also one that was refused. */
+    if (ch->io == VIEW_IO_NO && ch->applier) MARK(stopped_by_protect);
+    return ch->applier;
+}
+
 bool stopped_by_plan(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct fsm_plan *p = find_last_plan(w, server);
     if (p == NULL || f->has_resumed) return false;
     if (p->kind == PLAN_NEUTRALISE) return neutralise_leaves_stopped(p, server);
+    if (p->kind == PLAN_PROTECT) return is_left_by_protect(w, server);
     if (text_equal(p->verdict, STOPPED_APPLIER_VERDICT)) return f->channels[0].applier;
     if (p->kind == PLAN_DETACH && may_have_left_stopped(p)) return f->channels[0].applier; /* It stops no applier. */
     if (p->kind == PLAN_DETACH) return hides_failed_plan(w, p);
