@@ -73,10 +73,15 @@ static uint32_t find_end(const char *error)
 /* The last answer is the status of the replica. */
 static bool read_failed_event(const struct db_endpoint *login, struct search *s)
 {
-    uint32_t end = find_end(local_cell("Last_SQL_Error"));
+    static const char of_worker[] =
+        "SELECT LAST_ERROR_NUMBER AS Last_SQL_Errno, LAST_ERROR_MESSAGE AS Last_SQL_Error FROM"
+        " performance_schema.replication_applier_status_by_worker WHERE LAST_ERROR_NUMBER = 1032 LIMIT 1";
     long long at = strtoll(local_cell("Relay_Log_Pos"), NULL, 10);
     char path[PATH_MAX], file[NAME_MAX + 1];
     (void)TEXT_COPY(file, local_cell("Relay_Log_File"));
+    /* MySQL shows the worker that failed last, which may only have waited for its turn to commit. */
+    if (text_equal(local_cell("Last_SQL_Errno"), "3030") && !ask(login, of_worker)) return false;
+    uint32_t end = find_end(local_cell("Last_SQL_Error"));
     if (end == 0 || !text_equal(local_cell("Last_SQL_Errno"), "1032")) return false;
     bool has_base = ask(login, "SELECT IFNULL(@@relay_log_basename, @@datadir) AS base");
     const char *base = local_cell("base"), *slash = strrchr(base, '/');

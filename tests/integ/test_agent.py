@@ -57,6 +57,14 @@ def wait_rebuilt(stage, server):
         job["kind"] == "rebuild" and job["state"] != "running" and not job["retries"]))
 
 
+def shows_later_worker(replica):
+    """MySQL's channel shows the worker that failed last, which may only have waited for its turn. Else: once more."""
+    status = replica.sql("SHOW REPLICA STATUS")[0]
+    if status["Replica_SQL_Running"] == "No" and status["Last_SQL_Errno"] != 3030:
+        replica.sql("START REPLICA SQL_THREAD")
+    return status["Replica_SQL_Running"] == "No" and status["Last_SQL_Errno"] == 3030
+
+
 def finish(stage, master=None, backup=None):
     """The cluster is whole, no row is lost, and all servers have the same ones."""
     master = master or stage.cluster.master
@@ -167,8 +175,11 @@ def test_rebuilds_take_turns_and_name_the_missing_rows(scene):
     stage.cluster.wait_caught_up(master, [first, second])
     first.force("DELETE FROM shop.parts WHERE id = 7", logged=False)
     second.force("DELETE FROM shop.loose WHERE a = 2", logged=False)
-    master.sql("BEGIN", "DELETE FROM shop.parts WHERE id = 6", "UPDATE shop.parts SET id = 8",
-               "DELETE FROM shop.loose WHERE a > 0", "COMMIT")
+    with stage.group.paused():
+        master.sql("BEGIN", "DELETE FROM shop.parts WHERE id = 6", "UPDATE shop.parts SET id = 8", "COMMIT")
+        if scene.flavour == "mysql":
+            wait_for("the error is hidden", 60, lambda: shows_later_worker(first), 0.2)
+        master.sql("BEGIN", "UPDATE shop.parts SET note = 'x'", "DELETE FROM shop.loose WHERE a > 0", "COMMIT")
     wait_for("both are rebuilt", SECONDS, lambda: len(events(stage, "job.finished")) == 2, 0.5)
     kinds = [e["kind"] for e in stage.group.events() if e["kind"] in ("job.begin", "job.failed", "job.finished")]
     assert kinds[::2] == ["job.begin"] * (len(kinds) // 2) and "job.begin" not in kinds[1::2]
