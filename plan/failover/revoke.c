@@ -227,11 +227,16 @@ static bool is_quiet(const struct work *w, uint8_t server, const struct verb_out
     return o->facts.channels_n <= VIEW_CHANNELS_MAX;
 }
 
-/* True when its own transactions are not needed any more: an operator accepted their loss, and the server waits to be
- * rebuilt (S5). */
+/* True when its own transactions are not needed any more: an operator accepted their loss, or its site has, and the
+ * server waits to be rebuilt (S5). */
 static bool is_given_up(const struct work *w, uint8_t server)
 {
     if (w->cluster->servers[server].state == SERVER_MEMBER) return false;
+    /* G5: the site has left these transactions behind. What it shares with the primary, it can get from there. */
+    if (fsm_site_stays_closed(w->cluster) && w->cluster->servers[server].fork.stage != fsm_fork_stage_none) {
+        MARK(revoke_leaves_forked_acker);
+        return true;
+    }
     for (uint8_t i = 0; i < w->cluster->reigns_n; i++) {
         const struct fsm_reign *reign = &w->cluster->reigns[i];
         if (!reign->loss_accepted && fsm_set_has(reign->ackers, server)) return false;
