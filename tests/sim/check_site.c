@@ -141,6 +141,16 @@ void check_replica_opened(struct check *check, struct site *site, uint8_t server
     check->sites[site->index].opened_by_hand |= FSM_BIT(server);
 }
 
+/* A request that was on its way has opened a master that was replaced meanwhile. That is the state of a frozen master
+ * which wakes up: no commit there gets its OK (S1), and it is closed again (L2). */
+static bool opens_too_late(const struct check_site *cs, unsigned server)
+{
+    const struct mysqld *m = cs->site->servers[server];
+    if (server == cs->master || mysqld_fence(m)->token == cs->plan || mysqld_can_acknowledge(m)) return false;
+    MARK(sim_opens_too_late);
+    return true;
+}
+
 static void check_open(struct check_site *cs)
 {
     unsigned first = CLUSTER_SERVERS_MAX;
@@ -153,7 +163,7 @@ static void check_open(struct check_site *cs)
             SIM_TRACE(sim_of(cs), mysqld_node(m), "is open");
             check_sites_opening(cs, i);
             check_opening(cs, i);
-            check_rows(cs, i, "as it opens");
+            if (!opens_too_late(cs, i)) check_rows(cs, i, "as it opens");
             check_ring_opening(cs, i);
         }
         cs->was_open[i] = is_open;
