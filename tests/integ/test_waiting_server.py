@@ -34,9 +34,10 @@ def test_it_comes_in_when_it_is_ready(scene):
     assert health(stage, "db3")["state"] == "new" and health(stage, "db2")["state"] == "member"
     stage.write(20)
     with third.connect(timeout=60) as session:  # No plan is wasted on it while it lags.
-        session.cursor().execute("LOCK TABLES shop.writes READ")
-        wait_for("db3 lags", 20, lambda: (health(stage, "db3")["lag_ms"] or 0) > 2000)
-        third.sql("SET GLOBAL read_only = 1")
+        with group.paused():
+            third.sql("SET GLOBAL read_only = 1")  # On MySQL this would wait for an applier that is held up.
+            session.cursor().execute("LOCK TABLES shop.writes READ")
+            wait_for("db3 lags", 20, lambda: (health(stage, "db3")["lag_ms"] or 0) > 2000)
         wait_for("status says so", 20, lambda: "when it has caught up" in health(stage, "db3")["reason"])
     wait_member(stage, "db3")  # While clients write, its channel gets what Regent needs.
     assert third.uses_gtid() and third.heartbeat_s() == 0.25
