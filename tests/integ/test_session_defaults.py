@@ -27,9 +27,10 @@ ODD = {
         ["--character-set-server=ucs2", "--enforce-storage-engine=InnoDB"],
         LIMITS | {"sql_mode": "ORACLE", "max_statement_time": 0.01, "tx_isolation": "'READ-COMMITTED'",
                   "binlog_format": "STATEMENT", "idle_transaction_timeout": 1}),
-    ("mysql", "text"): (["--character-set-server=utf16"], TEXT),
+    ("mysql", "text"): (["--character-set-server=utf16", "--collation-server=utf16_general_ci"], TEXT),
     ("mysql", "limits"): (
-        ["--character-set-server=latin1", "--disabled-storage-engines=MyISAM,MEMORY", "--binlog-format=MIXED"],
+        ["--character-set-server=latin1", "--collation-server=latin1_swedish_ci",
+         "--disabled-storage-engines=MyISAM,MEMORY", "--binlog-format=MIXED"],
         LIMITS | {"max_execution_time": 1, "transaction_isolation": "'READ-COMMITTED'"})}
 OURS = ("SET SESSION autocommit=1, completion_type=0, sql_mode='', character_set_client=utf8mb4,"
         " character_set_results=utf8mb4, collation_connection=utf8mb4_general_ci, sql_big_selects=1,"
