@@ -15,12 +15,11 @@ class Budget(NamedTuple):
 
 
 ELECTION_MS = 1000
-WITHOUT_AGENT_MS = 1000  # A MariaDB acker needs it to leave a master that does not answer.
 
 # For the median outage, by the effect of a fault. None: the design has no budget.
 BUDGETS: dict[str, Budget | None] = {
     "master-killed": Budget(120),
-    "master-silent": Budget(300 + WITHOUT_AGENT_MS, after_timeout=True),
+    "master-silent": Budget(300, after_timeout=True),
     "switchover": Budget(50),
     "master-and-leader": Budget(120 + ELECTION_MS),
     "acker-killed": Budget(500),

@@ -232,7 +232,7 @@ def paced(effect, outages_ms, overlaps=False, pauses_ms=(), **run):
 
 
 @pytest.mark.parametrize("effect, budget_ms", [
-    ("master-killed", 120), ("master-silent", 2300), ("switchover", 50), ("master-and-leader", 1120),
+    ("master-killed", 120), ("master-silent", 1300), ("switchover", 50), ("master-and-leader", 1120),
     ("acker-killed", 500), ("acker-silent", 1500), ("none", 120)])
 def test_the_median_outage_is_bounded(effect, budget_ms):
     bound_ms = budget_ms + 20
