@@ -12,6 +12,7 @@
 #include "plan/due/repair.h"
 #include "plan/due/returning.h"
 #include "plan/due/saving.h"
+#include "plan/evidence.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/overrun.h"
 
@@ -117,6 +118,25 @@ static void prepare(struct work *w, const struct returning *r)
     }
 }
 
+/* An earlier attempt has made it follow a master that was replaced since. That one may come back at any moment and send
+ * its tail, so the server is judged again when its receiver is stopped. */
+static void repoint(struct work *w, const struct returning *r)
+{
+    const struct view_facts *f = r->facts;
+    bool has_other_source = f->channels_n == 1 && evidence_channel_from(w->cluster, f, w->plan->to) == NULL;
+    bool is_to_judge = has_other_source && work_outcome(w, r->server, VERB_REJOIN) == NULL;
+    if (is_to_judge && f->channels[0].io != VIEW_IO_NO) {
+        MARK(rejoin_stops_old_source);
+        bool is_stopped = perform(w, r, VERB_REVOKE, "stopping its IO thread");
+        if (is_stopped && work_step_ms(w) >= GIVE_UP_MS) give_up(w, "its IO thread was started again");
+    } else if (is_to_judge && r->needs == RETURNING_REBUILD) {
+        struct text reason = work_fail(w);
+        returning_explain(w, r, &reason);
+    } else {
+        (void)perform(w, r, VERB_REJOIN, "making it a replica");
+    }
+}
+
 static void step(struct work *w)
 {
     struct returning r;
@@ -127,7 +147,7 @@ static void step(struct work *w)
     else if (r.end == NULL) give_up(w, r.obstacle);
     else if (w->plan->step == STEP_PREPARE) prepare(w, &r);
     else if (w->plan->step == STEP_APPLY) (void)perform(w, &r, VERB_UNDO, "undoing the transactions that only it has");
-    else (void)perform(w, &r, VERB_REJOIN, "making it a replica");
+    else repoint(w, &r);
 }
 
 const struct plan_kind plan_kind_rejoin = {.begin = begin, .step = step, .servers = plan_kind_from};
