@@ -1,5 +1,6 @@
 /* S5 and S8 for agents: they take data only from servers that no plan can choose, and delete no last copy of a write.
  * See check.h. */
+#include "lib/base/mark.h"
 #include "tests/sim/check_private.h"
 
 static const char *name_of(const struct site *site, uint8_t server)
@@ -25,6 +26,19 @@ void check_agent_cuts(struct check *check, struct site *site, uint8_t server, co
     }
 }
 
+/* True when the old data that another rebuild has kept has it. That data must then stay. */
+static bool rests_on_old_data(struct check_site *cs, uint8_t server, const struct mysqld_trx *trx)
+{
+    for (uint8_t other = 0; other < cs->site->servers_n; other++) {
+        const struct gtid_domain *last = gtid_pos_last(&cs->old_data[other], trx->domain);
+        if (other == server || last == NULL || last->server != trx->server || last->seq < trx->seq) continue;
+        MARK(sim_rests_on_old_data);
+        cs->needed_old_data |= FSM_BIT(other);
+        return true;
+    }
+    return false;
+}
+
 bool check_agent_swaps(struct check *check, struct site *site, uint8_t server)
 {
     struct check_site *cs = &check->sites[site->index];
@@ -35,6 +49,7 @@ bool check_agent_swaps(struct check *check, struct site *site, uint8_t server)
         world_break(site->world, WORLD_SAFETY, "S8: the data of the member %s is replaced", name_of(site, server));
     }
     mysqld_binlog_pos(m, &cs->old_data[server]);
+    cs->needed_old_data &= ~FSM_BIT(server); /* That of an earlier rebuild is not touched again. */
     cs->lives[server] = 0;
     cs->was_master[server] = cs->has_returned[server] = false;
     cs->token[server] = cs->term[server] = 0;
@@ -45,7 +60,7 @@ bool check_agent_swaps(struct check *check, struct site *site, uint8_t server)
         for (uint8_t other = 0; !is_elsewhere && other < site->servers_n; other++) {
             is_elsewhere = other != server && mysqld_has_write(site->servers[other], trx->id);
         }
-        if (!is_elsewhere) return true;
+        if (!is_elsewhere && !rests_on_old_data(cs, server, trx)) return true;
     }
     return false;
 }
@@ -53,7 +68,7 @@ bool check_agent_swaps(struct check *check, struct site *site, uint8_t server)
 void check_agent_deletes(struct check *check, struct site *site, uint8_t server, bool has_own_rows)
 {
     check->sites[site->index].old_data[server].n = 0;
-    if (has_own_rows) {
+    if (has_own_rows || fsm_set_has(check->sites[site->index].needed_old_data, server)) {
         world_break(site->world, WORLD_SAFETY, "S5: the old data of %s is deleted with the last copy of a write",
                     name_of(site, server));
     }

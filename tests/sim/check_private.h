@@ -85,6 +85,7 @@ struct check_site {
     bool was_master[CLUSTER_SERVERS_MAX]; /* By a commit, and no replica since. */
     char saved[CLUSTER_SERVERS_MAX][FSM_GTID_SIZE]; /* The end of its newest whole salvage, by a commit. */
     struct gtid_pos old_data[CLUSTER_SERVERS_MAX];  /* The end of the binary log that its last rebuild has kept. */
+    fsm_set needed_old_data;                        /* There it has the last copy of a write. */
     bool is_out[CLUSTER_SERVERS_MAX];     /* Quarantined, by a commit. */
     bool is_new[CLUSTER_SERVERS_MAX];     /* Not enrolled, by a commit. */
     bool has_returned[CLUSTER_SERVERS_MAX]; /* It has been a member since its agent last replaced its data. */
