@@ -620,6 +620,39 @@ static void test_catch_up_from_who_wrote_himself(void **state)
     rig_refuse(DB2, &v, "not the target");
 }
 
+/* db2 is lost after its reign row, and then acknowledges for db3, which has that row. */
+static void test_failed_candidate_acknowledges(void **state)
+{
+    (void)state;
+    char row[FSM_GTID_SIZE];
+    insert_rows(DB1, 1);
+    promote_db2();
+    struct verb v = rig_verb(VERB_ATTACHED, DB2, RIG_TOKEN);
+    rig_do(DB2, &v);
+    v = rig_verb(VERB_REIGN_ROW, DB2, RIG_TOKEN);
+    rig_do(DB2, &v);
+    TEXT_COPY(row, rig_sql(DB2, "SELECT @@gtid_binlog_pos"));
+    rig_await(DB3, "SELECT @@gtid_slave_pos", row);
+    v = rig_verb(VERB_REVOKE, DB3, RIG_TOKEN + 1);
+    rig_do(DB3, &v);
+    v = rig_verb(VERB_PROMOTE, DB3, RIG_TOKEN + 1);
+    rig_do(DB3, &v);
+
+    v = rig_verb(VERB_FOLLOW, DB2, RIG_TOKEN + 1);
+    rig_source(&v, DB3);
+    v.is_acker = true;
+    rig_refuse(DB2, &v, "transactions of its own");
+    TEXT_FORMAT(v.target, "0-3%s", strrchr(row, '-')); /* The same number, by another server. */
+    rig_refuse(DB2, &v, "transactions of its own");
+    TEXT_COPY(v.target, row);
+    rig_do(DB2, &v);
+    v = rig_verb(VERB_ATTACHED, DB3, RIG_TOKEN + 1);
+    rig_do(DB3, &v);
+    v = rig_verb(VERB_REIGN_ROW, DB3, RIG_TOKEN + 1);
+    rig_do(DB3, &v);
+    rig_await(DB2, "SELECT COUNT(*) FROM regent.reign", "2");
+}
+
 static void test_follow(void **state)
 {
     (void)state;
@@ -945,6 +978,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(test_candidate_is_chosen_again, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_catch_up, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_catch_up_from_who_wrote_himself, rig_start_enrolled, rig_stop),
+        cmocka_unit_test_setup_teardown(test_failed_candidate_acknowledges, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_follow, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_reign_row_waits, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_revoke_from_frozen_master, rig_start_enrolled, rig_stop),
