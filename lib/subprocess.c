@@ -12,6 +12,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -83,9 +84,55 @@ static pid_t spawn(const struct subprocess_options *o)
     return rv == 0 ? pid : -rv;
 }
 
-/* Likewise. */
+/* In the child of a process with threads, so only system calls are made. 'failures' gets errno. */
+static _Noreturn void announce_and_become(const struct subprocess_options *o, int failures)
+{
+    const int fds_n = o->extra != 0 ? FDS_N : FDS_N - 1;
+    pid_t own = getpid();
+    sigset_t none;
+    bool is_ready = send(o->pid_socket, &own, sizeof own, MSG_NOSIGNAL) == sizeof own;
+    for (int fd = 0; fd < fds_n && is_ready; fd++) {
+        int source = source_of(o, fd);
+        if (source != 0) is_ready = dup2(source > 0 ? source : open("/dev/null", O_RDWR | O_CLOEXEC), fd) == fd;
+    }
+    if (is_ready && failures != fds_n) is_ready = dup3(failures, fds_n, O_CLOEXEC) == fds_n;
+    if (is_ready) {
+        char *const *environment = o->environment != NULL ? (char *const *)o->environment : environ;
+        const char *path = o->path != NULL ? o->path : o->argv[0];
+        failures = fds_n;
+        closefrom(fds_n + 1);
+        for (int number = 1; number < NSIG; number++) (void)signal(number, SIG_DFL);
+        (void)sigemptyset(&none);
+        (void)sigprocmask(SIG_SETMASK, &none, NULL);
+        /* execvpe() would give a file that is no program to the shell, which spawn() does not. */
+        if (strchr(path, '/') != NULL) execve(path, (char *const *)o->argv, environment);
+        else execvpe(path, (char *const *)o->argv, environment);
+    }
+    int cause = errno;
+    (void)!write(failures, &cause, sizeof cause);
+    _exit(SUBPROCESS_EXIT_NOT_RUN);
+}
+
+/* As spawn(), which cannot let the child send anything. */
+static pid_t spawn_announced(const struct subprocess_options *o)
+{
+    int failures[2], cause = 0;
+    MUST(o->has_own_group && o->closes_other_fds);
+    if (pipe2(failures, O_CLOEXEC) != 0) return -errno;
+    pid_t pid = subprocess_fork(SUBPROCESS_DETACHED);
+    if (pid == 0) announce_and_become(o, failures[1]);
+    if (pid < 0) cause = errno;
+    (void)close(failures[1]);
+    (void)!TEMP_FAILURE_RETRY(read(failures[0], &cause, sizeof cause)); /* Nothing comes when the program runs. */
+    (void)close(failures[0]);
+    if (pid > 0 && cause != 0) subprocess_cancel(pid);
+    return cause == 0 ? pid : -cause;
+}
+
+/* Returns the pid, or negative errno. */
 static pid_t create(const struct subprocess_options *o)
 {
+    if (o->pid_socket != 0) return spawn_announced(o);
     if (!o->ends_with_parent && o->owner == NULL && o->variable == NULL) return spawn(o);
     pid_t parent = getpid(), pid = fork();
     if (pid == 0) become(o, parent);

@@ -42,6 +42,9 @@ struct subprocess_options {
     bool ends_with_parent;
     const struct owner *owner; /* It runs as that user. */
     char *variable;            /* NAME=VALUE, added to our environment. */
+    /* A socket that gets its pid before it runs, whatever becomes of us meanwhile. That needs a fork too, and is only
+     * for a program with its own group and without other descriptors. */
+    int pid_socket;
 };
 
 /* All zero: none runs. */

@@ -291,7 +291,7 @@ static void start(struct deliveries *d, struct delivery *one)
     }
     /* Where a fork fails the clients still need their master. */
     if (one->hook->yields) (void)guard_start(&one->guard);
-    process_start(&one->process, one->hook, one->message);
+    process_start(&one->process, one->hook, one->message, one->guard.socket);
     one->guarded_at = clock_mono();
     one->has_yielded = false;
     one->runs = true;

@@ -90,12 +90,9 @@ void device_start(struct device_run *run, enum device_action action, uint32_t li
     }
     /* Without an action the programs reboot. */
     text_addf(&input, "%saction=%s", run->device.options, action == DEVICE_OFF ? "off" : "status");
-    process_start_plain(&run->process, run->device.program, buffer, limit_ms);
+    process_start_plain(&run->process, run->device.program, buffer, limit_ms, run->guard.socket);
     explicit_bzero(buffer, sizeof buffer);
-    if (run->process.child.pid != 0) {
-        guard_renew(&run->guard, run->process.child.pid);
-        return;
-    }
+    if (run->process.child.pid != 0) return;
     guard_stop(&run->guard);
     text_add(&result, run->process.result);
 }

@@ -95,7 +95,7 @@ static void start_hook(struct gates *g, struct gate *gate, unsigned from)
     }
     const struct config_hook *hook = &g->config->hooks[gate->hook];
     message_complete(gate->message, hook, g->config->node, consensus_state(g->consensus));
-    process_start(&gate->process, hook, gate->message);
+    process_start(&gate->process, hook, gate->message, 0);
     (void)snprintf(gate->why, sizeof gate->why, "the %s hook %s runs", config_point_name(hook->point), hook->name);
 }
 

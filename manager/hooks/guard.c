@@ -16,6 +16,7 @@ static _Noreturn void watch(int socket)
     pid_t group = 0, told;
     (void)dup2(socket, STDIN_FILENO);
     closefrom(STDIN_FILENO + 1);
+    (void)send(manager.fd, "", 1, MSG_NOSIGNAL);
     while (poll(&manager, 1, group != 0 ? GUARD_MS : -1) == 1 && read(manager.fd, &told, sizeof told) == sizeof told)
         group = told;
     if (group > 1) (void)kill(-group, SIGKILL);
@@ -29,7 +30,10 @@ bool guard_start(struct guard *g)
     pid_t pid = subprocess_fork(SUBPROCESS_DETACHED); /* It runs on when the manager's group is frozen. */
     if (pid == 0) watch(ends[0]);
     int cause = errno;
+    char ready;
     close(ends[0]);
+    /* Until it has a group of its own, a signal to that of the manager would hit it too. */
+    (void)!TEMP_FAILURE_RETRY(read(ends[1], &ready, 1));
     if (pid > 0) *g = (struct guard){pid, ends[1]};
     else close(ends[1]);
     errno = cause;

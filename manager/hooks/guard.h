@@ -13,12 +13,12 @@ enum { GUARD_MS = 2000 };
 /* All zero: none runs. */
 struct guard {
     pid_t pid;
-    int socket;
+    int socket; /* For subprocess_options.pid_socket: the program is then guarded from its start. */
 };
 
 /* Starts it. False, with errno, when it cannot. */
 bool guard_start(struct guard *guard);
-/* From the first call on, the process group 'group' is killed when no call follows within GUARD_MS. */
+/* The process group 'group' is killed when no call follows within GUARD_MS, of its start or of the last call. */
 void guard_renew(const struct guard *guard, pid_t group);
 /* Ends it, and kills nothing else. */
 void guard_stop(struct guard *guard);

@@ -111,7 +111,7 @@ static void keep_last_lines(void *arg, const char *buffer, size_t n)
 }
 
 /* 'message' goes into its environment, and may be NULL. */
-static void start(struct process *p, const struct words *words, const char *input, json_t *message)
+static void start(struct process *p, const struct words *words, const char *input, json_t *message, int pid_socket)
 {
     struct variables variables = {0};
     char *line = NULL;
@@ -120,7 +120,8 @@ static void start(struct process *p, const struct words *words, const char *inpu
     if (input != NULL && asprintf(&line, "%s\n", input) > 0) {
         const struct subprocess_options options = {
             .argv = words->all, .environment = variables.all, .input = line, .on_output = keep_last_lines, .arg = p,
-            .limit_ms = p->timeout_ms > 0 ? p->timeout_ms : 1, .closes_other_fds = true, .has_own_group = true};
+            .limit_ms = p->timeout_ms > 0 ? p->timeout_ms : 1, .closes_other_fds = true, .has_own_group = true,
+            .pid_socket = pid_socket};
         rv = -subprocess_start(&p->child, &options, NULL);
         explicit_bzero(line, strlen(line));
         free(line);
@@ -131,22 +132,22 @@ static void start(struct process *p, const struct words *words, const char *inpu
     p->status_len = strlen(p->result);
 }
 
-void process_start(struct process *p, const struct config_hook *hook, json_t *message)
+void process_start(struct process *p, const struct config_hook *hook, json_t *message, int pid_socket)
 {
     struct words words;
     char *input = json_dumps(message, JSON_COMPACT);
     *p = (struct process){.child.exit_code = SUBPROCESS_NO_EXIT, .timeout_ms = hook->timeout_ms};
     split(hook->run, &words);
-    start(p, &words, input, message);
+    start(p, &words, input, message, pid_socket);
     free(input);
 }
 
-void process_start_plain(struct process *p, const char *program, const char *input, uint32_t timeout_ms)
+void process_start_plain(struct process *p, const char *program, const char *input, uint32_t timeout_ms, int pid_socket)
 {
     struct words words = {.all = {words.text}};
     *p = (struct process){.child.exit_code = SUBPROCESS_NO_EXIT, .timeout_ms = timeout_ms};
     (void)TEXT_COPY(words.text, program);
-    start(p, &words, input, NULL);
+    start(p, &words, input, NULL, pid_socket);
 }
 
 /* --- ending --- */

@@ -26,10 +26,11 @@ struct process {
     size_t status_len;                /* Of its first part, which has nothing of the output. */
 };
 
-/* Starts it. When that fails, it has ended already. */
-void process_start(struct process *process, const struct config_hook *hook, json_t *message);
+/* Starts it. When that fails, it has ended already. 'pid_socket': that of its guard (guard.h), or 0. */
+void process_start(struct process *process, const struct config_hook *hook, json_t *message, int pid_socket);
 /* The same for a program without arguments that reads 'input', which may be secret. */
-void process_start_plain(struct process *process, const char *program, const char *input, uint32_t timeout_ms);
+void process_start_plain(struct process *process, const char *program, const char *input, uint32_t timeout_ms,
+                         int pid_socket);
 /* True when it has ended. */
 bool process_poll(struct process *process);
 /* Fails when the program of a hook cannot be executed. */

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -144,6 +145,31 @@ static void test_detached_copy_becomes_a_program_that_gets_signals(void **state)
     assert_int_equal(WTERMSIG(status), SIGTERM);
 }
 
+/* The program itself looks whether its pid has arrived, so the parent has no part in that. */
+static void test_pid_is_sent_before_the_program_runs(void **state)
+{
+    (void)state;
+    int ends[2];
+    pid_t told;
+    assert_int_equal(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends), 0);
+    struct subprocess_options o = {
+        SH("[ $(dd bs=4 count=1 2>/dev/null | od -An -td4) = $$ ] && kill -0 -$$ && echo $(ls /proc/self/fd)"),
+        .in = ends[0], .pid_socket = ends[1], .has_own_group = true, .closes_other_fds = true, .limit_ms = PATIENCE_MS};
+    assert_int_equal(run(o), 0);
+    assert_string_equal(output, "0 1 2 3\n"); /* The last one is the directory. */
+
+    o.argv = (const char *[]){"/no/such/program", NULL};
+    assert_int_equal(run(o), -ENOENT);
+    assert_int_equal(read(ends[0], &told, sizeof told), sizeof told);
+    assert_int_equal(kill(told, 0), -1);
+
+    close(ends[0]); /* The guard is gone, so the program must not run. */
+    o.in = 0;
+    o.argv = (const char *[]){"true", NULL};
+    assert_int_equal(run(o), -EPIPE);
+    close(ends[1]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -151,6 +177,7 @@ int main(void)
         cmocka_unit_test(test_environment_and_user),
         cmocka_unit_test(test_failures),
         cmocka_unit_test(test_descriptors),
+        cmocka_unit_test(test_pid_is_sent_before_the_program_runs),
         cmocka_unit_test(test_group_ends_with_its_program),
         cmocka_unit_test(test_children_end_with_their_parent),
         cmocka_unit_test(test_detached_copy_becomes_a_program_that_gets_signals),
