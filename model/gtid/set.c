@@ -101,30 +101,24 @@ static int add(struct gtid_set *set, const struct gtid_sid *name, struct gtid_in
     return 0;
 }
 
+/* -1: no digit. By a table, since every decision parses sets, and no processor predicts the digits of a UUID. */
 static int hex_value(char c)
 {
-    if (gtid_scan_is_digit(c)) return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
+    static const uint8_t plus_one[UINT8_MAX + 1] = {
+        ['0'] = 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, ['A'] = 11, 12, 13, 14, 15, 16, ['a'] = 11, 12, 13, 14, 15, 16};
+    return plus_one[(uint8_t)c] - 1;
 }
 
+/* A NUL is neither dash nor digit, so this never reads behind the text. */
 static bool scan_uuid(const char **s, uint8_t *uuid)
 {
-    unsigned nibbles_n = 0;
-    for (unsigned i = 0; i < UUID_TEXT_LENGTH; i++) {
-        char c = (*s)[i]; /* A NUL is neither dash nor digit, so this never reads behind the text. */
-        if (i == 8 || i == 13 || i == 18 || i == 23) {
-            if (c != '-') return false;
-            continue;
-        }
-        int value = hex_value(c);
-        if (value < 0) return false;
-        uint8_t *byte = &uuid[nibbles_n / 2];
-        *byte = (uint8_t)(nibbles_n % 2 == 0 ? value << 4 : *byte | value);
-        nibbles_n++;
+    const char *at = *s;
+    for (unsigned i = 0; at - *s < UUID_TEXT_LENGTH; i++, at += 2) {
+        if ((i == 4 || i == 6 || i == 8 || i == 10) && *at++ != '-') return false;
+        if (hex_value(at[0]) < 0 || hex_value(at[1]) < 0) return false;
+        uuid[i] = (uint8_t)(hex_value(at[0]) << 4 | hex_value(at[1]));
     }
-    *s += UUID_TEXT_LENGTH;
+    *s = at;
     return true;
 }
 
