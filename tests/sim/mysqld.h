@@ -170,6 +170,7 @@ struct mysqld_trx {
     uint64_t seq;
     uint64_t id;     /* WRITE: the client's number. REIGN: the epoch. */
     uint64_t token;  /* REIGN */
+    char cluster[6]; /* REIGN: the beginning of its name. */
     uint8_t kind;
     uint8_t flags;   /* Private. */
 };

@@ -113,6 +113,25 @@ void log_add_unlogged(struct log *log, uint64_t id)
     log->visible_n++;
 }
 
+static void reign_add(struct log *log, size_t index)
+{
+    log->reigns = realloc(log->reigns, (log->reigns_n + 1) * sizeof(*log->reigns));
+    MUST(log->reigns);
+    log->reigns[log->reigns_n++] = index;
+}
+
+void log_add_reigns(const struct log *log, const char *cluster, struct text *t)
+{
+    uint64_t last = UINT64_MAX;
+    for (size_t i = log->reigns_n, n = 0; i-- > 0 && n < REIGNS_LISTED;) {
+        const struct mysqld_trx *row = &log->e[log->reigns[i]].t;
+        if (!(row->flags & F_ENGINE) || (row->flags & F_LOST) || row->id == last) continue;
+        if (cluster != NULL && strncmp(cluster, row->cluster, sizeof row->cluster - 1) != 0) continue;
+        if (n++ > 0) text_add(t, ",");
+        text_add_u64(t, last = row->id, 0);
+    }
+}
+
 /* --- entries ---------------------------------------------------------------------------------------------------- */
 
 void log_free(struct log *log)
@@ -121,6 +140,7 @@ void log_free(struct log *log)
     free(log->row_ids);
     free(log->row_at);
     free(log->unlogged);
+    free(log->reigns);
     *log = (struct log){0};
 }
 
@@ -129,6 +149,7 @@ static void note(struct log *log, size_t index)
     const struct mysqld_trx *t = &log->e[index].t;
     if (!(t->flags & F_NO_GTID)) pos_set(&log->last, t->domain, t->server, t->seq);
     if (t->kind == MYSQLD_TRX_WRITE) row_add(log, t->id, index);
+    if (t->kind == MYSQLD_TRX_REIGN) reign_add(log, index);
 }
 
 size_t log_append(struct log *log, const struct mysqld_trx *t, int64_t now_us)
@@ -170,7 +191,7 @@ void log_rebuild(struct log *log)
     free(log->row_at);
     log->row_ids = NULL;
     log->row_at = NULL;
-    log->rows_room = log->rows_n = 0;
+    log->rows_room = log->rows_n = log->reigns_n = 0;
     log->visible_n = 0;
     log->last = log->executed = (struct pos){0};
     log->applied = log->base;

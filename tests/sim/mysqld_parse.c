@@ -367,7 +367,7 @@ static void parse_insert(struct parser *x)
         parse_expect(x, ")");
         emit(x, OP_FENCE_INSERT, 0, 0, 0);
     } else if (parse_accept_all(x, "INTO regent . reign ( cluster , epoch , master , token , at ) VALUES (")) {
-        (void)parse_literal(x, TOKEN_TEXT);
+        emit(x, OP_LITERAL, 0, 0, parse_literal(x, TOKEN_TEXT));
         parse_expect(x, ",");
         parse_expression(x);
         parse_expect(x, ",");
@@ -431,8 +431,8 @@ static void parse_create(struct parser *x)
 
 /* --- all -------------------------------------------------------------------------------------------------------- */
 
-/* Parts of the probe about what no rule of the model depends on: scheduled events, and the rows of old reigns. */
-static bool parse_constant(struct parser *x)
+/* Parts of the probe that are replaced as a whole. The model has no scheduled events. */
+static bool parse_replaced(struct parser *x)
 {
     static struct {
         const char *asked_text, *answer_text;
@@ -440,7 +440,7 @@ static bool parse_constant(struct parser *x)
     } parts[] = {
         /* No numbers: a literal here would stand for one of the statement that runs. */
         {events_probe, "SELECT NULL AS events_unknown", NULL, NULL},
-        {reigns_probe, "SELECT '' AS reign_epochs", NULL, NULL},
+        {reigns_probe, "SELECT REIGN_EPOCHS(@regent_cluster) AS reign_epochs", NULL, NULL},
     };
     for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
         if (!parts[i].asked) parts[i].asked = tokens_of(parts[i].asked_text);
@@ -466,7 +466,7 @@ static bool skip_former(struct parser *x)
 
 bool parse_flow(struct parser *x, bool is_top)
 {
-    if (parse_constant(x) || skip_former(x)) return true;
+    if (parse_replaced(x) || skip_former(x)) return true;
     if (parse_accept(x, "IF")) {
         parse_if(x);
     } else if (parse_accept(x, "WHILE")) {

@@ -50,7 +50,7 @@ static bool mentions(const struct parser *x, const char *words)
     return false;
 }
 
-/* No rule of the model depends on scheduled events, foreign keys, old reigns or former settings.
+/* No rule of the model depends on scheduled events, foreign keys or former settings; parse_probe() reads the reigns.
  * Transactions arrive whole, so no applier waits within one. */
 static bool skip_unread(struct parser *x)
 {
@@ -64,9 +64,12 @@ static bool skip_unread(struct parser *x)
     return true;
 }
 
-/* "2 AS procedures_version, 7 - COUNT(*) AS procedures_missing FROM ..." */
-static void parse_missing(struct parser *x)
+/* Behind the epochs: "2 AS procedures_version, 7 - COUNT(*) AS procedures_missing FROM ..." */
+static void parse_probe(struct parser *x)
 {
+    emit(x, OP_USER, 0, 0, parse_name(x, "regent_cluster"));
+    emit(x, OP_CALL, CALL_REIGN_EPOCHS, 1, 0);
+    emit_one_cell(x, "reign_epochs");
     emit(x, OP_LITERAL, 0, 0, parse_literal(x, TOKEN_NUMBER));
     parse_expect_all(x, "AS procedures_version ,");
     emit_one_cell(x, "procedures_version");
@@ -91,7 +94,7 @@ bool parse_mysql(struct parser *x)
     else if (parse_accept_of(x, OF_MYSQL, "CALL")) parse_call(x);
     else if (parse_accept_of(x, OF_MYSQL, "SET gtid_next =")) parse_empty(x);
     else if (parse_accept_of(x, OF_MYSQL, "FLUSH ENGINE LOGS")) emit(x, OP_EMPTY, 0, 0, 0);
-    else if (parse_accept_of(x, OF_MYSQL, "SELECT epochs AS reign_epochs ,")) parse_missing(x);
+    else if (parse_accept_of(x, OF_MYSQL, "SELECT epochs AS reign_epochs ,")) parse_probe(x);
     else return parse_accept_all(x, "SET NAMES utf8mb4 COLLATE utf8mb4_general_ci") || skip_unread(x);
     return true;
 }

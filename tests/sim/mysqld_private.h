@@ -86,7 +86,13 @@ struct log {
     uint64_t *unlogged; /* Rows that were written with sql_log_bin=0. */
     size_t unlogged_n;
     uint64_t visible_n; /* Rows that readers see. */
+    size_t *reigns;     /* The entries with the rows of regent.reign. */
+    size_t reigns_n;
 };
+
+enum { REIGNS_LISTED = 16, REIGNS_TEXT_SIZE = REIGNS_LISTED * 8 };
+/* The newest epochs of 'cluster' (NULL: of all) whose rows readers see: "12,9,3". */
+void log_add_reigns(const struct log *log, const char *cluster, struct text *t);
 
 void log_free(struct log *log); /* Empty after it. */
 /* Appends; returns the index. */

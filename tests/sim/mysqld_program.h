@@ -93,6 +93,7 @@ enum call {
     CALL_RELEASE_ALL_LOCKS,
     CALL_GREATEST, CALL_VERSION, CALL_CURRENT_USER, CALL_CONCAT, CALL_LEFT, CALL_LENGTH, CALL_SUBSTRING,
     CALL_SUBSTRING_INDEX, CALL_LIKE,
+    CALL_REIGN_EPOCHS, /* The probe's query of regent.reign, for the named cluster or for all. */
     CALL_CONSTANT, /* The number of its arguments, of which it has none: any small number. */
 };
 

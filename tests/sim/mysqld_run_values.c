@@ -213,6 +213,15 @@ void list_add(struct session *s, struct value *list, const struct value *item)
     *list = text_value(room);
 }
 
+static struct value reign_epochs(struct session *s, const struct value *cluster)
+{
+    char *room = reply_text(s, REIGNS_TEXT_SIZE);
+    struct text t = text_on(room, REIGNS_TEXT_SIZE);
+    log_add_reigns(&s->m->log, cluster->kind == VALUE_TEXT ? cluster->text : NULL, &t);
+    MUST(!t.cut);
+    return text_value(room);
+}
+
 enum outcome perform_call(struct session *s, enum call call, unsigned n)
 {
     struct frame *f = &s->frame;
@@ -235,6 +244,7 @@ enum outcome perform_call(struct session *s, enum call call, unsigned n)
     case CALL_CONCAT: result = concatenated(s, v, n); break;
     case CALL_LEFT: case CALL_LENGTH: case CALL_SUBSTRING: case CALL_SUBSTRING_INDEX:
     case CALL_LIKE: result = of_text(s, call, v); break;
+    case CALL_REIGN_EPOCHS: result = reign_epochs(s, v); break;
     case CALL_CONSTANT: result = number(n); break;
     }
     f->depth -= taken;

@@ -81,8 +81,9 @@ enum outcome perform_reign(struct session *s)
     if (!run_is_due(s, work_us(s->m, 30, 150))) return WAITS;
     struct mysqld_trx t = new_trx(s, MYSQLD_TRX_REIGN, (uint64_t)f->stack[f->depth - 2].number,
                                   (uint64_t)f->stack[f->depth - 1].number);
+    (void)TEXT_COPY(t.cluster, f->stack[f->depth - 3].text);
     enum outcome outcome = perform_commit(s, &t);
-    if (outcome == GOES_ON) f->depth -= 2;
+    if (outcome == GOES_ON) f->depth -= 3;
     return outcome;
 }
 
