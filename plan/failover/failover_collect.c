@@ -9,6 +9,7 @@
  * send: the failover fails, unless an operator accepts the loss. A standby site is waited for only briefly: it has no
  * writes of its own, so the fork is committed, and what it has beyond is undone there (G5). */
 #include "fsm/kind.h"
+#include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/due/fork.h"
 #include "plan/evidence.h"
@@ -76,6 +77,31 @@ static bool commit_fork(struct work *w)
     return false;
 }
 
+/* The loss of a cluster has cleared the sources of its channels, so this goes by what they may have been. */
+static bool may_have_read_beyond_ackers(const struct work *w, const struct fsm_cluster *lost)
+{
+    for (uint8_t i = 0; i < w->plan->ended_reigns_n; i++) {
+        if (!w->plan->ended_reigns[i].lossless) return true;
+    }
+    for (uint8_t i = 0; i < lost->channels_n; i++) {
+        if (!text_equal(lost->channels[i].spec.source, FSM_SOURCE_ACKER)) return true;
+    }
+    return false;
+}
+
+/* A lost reader is not asked, but may have passed the transactions on. Its own readers are about to be cut. */
+static bool may_have_it_second_hand(const struct work *w, const struct fsm_channel *channel)
+{
+    const struct fsm_state *state = w->in->state;
+    uint8_t source = ring_place(state, channel->source.cluster);
+    if (w->plan->from == w->plan->to || source == RING_NONE) return false;
+    if (fsm_cluster_feeds(&state->clusters[source])) return false;
+    if (!ring_has(ring_downstream(state, w->in->cluster), source)) return false;
+    if (!may_have_read_beyond_ackers(w, &state->clusters[source])) return false;
+    MARK(collect_awaits_reader_of_lost);
+    return true;
+}
+
 static bool find_reader(const struct work *w, struct reader *r)
 {
     const struct fsm_state *state = w->in->state;
@@ -87,7 +113,7 @@ static bool find_reader(const struct work *w, struct reader *r)
         if (is_standby_passed_over(w, c)) continue;
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (ring_is_bounded(w, c, ch, w->plan->target)) continue;
-            bool is_awaited = collect_awaits(state, w->cluster, ch);
+            bool is_awaited = collect_awaits(state, w->cluster, ch) || may_have_it_second_hand(w, ch);
             if (is_awaited || (r->channel == NULL && has_more(w, ch))) *r = (struct reader){c, ch, !is_awaited};
             if (is_awaited) return true;
         }
