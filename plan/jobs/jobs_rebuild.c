@@ -26,6 +26,7 @@
 #include "plan/privileged.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
+#include "plan/rules/overrun.h"
 #include "plan/rules/stopped.h"
 #include "plan/temporary.h"
 #include "plan/verify.h"
@@ -279,7 +280,8 @@ const char *rebuild_source_problem(const struct work *w, uint8_t server)
     if (w->cluster->servers[server].difference.is_found) return "its data differs from the master's";
     if (ch->delay_s > 0) return "it is a delayed replica";
     if (choose_is_errant(w, facts_of(w, server)->binlog)) return "it has a transaction that is not its master's";
-    return filter_problem(w, server);
+    const char *problem = overrun_problem(w, server);
+    return problem != NULL ? problem : filter_problem(w, server);
 }
 
 /* Whatever has led to that rebuild may be in its data. */

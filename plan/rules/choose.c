@@ -14,6 +14,7 @@
 #include "plan/rules/async.h"
 #include "plan/rules/filter.h"
 #include "plan/rules/head.h"
+#include "plan/rules/overrun.h"
 #include "plan/rules/ring.h"
 #include "plan/rules/stop.h"
 #include "plan/rules/stopped.h"
@@ -102,6 +103,7 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
         return "it has a transaction that is not its master's: save its data directory, then rebuild it";
     }
     const char *problem = filter_problem(w, server);
+    if (problem == NULL) problem = overrun_problem(w, server);
     if (problem == NULL) problem = sick_replica_problem(w, server);
     if (problem == NULL) problem = delay_problem(w, ch, f, is_named);
     return problem != NULL ? problem : settings_problem(w, f);

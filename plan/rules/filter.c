@@ -68,8 +68,9 @@ const char *filter_problem(const struct work *w, uint8_t server)
     return "it leaves data out by a replication filter or a skip setting";
 }
 
-static bool has_epoch(const char *epochs, uint64_t epoch)
+bool filter_has_reign(const struct view_facts *f, uint64_t epoch)
 {
+    const char *epochs = f->reigns;
     char wanted[24];
     struct text t = TEXT_ON(wanted);
     text_addf(&t, "%llu", (unsigned long long)epoch);
@@ -82,7 +83,7 @@ static bool has_epoch(const char *epochs, uint64_t epoch)
 bool filter_lacks_reign(const struct work *w, const struct view_facts *f, uint64_t epoch)
 {
     const struct view_observation *m = evidence_best(w->cluster, w->in->view, w->cluster->master);
-    return m != NULL && has_epoch(m->facts.reigns, epoch) && !has_epoch(f->reigns, epoch);
+    return m != NULL && filter_has_reign(&m->facts, epoch) && !filter_has_reign(f, epoch);
 }
 
 /* MySQL's probe reads no reign rows of a server without a fence row, such as a new copy. But what a MySQL replica

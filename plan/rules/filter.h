@@ -24,6 +24,8 @@ const char *filter_distrust(const struct work *w, uint8_t server);
 /* Quarantines a member that leaves data out: proposes, and returns true. */
 bool filter_set_aside(struct work *w);
 
+/* True when the server with these facts has the reign row of that epoch. */
+bool filter_has_reign(const struct view_facts *f, uint64_t epoch);
 /* True when the master has the reign row of that epoch, and the server with these facts has not. */
 bool filter_lacks_reign(const struct work *w, const struct view_facts *f, uint64_t epoch);
 

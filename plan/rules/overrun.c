@@ -89,18 +89,43 @@ static bool has_reused(const struct work *w, const char *position, const struct 
     return false;
 }
 
-/* The first of them is the row of that reign. A replica that has the tail, and reconnects only then, skips those
- * transactions, and so lacks that row. */
+/* The first of them is the row of that reign, so a server that has one without that row has the old transaction. Any
+ * server shows that the row was written: the master may be lost. */
+static bool has_old_ones(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
+{
+    bool is_written = false;
+    if (!fsm_plan_moves_master(p) || p->epoch + EPOCHS_SEEN <= w->cluster->epoch) return false;
+    if (filter_has_reign(f, p->epoch)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) is_written |= filter_has_reign(facts_of(w, i), p->epoch);
+    return is_written && has_reused(w, f->executed, p);
+}
+
+/* A replica that has the tail, and reconnects only after the promotion, skips the new transactions. */
 static bool has_skipped(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
 {
-    if (p->epoch + EPOCHS_SEEN <= w->cluster->epoch || !filter_lacks_reign(w, f, p->epoch)) return false;
-    return has_reused(w, f->executed, p) && position_contains(w->cluster->flavour, f->executed, p->target);
+    return has_old_ones(w, f, p) && position_contains(w->cluster->flavour, f->executed, p->target);
+}
+
+static bool may_have_old_ones(const struct work *w, const struct view_facts *f)
+{
+    return traits_of(w->cluster)->has_gtid_sets && w->in->state->salvages_n > 0 && f->reigns[0] != '\0';
+}
+
+const char *overrun_problem(const struct work *w, uint8_t server)
+{
+    if (!may_have_old_ones(w, facts_of(w, server))) return NULL;
+    FOR_EACH_PLAN(w, p) {
+        if (!has_old_ones(w, facts_of(w, server), p)) continue;
+        MARK(overrun_is_unfit);
+        return "it has undone transactions in place of new ones with the same GTIDs: rebuild it";
+    }
+    return NULL;
 }
 
 static bool set_aside_for_good(struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    if (!traits_of(w->cluster)->has_gtid_sets || w->in->state->salvages_n == 0 || f->reigns[0] == '\0') return false;
+    if (!may_have_old_ones(w, f)) return false;
     if (server == w->cluster->master || !work_reads(w, server)) return false;
     FOR_EACH_PLAN(w, p) {
         if (!has_skipped(w, f, p) || !work_is_read_since(w, server)) continue;

@@ -219,7 +219,8 @@ static void make_server(struct site *site, unsigned i)
     (void)snprintf(name, sizeof name, "%c%u", site->name[0], i + 1);
     struct line *line = scenario_line(site->world->scenario, "server", name);
     if (topology_is_linked(site->world) && site->flavour == FLAVOUR_MARIADB) take_domain(site, &options);
-    if (topology_is_linked(site->world)) take_rules(site, i, line);
+    bool names_zones = line_has(scenario_line(site->world->scenario, "cluster", site->name), "zones");
+    if (topology_is_linked(site->world) || names_zones) take_rules(site, i, line);
     if (site->world->options.topology == TOPOLOGY_SITES) options.trx_bytes = 300; /* A site loses longer tails. */
     options.stops_by_kill = site->stops_by_kill;
     options.has_foreign = site->world->options.has_foreign;
