@@ -548,6 +548,17 @@ static void describe_without_backup(const struct work *w, uint8_t server, struct
     if (!work_reads(w, w->cluster->master)) text_add(t, ", which this manager cannot read now: check the network");
 }
 
+/* A plan SHAPE sets up the channel of the old master of a switchover, once the leader reads both. */
+static enum replica_stop describe_no_channel(const struct work *w, uint8_t server, struct text *t)
+{
+    if (work_demotion(w, server) == NULL) return REPLICA_STOP_OTHER;
+    if (work_reads(w, server) && work_reads(w, w->cluster->master)) return REPLICA_STOP_OTHER;
+    MARK(report_no_channel_unread);
+    text_addf(t, "it was the master, and becomes a replica when this manager can read both it and %s: check the "
+                 "network between them", work_name(w, w->cluster->master));
+    return REPLICA_STOP_OTHER;
+}
+
 /* True for a replica that was stopped by hand, and whose start can discard no last copy. A failover may wait for it. */
 static bool is_safe_to_start(const struct work *w, uint8_t server)
 {
@@ -573,6 +584,7 @@ enum replica_stop plan_report_stopped(const struct fsm_state *state, uint8_t clu
     }
     const struct view_observation *o = evidence_best(c, view, server);
     if (o == NULL || c->servers[server].state != SERVER_MEMBER) return REPLICA_STOP_OTHER;
+    if (o->facts.channels_n == 0) return describe_no_channel(&w, server, t);
     const struct view_channel *ch = only_channel(&o->facts);
     const char *advice = ch != NULL ? passing_applier_advice(&o->facts, ch) : NULL;
     if (advice != NULL) {
