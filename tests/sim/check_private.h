@@ -67,6 +67,7 @@ struct check_site {
     bool was_proven[CLUSTER_SERVERS_MAX]; /* The last reign that listed it as master was, also when it has ended. */
     enum fsm_step step; /* Of the running plan. */
     uint64_t opens[CLUSTER_SERVERS_MAX]; /* Token of the plan whose committed step OPEN named it last. */
+    uint64_t undoes[CLUSTER_SERVERS_MAX]; /* The same for UNDO. */
     fsm_set promoted_by_hand;
     fsm_set opened_by_hand; /* Replicas, until they are closed again. */
     struct meddling meddled[CLUSTER_SERVERS_MAX]; /* As masters. */

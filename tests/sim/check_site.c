@@ -141,11 +141,12 @@ void check_replica_opened(struct check *check, struct site *site, uint8_t server
     check->sites[site->index].opened_by_hand |= FSM_BIT(server);
 }
 
-/* A request that was on its way has opened a master that was replaced meanwhile. That is the state of a frozen master
+/* The undo of a switchover has opened a master that was replaced meanwhile. That is the state of a frozen master
  * which wakes up: no commit there gets its OK (S1), and it is closed again (L2). */
 static bool opens_too_late(const struct check_site *cs, unsigned server)
 {
     const struct mysqld *m = cs->site->servers[server];
+    if (mysqld_fence(m)->token != cs->undoes[server]) return false;
     if (server == cs->master || mysqld_fence(m)->token == cs->plan || mysqld_can_acknowledge(m)) return false;
     MARK(sim_opens_too_late);
     return true;
@@ -387,7 +388,7 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
     cs->step = plan ? plan->step : fsm_step_none;
     bool opens = plan && plan->step == STEP_OPEN && !fsm_plan_moves_site(plan); /* That one only waits. */
     if (opens && plan->to < CLUSTER_SERVERS_MAX) cs->opens[plan->to] = plan->token;
-    if (plan && plan->step == STEP_UNDO) cs->opens[plan->from] = plan->token;
+    if (plan && plan->step == STEP_UNDO) cs->opens[plan->from] = cs->undoes[plan->from] = plan->token;
     check_lease_follow(cs, c, plan);
 }
 
@@ -410,7 +411,9 @@ void check_site_calm(struct check_site *cs)
 {
     struct world *w = cs->site->world;
     bool is_async = cs->site->durability == DURABILITY_ASYNC;
-    if (cs->epoch == 0 || cs->plan != 0)
+    /* The declared backup may be taking its place just now: it pauses for some seconds after it has become an acker. */
+    bool is_stuck = cs->plan != 0 && sim_now_us(w->sim) - cs->step_since_us > SIM_S;
+    if (cs->epoch == 0 || is_stuck)
         world_break(w, WORLD_LIVENESS, "L1: %s is not enrolled, and nothing has failed since it was declared",
                     cs->site->name);
     else if (!check_is_serving(cs, cs->master) || (!cs->stays_closed && cs->is_lossless == is_async))
