@@ -117,7 +117,9 @@ bool stopped_by_plan(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct fsm_plan *p = find_last_plan(w, server);
-    if (p == NULL || f->has_resumed) return false;
+    if (f->has_resumed) return false;
+    /* The plans of other clusters have displaced its record. Only a move that did not finish leaves such an epoch. */
+    if (p == NULL) return f->fence_epoch > w->cluster->epoch;
     if (p->kind == PLAN_NEUTRALISE) return neutralise_leaves_stopped(p, server);
     if (p->kind == PLAN_PROTECT) return is_left_by_protect(w, server);
     if (text_equal(p->verdict, STOPPED_APPLIER_VERDICT)) return f->channels[0].applier;

@@ -335,6 +335,21 @@ static void a_detach_does_not_hide_a_failed_plan(void **state)
     assert_true(s->receiving);
 }
 
+/* Busy neighbours have displaced the plan whose token db3 has. Its epoch shows a failover that did not finish. */
+static void a_failed_failover_explains_a_stop_after_its_record_is_gone(void **state)
+{
+    (void)state;
+    struct world_server *s = begin_with_stop(DB3, 0);
+    s->applier = true;
+    s->receiving = false;
+    s->epoch = world_cluster(w)->epoch + 1;
+    s->token++;
+    assert_null(fsm_plan_find(w->state, s->token));
+    world_run(w, 10000);
+    assert_int_equal(world_cluster(w)->servers[DB3].stopped, fsm_thread_none);
+    assert_true(s->receiving);
+}
+
 /* db2 becomes an acker too many. The STOP of its receiver takes longer than the plan DETACH, so no START follows. */
 static struct world_server *begin_with_interrupted_detach(void)
 {
@@ -485,6 +500,7 @@ int main(void)
         T(a_failover_blames_no_operator_for_a_shutdown), T(a_failover_blames_no_operator_for_a_moment),
         T(a_failover_names_a_stop_that_has_lasted), T(a_plan_that_starts_no_receiver_hides_no_failed_one),
         T(a_failover_explains_the_stop_of_a_replica_that_it_has_not_revoked),
+        T(a_failed_failover_explains_a_stop_after_its_record_is_gone),
     };
     return cmocka_run_group_tests_name("plan_stopped", tests, NULL, NULL);
 }
