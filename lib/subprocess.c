@@ -29,6 +29,16 @@ static int source_of(const struct subprocess_options *o, int fd)
     return sources[fd];
 }
 
+/* In the child of a fork. False with errno. */
+static bool place_fds(const struct subprocess_options *o)
+{
+    for (int fd = 0; fd < FDS_N; fd++) {
+        int source = source_of(o, fd);
+        if (source != 0 && dup2(source > 0 ? source : open("/dev/null", O_RDWR | O_CLOEXEC), fd) != fd) return false;
+    }
+    return true;
+}
+
 static void end_with(pid_t parent)
 {
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent) _exit(SUBPROCESS_EXIT_NOT_RUN);
@@ -36,13 +46,9 @@ static void end_with(pid_t parent)
 
 static _Noreturn void become(const struct subprocess_options *o, pid_t parent)
 {
-    bool is_ready = o->variable == NULL || putenv(o->variable) == 0;
+    bool is_ready = (o->variable == NULL || putenv(o->variable) == 0) && place_fds(o);
     sigset_t none;
     MUST(o->path == NULL && o->environment == NULL && !o->closes_other_fds && !o->has_own_group); /* Only spawn(). */
-    for (int fd = 0; fd < FDS_N && is_ready; fd++) {
-        int source = source_of(o, fd);
-        if (source != 0) is_ready = dup2(source > 0 ? source : open("/dev/null", O_RDWR | O_CLOEXEC), fd) == fd;
-    }
     if (is_ready && o->owner != NULL && o->owner->uid != geteuid()) {
         is_ready = setgroups(0, NULL) == 0 && setgid(o->owner->gid) == 0 && setuid(o->owner->uid) == 0;
     }
@@ -90,11 +96,7 @@ static _Noreturn void announce_and_become(const struct subprocess_options *o, in
     const int fds_n = o->extra != 0 ? FDS_N : FDS_N - 1;
     pid_t own = getpid();
     sigset_t none;
-    bool is_ready = send(o->pid_socket, &own, sizeof own, MSG_NOSIGNAL) == sizeof own;
-    for (int fd = 0; fd < fds_n && is_ready; fd++) {
-        int source = source_of(o, fd);
-        if (source != 0) is_ready = dup2(source > 0 ? source : open("/dev/null", O_RDWR | O_CLOEXEC), fd) == fd;
-    }
+    bool is_ready = send(o->pid_socket, &own, sizeof own, MSG_NOSIGNAL) == sizeof own && place_fds(o);
     if (is_ready && failures != fds_n) is_ready = dup3(failures, fds_n, O_CLOEXEC) == fds_n;
     if (is_ready) {
         char *const *environment = o->environment != NULL ? (char *const *)o->environment : environ;
