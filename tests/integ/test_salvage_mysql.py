@@ -108,9 +108,8 @@ def test_tail_of_a_shutdown_waits_for_an_operator(stage):
     assert docs(old) == docs(new) and old.position() == new.position()
 
 
-@pytest.mark.mysql_in_full
-def test_replica_with_gtids_that_were_used_again(scene):
-    """It sleeps until its source is master again, and has given the GTIDs of the tail to other transactions."""
+def sleep_through_reuse(scene):
+    """db4 sleeps until its source is master again, and has given the GTIDs of the tail to other transactions."""
     stage, old, late = freeze_replica_with_the_tail(scene)
     old.start()
     stage.group.wait_cluster(lambda c: c["ackers"] == [old.name] and c["lossless"] and not c["plan"], "db1 is back", 60)
@@ -118,8 +117,29 @@ def test_replica_with_gtids_that_were_used_again(scene):
     stage.group.wait_cluster(lambda c: c["master"] == old.name and not c["plan"], "db1 is master again", 60)
     stage.write(20)
     stage.writer.stop()
+    return stage, old, late
+
+
+@pytest.mark.mysql_in_full
+def test_replica_with_gtids_that_were_used_again(scene):
+    stage, old, late = sleep_through_reuse(scene)
     with stage.group.paused():
         late.thaw()
         wait_for("db4 seems to have all", 60, lambda: late.position() == old.position())
-    assert late.sql("SELECT * FROM shop.keyless") != old.sql("SELECT * FROM shop.keyless")
+    assert late.sql("SELECT * FROM shop.keyless ORDER BY n") != old.sql("SELECT * FROM shop.keyless ORDER BY n")
     assert "rejoin shop db4 --rebuild" in wait_reason(stage, late, "has skipped")
+
+
+@pytest.mark.mysql_in_full
+def test_replica_that_has_skipped_is_not_promoted_before_its_quarantine(scene):
+    stage, old, late = sleep_through_reuse(scene)
+    with stage.group.paused():
+        late.thaw()
+        wait_for("db4 seems to have all", 60, lambda: late.position() == old.position())
+        rows = old.sql("SELECT * FROM shop.keyless ORDER BY n")
+        assert late.sql("SELECT * FROM shop.keyless ORDER BY n") != rows
+        old.kill()
+        wait_for("db4 is refused", 20, lambda: "in place of new ones with the same GTIDs" in stage.group.regent(
+            "failover", "shop", "--to", late.name, "--dry-run", check=False)[1])
+    cluster = stage.group.wait_cluster(lambda c: c["master"] != old.name, "db1 is replaced", 60)
+    assert stage.cluster.server(cluster["master"]).sql("SELECT * FROM shop.keyless ORDER BY n") == rows
