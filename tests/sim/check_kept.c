@@ -117,7 +117,8 @@ void check_before_errant(struct check *check, const struct site *site, const str
 void check_kept_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
 {
     const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
-    if (plan && plan->kind == PLAN_SWITCHOVER && plan->step == STEP_OPEN && cs->was_master[plan->from]) {
+    bool has_moved = plan && (plan->step == STEP_OPEN || plan->step == STEP_REPOINT); /* A new head is not opened. */
+    if (has_moved && plan->kind == PLAN_SWITCHOVER && cs->was_master[plan->from]) {
         judge_demoted(cs, plan->from);
         cs->was_master[plan->from] = false;
     }
