@@ -4,9 +4,12 @@
 #include <string.h>
 
 #include "fsm/channel.h"
+#include "fsm/job.h"
 #include "fsm/kinds/kind_parts.h"
 #include "fsm/salvage.h"
 #include "fsm/site_move.h"
+#include "fsm/version.h"
+#include "lib/base/mark.h"
 
 static struct fsm_cluster *writable(const struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
@@ -102,6 +105,20 @@ static void diverge(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t se
     FSM_TEXT_SET(fork->why, why);
     FSM_RECORD(a, cluster, site_diverged, server == cluster->master ? cluster->name : cluster->servers[server].name);
     fsm_say_why(a, why);
+}
+
+void fsm_fork_outdate_copies(struct fsm_apply *a, struct fsm_cluster *cluster)
+{
+    if (a->state->version < FSM_VERSION_OUTDATED_COPY) return;
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        struct fsm_server *s = &cluster->servers[i];
+
+        if (s->state != SERVER_QUARANTINED || !phrase_has(s->reason, PHRASE_being_rebuilt)) continue;
+        if (!fsm_job_is_unfinished_rebuild(&s->job)) continue;
+        if (!mark(a, &s->fork, cluster->fork.at)) continue;
+        MARK(fork_outdates_copy);
+        diverge(a, cluster, i, "its copy may have transactions that were undone in its site since");
+    }
 }
 
 /* --- failovers --- */

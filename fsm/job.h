@@ -54,4 +54,11 @@ bool fsm_is_last_acker(const struct fsm_cluster *cluster, uint8_t server);
 /* Why 'server' cannot get a job of 'kind', by the state alone: a static text, or NULL. */
 const char *fsm_job_problem(const struct fsm_cluster *cluster, uint8_t server, enum fsm_job_kind kind);
 
+/* It runs, or has failed and is tried again. */
+static inline bool fsm_job_is_unfinished_rebuild(const struct fsm_job *job)
+{
+    if (job->kind != JOB_REBUILD) return false;
+    return fsm_job_runs(job) || (job->state == PLAN_STATE_FAILED && (job->flags & JOB_IS_FINAL) == 0);
+}
+
 #endif

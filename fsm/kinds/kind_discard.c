@@ -123,6 +123,7 @@ static void enact_catch_up(const struct fsm_step_context *s)
     if (is_latecomer(s)) return;
     fsm_history_branch(s->a, s->cluster, fsm_salvage_of_discard(s->a->state, s->cluster, s->plan->from)->tail.after);
     leave_behind(s);
+    if (is_for_fork(s->plan)) fsm_fork_outdate_copies(s->a, s->cluster);
     reign->lossless = false;
     FSM_TEXT_SET(reign->since, "");
     for (uint8_t i = 0; i < s->cluster->servers_n; i++) {

@@ -97,8 +97,7 @@ struct fsm_cmd_job *jobs_propose(struct work *w, uint8_t server, enum fsm_job_ac
 
 bool jobs_retries(const struct fsm_server *server)
 {
-    const struct fsm_job *job = &server->job;
-    return job->kind == JOB_REBUILD && job->state == PLAN_STATE_FAILED && (job->flags & JOB_IS_FINAL) == 0;
+    return fsm_job_is_unfinished_rebuild(&server->job) && !fsm_job_runs(&server->job);
 }
 
 /* --- running jobs --- */

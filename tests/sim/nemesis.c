@@ -126,6 +126,7 @@ static const struct {
     {"fault cut-site", nemesis_cut_site},
     {"fault site-switchover", nemesis_site_switchover},
     {"fault site-failover", nemesis_site_failover},
+    {"fault rebuild", nemesis_rebuild},
     {"fault switchover", nemesis_switchover},
     {"fault maintenance", nemesis_maintenance},
     {"fault kill-masters", nemesis_kill_masters},

@@ -6,6 +6,7 @@
 #include "lib/base/text.h"
 #include "plan/channels.h"
 #include "plan/doubt.h"
+#include "plan/jobs.h"
 #include "plan/plan.h"
 #include "plan/site_move.h"
 #include "plan/standby.h"
@@ -118,6 +119,26 @@ static bool judge_rebuild(const struct request *r, const struct plan_input *in, 
                           struct text *said)
 {
     return plan_operator_rebuild(in, r->server, command, said);
+}
+
+static bool judge_copy(const struct request *r, const struct plan_input *in, struct fsm_command *command,
+                       struct text *said)
+{
+    static struct plan_update update;
+    command->kind = CMD_JOB;
+    command->u.job = (struct fsm_cmd_job){.act = JOB_ACT_BEGIN, .kind = JOB_REBUILD, .flags = JOB_BY_OPERATOR};
+    (void)TEXT_COPY(command->u.job.cluster, r->site->name);
+    (void)TEXT_COPY(command->u.job.server, in->state->clusters[in->cluster].servers[r->server].name);
+    enum fsm_code code = jobs_judge(in, false, &command->u.job, &update);
+    text_add(said, update.why);
+    return code == FSM_OK;
+}
+
+void nemesis_rebuild(struct nemesis *n)
+{
+    struct site *site = nemesis_site(n);
+    uint8_t server = site_server_at(site, nemesis_who(n, site, "who", site->servers_n - 1).node);
+    ask((struct request){.name = "a copy in", .judge = judge_copy, .site = site, .server = server});
 }
 
 static bool judge_trust(const struct request *r, const struct plan_input *in, struct fsm_command *command,

@@ -148,7 +148,7 @@ fault_fn nemesis_hit_leader, nemesis_part_managers, nemesis_isolate_leader, neme
     nemesis_return_master;
 
 /* --- nemesis_linked.c --- */
-fault_fn nemesis_lose_site, nemesis_cut_site, nemesis_site_switchover, nemesis_site_failover;
+fault_fn nemesis_lose_site, nemesis_cut_site, nemesis_site_switchover, nemesis_site_failover, nemesis_rebuild;
 /* The operator 'arg' (a struct on_call) returns a lost cluster to its ring, and at the end rebuilds servers. */
 sim_fn nemesis_look_after_links;
 
