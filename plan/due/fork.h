@@ -43,5 +43,7 @@ const char *fork_find_rebuild_cause(const struct work *w);
 const char *fork_find_rebuild_hindrance(const struct work *w);
 /* True when it has no such cause, and is seen to replicate. */
 bool fork_follows_again(const struct work *w);
+/* True when each server that can send has refused this channel (may be NULL) for its position. */
+bool fork_is_refused_by_all(const struct work *w, const struct fsm_channel *channel);
 
 #endif

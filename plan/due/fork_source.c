@@ -21,35 +21,36 @@ static bool is_refused(const struct view_channel *link)
     return link != NULL && link->io == VIEW_IO_NO && passing_source_refuses(link->io_errno);
 }
 
+static bool is_plan_of(const struct fsm_plan *p, const struct fsm_channel *channel)
+{
+    return p->kind == PLAN_LINK && text_equal(p->link.channel, channel->spec.name);
+}
+
 /* The token of the last plan that has tried another source than the present one; 0: there is none. */
-static uint64_t find_last_move(const struct work *w)
+static uint64_t find_last_move(const struct work *w, const struct fsm_channel *channel)
 {
     uint64_t token = 0;
     FOR_EACH_PLAN(w, p) {
-        bool is_other = p->kind == PLAN_LINK && !fsm_source_equal(&p->link.source, &w->cluster->channels[0].source);
+        bool is_other = is_plan_of(p, channel) && !fsm_source_equal(&p->link.source, &channel->source);
         if (is_other && p->token > token) token = p->token;
     }
     return token;
 }
 
 /* The channel tries all servers of its source, and stays with the last one. */
-static bool has_tried_all(const struct work *w)
+bool fork_is_refused_by_all(const struct work *w, const struct fsm_channel *channel)
 {
-    uint64_t moved = find_last_move(w);
+    if (channel == NULL || !is_refused(ring_link(ring_master(w, w->in->cluster), channel))) return false;
+    uint64_t moved = find_last_move(w, channel);
     unsigned tries_n = 0;
-    FOR_EACH_PLAN(w, p) {
-        if (p->kind != PLAN_LINK || p->state == PLAN_STATE_RUNNING) continue;
-        tries_n += p->token > moved;
-    }
+    FOR_EACH_PLAN(w, p) tries_n += is_plan_of(p, channel) && p->state != PLAN_STATE_RUNNING && p->token > moved;
     return tries_n >= REFUSALS_N;
 }
 
 bool standby_is_refused(const struct plan_input *in)
 {
     const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
-    const struct fsm_channel *channel = fsm_site_channel(w.cluster);
-    if (w.cluster->site.stage != SITE_CATCHING_UP || channel == NULL) return false;
-    return is_refused(ring_link(ring_master(&w, in->cluster), channel)) && has_tried_all(&w);
+    return w.cluster->site.stage == SITE_CATCHING_UP && fork_is_refused_by_all(&w, fsm_site_channel(w.cluster));
 }
 
 static bool is_purged(const struct work *w)
@@ -57,7 +58,7 @@ static bool is_purged(const struct work *w)
     const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
     const struct view_facts *master = ring_master(w, fsm_cluster_index(w->in->state, primary));
     char has[FSM_GTID_SIZE];
-    if (master == NULL || !is_refused(find_link(w)) || !has_tried_all(w)) return false;
+    if (master == NULL || !fork_is_refused_by_all(w, fsm_site_channel(w->cluster))) return false;
     /* A standby that is ahead gets the same error, and may have the last copy of writes. */
     return ring_rest(w->in->state, ring_one(w->in->cluster), facts_of(w, w->cluster->master)->binlog, has) &&
            position_contains(primary->flavour, master->binlog, has);

@@ -1,8 +1,10 @@
 /* The state of a channel in one word, with what to do: channels.h. PURE. */
 #include "fsm/fork.h"
 #include "fsm/words.h"
+#include "lib/base/mark.h"
 #include "model/advice.h"
 #include "model/position.h"
+#include "plan/due/fork.h"
 #include "plan/ndb/ndb.h"
 
 static void measure(const struct work *w, const struct fsm_channel *channel, struct channel_report *report)
@@ -51,6 +53,17 @@ static const char *judge_link(const struct work *w, const struct view_channel *l
     return "stopped";
 }
 
+/* Logs expire, and a server begins a new one when it is rebuilt or its tail is undone. */
+static const char *judge_refused(const struct work *w, const struct fsm_channel *channel, struct text *t)
+{
+    const struct view_channel *link = ring_link(ring_master(w, w->in->cluster), channel);
+    MARK(channel_is_refused_by_all);
+    text_addf(t, "each server of %s in service refuses it with error %u (%s); Regent retries. If none has the binary "
+                 "logs that it needs, replace %s, which loses what only it has: " RING_SAVE_FIRST,
+              channel->source.cluster, link->io_errno, link->error, w->cluster->name);
+    return "broken";
+}
+
 static const char *judge_cut(const struct work *w, const struct fsm_channel *channel, struct text *t)
 {
     const struct fsm_state *state = w->in->state;
@@ -78,6 +91,8 @@ static const char *judge(const struct work *w, const struct fsm_channel *channel
     if (channel->is_leaving) return "leaving";
     if (choice.problem[0] != '\0') text_add(t, choice.problem);
     if (choice.problem[0] != '\0') return "blocked";
+    bool is_in_ring = !fsm_site_is_in_set(w->cluster) && channel->source.server_id != 0; /* A standby is rebuilt. */
+    if (is_in_ring && fork_is_refused_by_all(w, channel)) return judge_refused(w, channel, t);
     bool has_error = link != NULL && (link->sql_errno != 0 || (link->io != VIEW_IO_YES && link->io_errno != 0));
     if (has_error && (link->sql_errno != 0 || channel->source.server_id != 0)) return judge_link(w, link, t);
     if (choice.verdict != NULL) {

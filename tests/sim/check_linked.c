@@ -1,6 +1,7 @@
 /* Clusters with channels between them: R2, and that all works and has equal data in the end. See check.h. */
 #include "lib/base/mark.h"
 #include "lib/base/text.h"
+#include "plan/channels.h"
 #include "tests/sim/check_private.h"
 #include "tests/sim/site.h"
 #include "tests/sim/topology.h"
@@ -123,6 +124,29 @@ static bool has_lost_write(const struct check_site *cs)
     return false;
 }
 
+static bool is_told_to_replace(const struct site *site)
+{
+    static struct plan_input input;
+    struct manager *leader = world_leader(site->world);
+    const struct fsm_cluster *c = site_cluster(site);
+    struct channel_report report;
+    if (!c || !driver_input(leader->driver, fsm_cluster_index(manager_state(leader), c), &input)) return false;
+    channel_report(&input, &c->channels[0], &report);
+    return strstr(report.problem, "logs that it needs, replace") != NULL;
+}
+
+/* While a reader in a ring was away, each server of its source has begun a new binary log. Status says so. */
+static bool has_missed_all_logs(const struct check_site *cs)
+{
+    if (cs->site->world->options.topology != TOPOLOGY_RING) return false;
+    const struct site *source = topology_source(cs->site);
+    for (unsigned i = 0; i < source->servers_n; i++) {
+        if (cs->check->sites[source->index].is_out[i]) continue;
+        if (!mysqld_needs_purged(cs->site->servers[cs->master], source->servers[i])) return false;
+    }
+    return is_told_to_replace(cs->site);
+}
+
 /* A standby site has writes that the primary lacks, they cannot be undone, and status asks for its rebuild. */
 static bool has_diverged(const struct check_site *cs)
 {
@@ -138,7 +162,7 @@ bool check_linked_is_excused(const struct check *check)
 {
     const struct world *w = check->world;
     for (const struct check_site *cs = check->sites; cs < check->sites + w->sites_n; cs++) {
-        if (has_lost_write(cs)) return true;
+        if (has_lost_write(cs) || has_missed_all_logs(cs)) return true;
         if (!w->options.has_agents && (lacks_ackers(cs) || has_diverged(cs))) return true;
     }
     return false;

@@ -582,6 +582,13 @@ bool mysqld_has_all(const struct mysqld *m, const struct mysqld *other)
     return executes(m) && holds_all(m, other);
 }
 
+bool mysqld_needs_purged(const struct mysqld *m, const struct mysqld *source)
+{
+    for (size_t i = source->log.purged_n; i-- > 0;)
+        if (!has(m, &source->log.e[i].t)) return true;
+    return false;
+}
+
 bool mysqld_can_follow(const struct mysqld *m, const struct mysqld *source)
 {
     size_t purged_n = source->log.purged_n;

@@ -225,6 +225,8 @@ bool mysqld_knows_received(const struct mysqld *m);
 /* It has written nothing of its own since it follows, what it received is executed or will be, 'source' has all that it
  * has, and has not purged what it lacks. */
 bool mysqld_can_follow(const struct mysqld *m, const struct mysqld *source);
+/* It lacks a transaction that is in no binary log of 'source' any more. */
+bool mysqld_needs_purged(const struct mysqld *m, const struct mysqld *source);
 /* It has executed all that 'other' holds, or will: its applier continues. */
 bool mysqld_has_all(const struct mysqld *m, const struct mysqld *other);
 /* The rows of its last transaction are undone, and its binlog and positions are still to be reset. */
