@@ -172,6 +172,7 @@ void mysqld_start(struct mysqld *m)
     m->source_timeout_ms = m->now.source_timeout_ms;
     m->kill_conn_timeout_s = m->now.kill_conn_timeout_s;
     m->set_at_run_time[0] = m->set_at_run_time[1] = false;
+    m->has_sigterm = false;
     m->next_session_id = 10;
     m->started_wall_s = sim_wall(m->sim, m->node).us / SIM_S;
     sim_after(m->sim, m->node, (int64_t)m->now.boot_ms * SIM_MS + work_us(m, 0, 50 * SIM_MS), on_ready, m);
@@ -215,7 +216,14 @@ static void on_term(void *arg)
 void mysqld_stop(struct mysqld *m)
 {
     if (m->file.stops_by_kill) sim_kill(m->sim, m->node);
-    if (sim_process(m->sim, m->node) != SIM_DEAD) sim_after(m->sim, m->node, 0, on_term, m);
+    if (sim_process(m->sim, m->node) == SIM_DEAD) return;
+    m->has_sigterm = true;
+    sim_after(m->sim, m->node, 0, on_term, m);
+}
+
+bool mysqld_is_stopping(const struct mysqld *m)
+{
+    return m->has_sigterm && sim_process(m->sim, m->node) != SIM_DEAD;
 }
 
 /* --- making ----------------------------------------------------------------------------------------------------- */

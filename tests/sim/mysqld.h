@@ -80,6 +80,8 @@ struct mysqld_options *mysqld_file(struct mysqld *m);
 /* Its unit stops it. On SIGTERM waiting commits become local: MariaDB ends their sessions, MySQL answers OK. A paused
  * process gets that signal when it is resumed. */
 void mysqld_stop(struct mysqld *m);
+/* That has begun, and its process has not ended yet. */
+bool mysqld_is_stopping(const struct mysqld *m);
 /* Before its first start: it replicates from 'source' (a declaration made by hand, as an operator does), as acker or
  * not, and holds what the source holds; its threads start at boot in spite of skip_slave_start, once. */
 void mysqld_set_up_replica(struct mysqld *m, const struct mysqld *source, bool is_acker);

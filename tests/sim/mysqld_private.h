@@ -491,6 +491,7 @@ struct mysqld {
 
     /* In memory. */
     bool is_ready;
+    bool has_sigterm; /* Also while it is frozen, and has not seen it. */
     bool is_ending; /* After SIGTERM: its port is closed, and its clients have lost their sessions. */
     int64_t started_wall_s;
     bool read_only, replica_flag, source_flag, wait_no_slave, after_sync, gtid_strict;

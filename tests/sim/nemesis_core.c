@@ -114,6 +114,7 @@ static void heal_server(struct sim *sim, struct mysqld *m)
 {
     go_on(sim, mysqld_node(m));
     nemesis_relieve(m);
+    if (mysqld_is_stopping(m)) sim_kill(sim, mysqld_node(m)); /* It would end after the repair, and stay down. */
     nemesis_start_server(sim, m);
 }
 
