@@ -68,10 +68,19 @@ static void change_policy(struct lease_plot *p)
     site_apply(p->master.site);
 }
 
+/* A pause that got no answer may be committed much later, by another leader. */
+static void resume_after_healing(void *arg)
+{
+    struct lease_plot *p = arg;
+    if (p->master.nemesis->is_over) (void)site_pause(p->master.site, false);
+    sim_after(p->master.nemesis->sim, SIM_WORLD, SIM_S, resume_after_healing, p);
+}
+
 static void resume_cluster(void *arg)
 {
     struct lease_plot *p = arg;
-    if (!site_pause(p->master.site, false)) sim_after(p->master.nemesis->sim, SIM_WORLD, SIM_S, resume_cluster, p);
+    bool is_resumed = site_pause(p->master.site, false);
+    sim_after(p->master.nemesis->sim, SIM_WORLD, SIM_S, is_resumed ? resume_after_healing : resume_cluster, p);
 }
 
 static void freeze_agent(void *arg)
