@@ -282,6 +282,7 @@ enum fsm_code fsm_apply_plan_step(struct fsm_apply *a)
     if (c->next == STEP_DONE) finish(a, &s);
     note_step(a, &s, row);
     if (c->next == STEP_DONE) fsm_site_note_finished(a, s.cluster, s.plan);
+    if (c->next == STEP_DONE) fsm_channel_note_finished(a, s.cluster, s.plan);
     if (c->next == STEP_DONE) fsm_restore_note_finished(a, s.cluster, s.plan);
     bool has_replaced = fsm_plan_moves_master(s.plan) && s.cluster->master != master;
     if (has_replaced && !s.plan->by_operator) fsm_brake_count(a, s.cluster);

@@ -4,9 +4,10 @@
 #include <string.h>
 
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/site.h"
 #include "fsm/verify.h"
 #include "fsm/version.h"
-#include "fsm/site.h"
+#include "lib/base/mark.h"
 
 bool fsm_channel_name_is_valid(const char *name)
 {
@@ -259,6 +260,16 @@ void fsm_channel_delete(struct fsm_apply *a, struct fsm_cluster *to, struct fsm_
     FSM_RECORD(a, to, channel_removed, channel->spec.name);
     memmove(channel, channel + 1, (size_t)(last - channel) * sizeof(*channel));
     memset(last, 0, sizeof(*last));
+}
+
+/* Closing a master ends the threads of its links. If it continues, that must not look like a stop by hand. */
+void fsm_channel_note_finished(const struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    if (a->state->version < FSM_VERSION_RELINK || plan->kind != PLAN_FAILOVER || plan->to != plan->from) return;
+    for (uint8_t i = 0; i < cluster->channels_n; i++) {
+        MARK(channel_of_continuing_master);
+        cluster->channels[i].linked_s = 0;
+    }
 }
 
 void fsm_channel_cut(struct fsm_channel *channel)

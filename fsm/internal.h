@@ -150,6 +150,7 @@ enum fsm_code fsm_channel_remove(struct fsm_apply *a, const char *name);
 void fsm_channel_delete(struct fsm_apply *a, struct fsm_cluster *to, struct fsm_channel *channel);
 /* Leaves it without source and sink. */
 void fsm_channel_cut(struct fsm_channel *channel);
+void fsm_channel_note_finished(const struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan);
 void fsm_ring_set(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_absence absence, const char *evidence);
 const char *fsm_channels_invariant(const struct fsm_state *state, const struct fsm_cluster *cluster);
 
