@@ -71,8 +71,8 @@ void check_kept(struct check_site *cs, unsigned server)
     if (mysqld_link_acknowledges(m))
         world_break(w, WORLD_SAFETY, "S2: %s acknowledges for another cluster", name_of(cs, server));
     mysqld_applied_pos(m, &applied);
-    /* Only with channels does a tail hold replicated transactions, so that its removal sets that position back. */
-    bool is_undoing = topology_is_linked(w) && mysqld_has_undone_tail(m);
+    /* Only with channels, or on a replica, does a tail hold replicated transactions: its removal sets that back. */
+    bool is_undoing = (topology_is_linked(w) || !cs->was_master[server]) && mysqld_has_undone_tail(m);
     bool is_same = cs->lives[server] == life && !is_undoing;
     if (is_same && (logged_n < cs->logged_n[server] || is_rewound(&cs->applied[server], &applied)))
         world_break(w, WORLD_SAFETY, "S5: %s lost transactions while it ran", name_of(cs, server));
