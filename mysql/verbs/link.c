@@ -5,6 +5,7 @@
  * another server has the same transactions (verb.may_refetch).
  * Failure modes: the applier has stopped with a backlog: the verb fails, and the relay log stays; the source refuses
  * the position: the verb fails with its error. */
+#include "lib/base/mark.h"
 #include "model/passing.h"
 #include "model/position.h"
 #include "mysql/verbs/verbs.h"
@@ -15,7 +16,10 @@ enum {
     STAGE_SENT = 1u << 2,
     STAGE_NO_SOURCE = 1u << 3,
     STAGE_HALF = 1u << 4,
+    STAGE_COUNTED = 1u << 5,
 };
+
+enum { MARK_YES_TX = 1 }; /* script_waited_ms() has the first. */
 
 /* All that the server has executed, whichever server wrote it. */
 static const char *executed_of(const struct script *s)
@@ -109,12 +113,25 @@ static void release_applier(struct script *s)
     script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
 }
 
+/* A STOP of an applier that waits for an acknowledgement cannot be killed, and would keep the control session from the
+ * verbs that release it. On a busy master some commit always waits, so this needs two readings. */
+static bool are_commits_stalled(struct script *s)
+{
+    if (s->facts->wait_sessions == 0) return false;
+    if (script_once(s, STAGE_COUNTED)) s->run->mark[MARK_YES_TX] = s->facts->yes_tx;
+    return s->facts->yes_tx == s->run->mark[MARK_YES_TX];
+}
+
 static enum verb_next drop_link(struct script *s, const struct view_channel *link)
 {
     bool may_wait = link->applier && (s->facts->wait_sessions > 0 || !is_drained(s, link));
     bool is_stuck = may_wait && s->run->verb.is_async && s->facts->source_enabled;
 
-    s->run->stage &= ~(unsigned)(STAGE_STOPPED | STAGE_APPLIER); /* For the next link. */
+    if (may_wait && !is_stuck && are_commits_stalled(s)) {
+        MARK(link_awaits_acknowledgement);
+        return script_poll(s, "a commit to be acknowledged");
+    }
+    s->run->stage &= ~(unsigned)(STAGE_STOPPED | STAGE_APPLIER | STAGE_COUNTED); /* For the next link. */
     script_block(s);
     if (is_stuck) release_applier(s);
     s->dialect->stop_link(s, link);
