@@ -43,6 +43,7 @@ host_issue() { # ROLE HOST
 
 host_forget_key() { # ROLE HOST
     rm -f "$PKI/$(certificate_name "$@").key"
+    sync "$PKI"
 }
 
 host_take_certificate() { # ROLE

@@ -107,11 +107,11 @@ send_regent() { # HOST
 
 # --- certificates and passwords ---
 
-# The key is made beside the CA, and deleted there when its host has it.
+# The key is made beside the CA, and deleted there before its host uses it: a repeated run passes that host over.
 certify() { # HOST ROLE
     on_ca host_issue "$2" "$1" | send "$1" "$2.tar"
-    on "$1" host_take_certificate "$2"
     on_ca host_forget_key "$2" "$1"
+    on "$1" host_take_certificate "$2"
 }
 
 share_passwords() {
