@@ -169,6 +169,31 @@ static bool has_logged_target(struct work *w)
     return work_is_done(w, holder, VERB_APPLY);
 }
 
+/* MariaDB: the old master of a switchover has no position as a replica until it has followed once. FOLLOW sets it. */
+static bool lacks_replica_position(const struct work *w)
+{
+    uint8_t to = w->plan->to;
+    const struct fsm_plan *demotion = work_demotion(w, to);
+    if (!traits_of(w->cluster)->has_gtid_domains || demotion == NULL) return false;
+    if (work_outcome(w, to, VERB_FOLLOW) != NULL) return !work_is_done(w, to, VERB_FOLLOW);
+    if (work_outcome(w, to, VERB_CATCH_UP) != NULL || facts_of(w, to)->channels_n > 0) return false;
+    if (!position_contains(w->cluster->flavour, demotion->target, facts_of(w, to)->binlog)) return false;
+    MARK(candidate_has_never_followed);
+    return true;
+}
+
+static void ask_to_fetch(struct work *w)
+{
+    if (!has_logged_target(w)) return;
+    if (lacks_replica_position(w)) {
+        (void)work_ask_follow(w, w->plan->to, w->plan->holder, false);
+        return;
+    }
+    struct verb *v = work_ask(w, w->plan->to, VERB_CATCH_UP);
+    work_source(w, v, w->plan->holder);
+    work_target(v, w->plan->target);
+}
+
 void failover_catch_up(struct work *w)
 {
     MUST(w->plan->step == STEP_CATCH_UP);
@@ -189,9 +214,7 @@ void failover_catch_up(struct work *w)
         return;
     }
     if (fail_idle(w, VERB_CATCH_UP)) return;
-    struct verb *v = has_logged_target(w) ? work_ask(w, to, VERB_CATCH_UP) : NULL;
-    work_source(w, v, w->plan->holder);
-    work_target(v, w->plan->target);
+    ask_to_fetch(w);
     if (advise_other(w, VERB_CATCH_UP)) return;
     if (work_is_lost(w, to, FAILOVER_LOST_MS)) (void)failover_fail_if_stuck(w, VERB_CATCH_UP);
     else if (failover_is_moving(w) || !awaits_holder(w)) work_wait_for(w, to, VERB_CATCH_UP);
