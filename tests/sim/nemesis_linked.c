@@ -116,12 +116,6 @@ static bool judge_return(const struct request *r, const struct plan_input *in, s
 }
 
 static bool judge_rebuild(const struct request *r, const struct plan_input *in, struct fsm_command *command,
-                          struct text *said)
-{
-    return plan_operator_rebuild(in, r->server, command, said);
-}
-
-static bool judge_copy(const struct request *r, const struct plan_input *in, struct fsm_command *command,
                        struct text *said)
 {
     static struct plan_update update;
@@ -138,7 +132,7 @@ void nemesis_rebuild(struct nemesis *n)
 {
     struct site *site = nemesis_site(n);
     uint8_t server = site_server_at(site, nemesis_who(n, site, "who", site->servers_n - 1).node);
-    ask((struct request){.name = "a copy in", .judge = judge_copy, .site = site, .server = server});
+    ask((struct request){.name = "a rebuild in", .judge = judge_rebuild, .site = site, .server = server});
 }
 
 static bool judge_trust(const struct request *r, const struct plan_input *in, struct fsm_command *command,
@@ -205,15 +199,17 @@ static void rebuild_quarantined(struct site *site, const struct fsm_cluster *c)
     if (c->master < c->servers_n && fsm_doubt_keeps_out(&c->servers[c->master].doubt) && !fsm_site_is_standby(c))
         ask((struct request){.name = "trust in", .judge = judge_trust, .site = site, .server = c->master});
     for (uint8_t i = 0; i < c->servers_n; i++) {
-        if (c->servers[i].state != SERVER_QUARANTINED || fsm_job_runs(&c->servers[i].job)) continue;
+        bool is_diverged_head = i == c->master && c->fork.stage == FORK_DIVERGED;
+        if (c->servers[i].state != SERVER_QUARANTINED && !is_diverged_head) continue;
+        if (fsm_job_runs(&c->servers[i].job)) continue;
         ask((struct request){.name = "a rebuild in", .judge = judge_rebuild, .site = site, .server = i});
     }
 }
 
-/* Status says to correct the cause, and then to start it. No agent rebuilds a server while the master is closed. */
+/* Status says to correct the cause, and then to start it. No agent rebuilds the last acker, or any server while the
+ * master is closed. */
 static void start_broken_appliers(struct site *site, const struct fsm_cluster *c)
 {
-    if (c->master >= c->servers_n || mysqld_is_open(site->servers[c->master])) return;
     for (uint8_t i = 0; i < c->servers_n; i++) {
         bool is_member = c->servers[i].state == SERVER_MEMBER;
         if (is_member && mysqld_applier_error(site->servers[i]) == 1062) mysqld_start_applier(site->servers[i]);
