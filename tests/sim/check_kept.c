@@ -166,6 +166,7 @@ static void on_undo(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
         world_break(cs->site->world, WORLD_SAFETY, "S5: %u-%u-%llu was undone on %s before it was saved", trx->domain,
                     trx->server, (unsigned long long)trx->seq, name_of(cs, server));
     if (trx->kind != MYSQLD_TRX_WRITE || !check_was_answered(cs, trx->id) || check_is_given_up(cs, trx->id)) return;
+    if (check_is_lost_by_next_primary(cs, trx->id)) return;
     /* A returning server may go back further than it must: its master sends again what it had only replicated. */
     bool is_copy = topology_is_linked(cs->site->world) && cs->is_out[server] &&
                    trx->server != site_id(cs->site, server);

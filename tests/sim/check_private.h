@@ -166,6 +166,8 @@ void check_kept(struct check_site *cs, unsigned server);
 bool check_was_answered(struct check_site *cs, uint64_t id);
 /* True when a site failover has gone on without the row. */
 bool check_is_given_up(struct check_site *cs, uint64_t id);
+/* It had reached the next primary site, and an unprotected failover there has lost it: standbys undo it (G5). */
+bool check_is_lost_by_next_primary(struct check_site *cs, uint64_t id);
 void check_kept_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *cluster);
 void check_kept_demoted(struct check_site *cs, const struct fsm_cluster *cluster);
 

@@ -79,6 +79,14 @@ bool check_is_given_up(struct check_site *cs, uint64_t id)
     return cs->rows_room > 0 && row_slot(cs, id)->is_given_up;
 }
 
+bool check_is_lost_by_next_primary(struct check_site *cs, uint64_t id)
+{
+    const struct check_site *primary = &cs->check->sites[cs->check->primary];
+    if (!check_is_standby(cs) || !row_slot(cs, id)->is_due) return false;
+    if (primary->site->durability == DURABILITY_LOSSLESS && !primary->loss_accepted) return false;
+    return !mysqld_has_write(primary->site->servers[primary->master], id);
+}
+
 void check_acked(struct check *check, struct site *site, unsigned server, uint64_t id)
 {
     struct check_site *cs = &check->sites[site->index];
