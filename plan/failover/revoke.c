@@ -27,6 +27,7 @@
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
 #include "plan/rules/head.h"
+#include "plan/rules/ring.h"
 #include "plan/rules/stop.h"
 #include "plan/rules/stopped.h"
 #include "plan/series.h"
@@ -401,12 +402,28 @@ static bool can_hold(const struct work *w, const struct revoke *r, uint8_t serve
     return !fsm_set_has(r->stuck, server) || has_executed_target(w, r, server); /* It cannot send its relay log. */
 }
 
+/* MariaDB: what the candidate of a failed failover has fetched from other clusters (R2) is in their domains. The
+ * source takes such a replica only with gtid_ignore_duplicates. */
+static bool is_ahead_only_in_ring(const struct work *w, const struct revoke *r, uint8_t server, uint8_t to)
+{
+    const char *theirs = r->found[server].executed;
+    char own[FSM_GTID_SIZE];
+    if (fsm_site_is_in_set(w->cluster) || choose_was_promoted(w, to)) return false;
+    if (!facts_of(w, server)->ring.ignores_duplicates || !facts_of(w, to)->ring.ignores_duplicates) return false;
+    if (!ring_rest(w->in->state, ring_others(w->in->state, w->in->cluster), r->found[to].received, own)) return false;
+    if (!position_contains(w->cluster->flavour, theirs, own)) return false;
+    if (position_conflicts(w->cluster->flavour, theirs, own)) return false;
+    MARK(revoke_candidate_ahead_in_ring);
+    return true;
+}
+
 /* MySQL: the candidate may have the reign row of a failover that did not finish, and the closed master transactions
  * that it never sent. GTID sets can be joined, so the two together suffice. On MariaDB they share a number. */
 static bool completes_candidate(const struct work *w, const struct revoke *r, uint8_t server, uint8_t to)
 {
     char both[FSM_GTID_SIZE];
-    if (!traits_of(w->cluster)->has_gtid_sets || !is_fit_to_send(w, r, server)) return false;
+    if (!is_fit_to_send(w, r, server)) return false;
+    if (!traits_of(w->cluster)->has_gtid_sets && !is_ahead_only_in_ring(w, r, server, to)) return false;
     (void)TEXT_COPY(both, r->found[to].received);
     if (!position_add(w->cluster->flavour, both, r->found[server].executed)) return false;
     if (!position_contains(w->cluster->flavour, both, r->target)) return false;
