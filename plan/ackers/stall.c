@@ -25,6 +25,7 @@
 #include "plan/evidence.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
+#include "plan/rules/ring.h"
 #include "plan/rules/work.h"
 
 enum {
@@ -46,6 +47,17 @@ static bool is_receiving(const struct work *w, uint8_t server)
     return ch->gtid;
 }
 
+/* A new head sends nothing to a replica that got more from the old one, so each commit would need a plan. */
+static bool is_ahead_of_head(const struct work *w, const struct view_channel *ch)
+{
+    char heads[FSM_GTID_SIZE];
+    if (!fsm_site_stays_closed(w->cluster)) return false;
+    ring_executed(w->cluster, facts_of(w, w->cluster->master), heads);
+    if (position_contains(w->cluster->flavour, heads, ch->received)) return false;
+    MARK(stall_acker_is_ahead_of_head);
+    return true;
+}
+
 /* True when commits wait for it though it has all that the master has: their acknowledgement will not come by
  * itself. */
 static bool has_what_waits(const struct work *w, uint8_t server)
@@ -54,6 +66,7 @@ static bool has_what_waits(const struct work *w, uint8_t server)
     const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, server), w->cluster->master);
     if (m->wait_sessions == 0 || m->stalled_ms < STALLED_MS) return false;
     if (ch == NULL || position_is_ahead_of(w->cluster->flavour, ch->received, m)) return false;
+    if (is_ahead_of_head(w, ch)) return false;
     return position_contains(w->cluster->flavour, ch->received, m->binlog);
 }
 
