@@ -1,7 +1,9 @@
 /* Clusters with channels between them: R2, and that all works and has equal data in the end. See check.h. */
+#include "fsm/site.h"
 #include "lib/base/mark.h"
 #include "lib/base/text.h"
 #include "plan/channels.h"
+#include "plan/fork.h"
 #include "tests/sim/check_private.h"
 #include "tests/sim/site.h"
 #include "tests/sim/topology.h"
@@ -131,15 +133,16 @@ static bool is_told_to_replace(const struct site *site)
     const struct fsm_cluster *c = site_cluster(site);
     struct channel_report report;
     if (!c || !driver_input(leader->driver, fsm_cluster_index(manager_state(leader), c), &input)) return false;
+    if (fsm_site_is_standby(c)) return !site->world->options.has_agents && fork_report_rebuild_cause(&input) != NULL;
     channel_report(&input, &c->channels[0], &report);
     return strstr(report.problem, "logs that it needs, replace") != NULL;
 }
 
-/* While a reader in a ring was away, each server of its source has begun a new binary log. Status says so. */
+/* While a reader was away, each server of its source has begun a new binary log. Status says so. */
 static bool has_missed_all_logs(const struct check_site *cs)
 {
-    if (cs->site->world->options.topology != TOPOLOGY_RING) return false;
     const struct site *source = topology_source(cs->site);
+    if (!source || cs->epoch == 0) return false;
     for (unsigned i = 0; i < source->servers_n; i++) {
         if (cs->check->sites[source->index].is_out[i]) continue;
         if (!mysqld_needs_purged(cs->site->servers[cs->master], source->servers[i])) return false;
