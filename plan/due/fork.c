@@ -25,7 +25,11 @@ static void find_limit(const struct work *w, const struct fsm_fork *fork, const 
     if (fork->was_primary || !ring_part(w->in->state, ring_one(w->in->cluster), position, own)) return;
     (void)TEXT_COPY(shared, own);
     if (!position_intersect(w->cluster->flavour, shared, fork->at)) return;
-    if (traits_of(w->cluster)->has_gtid_domains && shared[0] != '\0') return; /* They would hide the primary's. */
+    /* It has been a primary, so they are part of the common history, and a later one may have lost some. */
+    if (shared[0] != '\0' || w->cluster->site.failover != 0) {
+        if (!position_contains(w->cluster->flavour, limit, own)) MARK(fork_before_own_writes);
+        return;
+    }
     (void)position_add(w->cluster->flavour, limit, own);
 }
 
