@@ -52,6 +52,7 @@ static bool is_ahead_of_head(const struct work *w, const struct view_channel *ch
 {
     char heads[FSM_GTID_SIZE];
     if (!fsm_site_stays_closed(w->cluster)) return false;
+    if (fsm_durability_now(w->cluster) == DURABILITY_LOSSLESS) return false; /* It may not continue without. */
     ring_executed(w->cluster, facts_of(w, w->cluster->master), heads);
     if (position_contains(w->cluster->flavour, heads, ch->received)) return false;
     MARK(stall_acker_is_ahead_of_head);
