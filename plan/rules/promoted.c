@@ -142,8 +142,11 @@ static bool is_outdated(const struct work *w, uint8_t server)
 /* A new leader may have last read it in the middle of a switchover, with the epoch of its successor and still open. */
 static bool awaits_probe(const struct work *w, uint8_t server)
 {
-    if (w->plan->kind != PLAN_FAILOVER || !w->plan->found[server].set) return false;
-    if (newest_facts(w->cluster, w->in->view, server)->token >= w->plan->token) return false;
+    const struct fsm_plan *demotion = work_demotion(w, server);
+    uint64_t token = newest_facts(w->cluster, w->in->view, server)->token;
+    bool may_be_from_before = demotion != NULL && token <= demotion->token;
+    if (w->plan->kind != PLAN_FAILOVER || (!w->plan->found[server].set && !may_be_from_before)) return false;
+    if (token >= w->plan->token) return false;
     return work_step_ms(w) < evidence_fresh_ms(w->cluster);
 }
 
@@ -160,7 +163,7 @@ bool promoted_holds(struct work *w)
     if (promoted == 0) return false;
     if (w->plan != NULL && work_select(w, promoted, awaits_probe) == promoted) {
         MARK(promoted_awaits_probe);
-        WORK_WHY(w, "a replica was writable before this failover stopped it: waiting for a new probe");
+        WORK_WHY(w, "a replica was writable when it was last read: waiting for a new probe");
         return true;
     }
     struct text t = w->plan != NULL ? work_fail(w) : work_why(w);
