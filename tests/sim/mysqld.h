@@ -147,7 +147,7 @@ void mysqld_remove_channel(struct mysqld *m);
 /* SET GLOBAL read_only = 0, which on MySQL also ends super_read_only. */
 void mysqld_open(struct mysqld *m);
 void mysqld_allow_more_connections(struct mysqld *m); /* Half as many again as its option file has. */
-void mysqld_start_applier(struct mysqld *m); /* START REPLICA SQL_THREAD */
+void mysqld_start_applier(struct mysqld *m, bool with_receiver); /* START REPLICA [SQL_THREAD] */
 
 /* --- by its agent (mysqld_copy.c) ------------------------------------------------------------------------------- */
 

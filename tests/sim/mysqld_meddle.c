@@ -55,9 +55,16 @@ static void on_start_applier(void *arg)
     (void)replica_start_threads(&m->channels[DEFAULT], false, true);
 }
 
-void mysqld_start_applier(struct mysqld *m)
+static void on_start_both(void *arg)
 {
-    if (mysqld_is_up(m)) (void)sim_after(m->sim, m->node, 10 * SIM_MS, on_start_applier, m);
+    struct mysqld *m = arg;
+    (void)replica_start_threads(&m->channels[DEFAULT], true, true);
+}
+
+void mysqld_start_applier(struct mysqld *m, bool with_receiver)
+{
+    if (!mysqld_is_up(m)) return;
+    (void)sim_after(m->sim, m->node, 10 * SIM_MS, with_receiver ? on_start_both : on_start_applier, m);
 }
 
 void mysqld_allow_more_connections(struct mysqld *m)

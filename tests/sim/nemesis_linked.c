@@ -212,7 +212,8 @@ static void start_broken_appliers(struct site *site, const struct fsm_cluster *c
 {
     for (uint8_t i = 0; i < c->servers_n; i++) {
         bool is_member = c->servers[i].state == SERVER_MEMBER;
-        if (is_member && mysqld_applier_error(site->servers[i]) == 1062) mysqld_start_applier(site->servers[i]);
+        if (!is_member || mysqld_applier_error(site->servers[i]) != 1062) continue;
+        mysqld_start_applier(site->servers[i], c->master < c->servers_n && mysqld_is_open(site->servers[c->master]));
     }
 }
 
