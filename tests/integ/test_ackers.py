@@ -97,7 +97,7 @@ def test_broken_acker_is_replaced_until_it_is_repaired(stage):
     wait_only_acker(stage, replica)
     stage.write(20)
     on_backup(f"DELETE FROM {TABLE} WHERE seq = 1000000")
-    backup.sql("START REPLICA SQL_THREAD")
+    backup.sql("START SLAVE SQL_THREAD")
     stage.wait_whole(master, backup)
     assert_never_unprotected(stage)
     assert stage.finish_under(master) == []

@@ -59,10 +59,10 @@ def wait_rebuilt(stage, server):
 
 def shows_later_worker(replica):
     """MySQL's channel shows the worker that failed last, which may only have waited for its turn. Else: once more."""
-    status = replica.sql("SHOW REPLICA STATUS")[0]
-    if status["Replica_SQL_Running"] == "No" and status["Last_SQL_Errno"] != 3030:
-        replica.sql("START REPLICA SQL_THREAD")
-    return status["Replica_SQL_Running"] == "No" and status["Last_SQL_Errno"] == 3030
+    status = replica.slave()
+    if status["Slave_SQL_Running"] == "No" and status["Last_SQL_Errno"] != 3030:
+        replica.sql("START SLAVE SQL_THREAD")
+    return status["Slave_SQL_Running"] == "No" and status["Last_SQL_Errno"] == 3030
 
 
 def finish(stage, master=None, backup=None):

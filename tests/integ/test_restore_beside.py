@@ -79,7 +79,8 @@ def test_a_dropped_table_is_read_beside_the_cluster(stage: BackupStage) -> None:
         pymysql.connect(user="clerk", unix_socket=socket)
     with pymysql.connect(user="root", unix_socket=socket) as session:
         assert column(session, "SELECT CONCAT(@@skip_networking + 0, @@event_scheduler)") == ["1OFF"]
-        assert column(session, "SHOW REPLICA STATUS") == []
+        is_8_0 = session.get_server_info().startswith("8.0.")
+        assert column(session, "SHOW SLAVE STATUS" if is_8_0 else "SHOW REPLICA STATUS") == []
         assert column(session, "SELECT user FROM mysql.user WHERE user = 'regent_restore'") == []
         with pytest.raises(pymysql.MySQLError, match="read.only"):
             session.query("DELETE FROM shop.t")
