@@ -5,6 +5,7 @@
 #include "fsm/fork.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
+#include "model/passing.h"
 #include "model/position.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
@@ -152,7 +153,10 @@ static void choose_source(struct choosing *c)
     bool is_settled = f != NULL && (plan == NULL || !fsm_plan_moves_master(plan) || plan->step == STEP_REPOINT);
     bool is_declared =
         text_equal(c->channel->spec.from, from->name) || text_equal(c->channel->spec.source, FSM_SOURCE_MASTER);
-    uint8_t best = is_settled ? choose_server(f, is_declared ? c->channel->spec.source : "", server) : FSM_SERVER_NONE;
+    /* An acker that refuses has no claim to stay: with several, the search for a stand-in would go round in circles. */
+    bool is_refused = c->link != NULL && passing_source_refuses(c->link->io_errno);
+    uint8_t kept = is_refused && f != NULL && can_send(f, server) ? FSM_SERVER_NONE : server;
+    uint8_t best = is_settled ? choose_server(f, is_declared ? c->channel->spec.source : "", kept) : FSM_SERVER_NONE;
     if (best != FSM_SERVER_NONE && server != FSM_SERVER_NONE) best = replace_if_purged(c, f, best);
     if (best != FSM_SERVER_NONE && (best == server || !ring_has_lost_tail(c->w, f, &c->problem))) server = best;
     else if (server != FSM_SERVER_NONE && from->servers[server].state != SERVER_MEMBER) server = FSM_SERVER_NONE;
