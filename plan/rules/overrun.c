@@ -89,15 +89,23 @@ static bool has_reused(const struct work *w, const char *position, const struct 
     return false;
 }
 
-/* The first of them is the row of that reign, so a server that has one without that row has the old transaction. Any
- * server shows that the row was written: the master may be lost. */
+/* The row of an earlier reign may have been lost with a tail, so only the master speaks for it. That of the present
+ * reign is on each server that has followed, which matters when the master is lost. */
+static bool is_row_in_history(const struct work *w, uint64_t epoch)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        bool counts = i == w->cluster->master || epoch == w->cluster->epoch;
+        if (counts && filter_has_reign(facts_of(w, i), epoch)) return true;
+    }
+    return false;
+}
+
+/* The first of those GTIDs is the row of that reign, so a server that has one without that row has the old one. */
 static bool has_old_ones(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
 {
-    bool is_written = false;
     if (!fsm_plan_moves_master(p) || p->epoch + EPOCHS_SEEN <= w->cluster->epoch) return false;
     if (filter_has_reign(f, p->epoch)) return false;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) is_written |= filter_has_reign(facts_of(w, i), p->epoch);
-    return is_written && has_reused(w, f->executed, p);
+    return is_row_in_history(w, p->epoch) && has_reused(w, f->executed, p);
 }
 
 /* A replica that has the tail, and reconnects only after the promotion, skips the new transactions. */
