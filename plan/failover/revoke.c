@@ -27,6 +27,7 @@
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
 #include "plan/rules/head.h"
+#include "plan/rules/overrun.h"
 #include "plan/rules/ring.h"
 #include "plan/rules/stop.h"
 #include "plan/rules/stopped.h"
@@ -392,6 +393,7 @@ static bool is_fit_to_send(const struct work *w, const struct revoke *r, uint8_t
     if (is_taken(w, r, server)) return false; /* A8: it may still receive from an earlier master. */
     if (fsm_set_has(r->errant, server)) return false; /* It would pass its errant transactions on. */
     if (filter_problem(w, server) != NULL) return false; /* Its position covers transactions that it has left out. */
+    if (overrun_problem(w, server) != NULL) return false; /* It would send undone transactions in place of new ones. */
     return !has_written(w, server); /* Its own writes would be fetched in place of the master's. */
 }
 

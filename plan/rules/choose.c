@@ -403,6 +403,7 @@ static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
     /* A master that stays has all that a stopped acker has, so there is no reason to start that one. */
     if (to == from ? stopped_by_hand(w, server) : stopped_is_spared(w, server)) return false;
     if (!evidence_reached(w->cluster, w->in->view, server) || filter_problem(w, server) != NULL) return false;
+    if (overrun_problem(w, server) != NULL) return false; /* No failover could fetch what it acknowledges. */
     if (sick_replica_problem(w, server) != NULL || errant_hinders(w, choose_received(w, server))) return false;
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = first_channel(f);

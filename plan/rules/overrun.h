@@ -20,7 +20,7 @@ const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server);
 /* Quarantines for good a MySQL replica whose part of a tail Regent cannot undo, once the GTIDs are used again: it would
  * look sound then. True when it proposed. */
 bool overrun_keep_out(struct work *w);
-/* Why such a replica is no candidate, source or donor, also before it is quarantined; NULL: it is sound. */
+/* Why such a replica is no candidate, acker, source or donor, also before it is quarantined; NULL: it is sound. */
 const char *overrun_problem(const struct work *w, uint8_t server);
 
 #endif
