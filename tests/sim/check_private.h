@@ -72,6 +72,7 @@ struct check_site {
     fsm_set opened_by_hand; /* Replicas, until they are closed again. */
     struct meddling meddled[CLUSTER_SERVERS_MAX]; /* As masters. */
     fsm_set flagged_by_hand; /* Replicas whose semi-sync flag an operator has switched on. */
+    bool has_failed_unproven; /* A failover has begun in a reign that its durability allows to be unproven. */
     bool loss_accepted; /* An operator has; S2 says nothing of this site any more. */
     int64_t healthy_since_us; /* S6: the master has been able to commit since. */
     int64_t silent_until_us;  /* S6: when last no follower had heard of it for the timeout; 0: never. */

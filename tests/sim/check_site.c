@@ -83,7 +83,7 @@ bool check_is_lost_by_next_primary(struct check_site *cs, uint64_t id)
 {
     const struct check_site *primary = &cs->check->sites[cs->check->primary];
     if (!check_is_standby(cs) || !row_slot(cs, id)->is_due) return false;
-    if (primary->site->durability == DURABILITY_LOSSLESS && !primary->loss_accepted) return false;
+    if (!primary->has_failed_unproven && !primary->loss_accepted) return false;
     return !mysqld_has_write(primary->site->servers[primary->master], id);
 }
 
@@ -288,6 +288,7 @@ static void follow_begin(struct check_site *cs, const struct fsm_plan *plan)
     SIM_TRACE(sim_of(cs), SIM_WORLD, "plan %llu begins: %s replaces %s, verdict %s", (unsigned long long)plan->token,
               name_of(cs, plan->to), name_of(cs, plan->from), plan->verdict);
     if (plan->accept_loss) cs->loss_accepted = cs->site->world->has_had_mistake = true;
+    cs->has_failed_unproven |= !cs->is_lossless && cs->site->durability != DURABILITY_LOSSLESS;
     check_candidate(cs, plan);
     (void)TEXT_COPY(cs->verdict, plan->verdict);
     world_note_plan(cs->site->world, cs->site);
