@@ -1,6 +1,7 @@
 /* A standby site that its source refuses, or that cannot follow for another reason: fork.h. PURE. G5. */
 #include "plan/due/fork.h"
 
+#include "lib/base/mark.h"
 #include "model/passing.h"
 #include "model/position.h"
 #include "plan/fork.h"
@@ -37,6 +38,14 @@ static uint64_t find_last_move(const struct work *w, const struct fsm_channel *c
     return token;
 }
 
+static bool has_next_source(const struct work *w, const struct fsm_channel *channel)
+{
+    struct link_choice choice;
+    link_choose(w, channel, &choice);
+    if (choice.cluster == RING_NONE || choice.server == FSM_SERVER_NONE) return false;
+    return w->in->state->clusters[choice.cluster].servers[choice.server].server_id != channel->source.server_id;
+}
+
 /* The channel tries all servers of its source, and stays with the last one. */
 bool fork_is_refused_by_all(const struct work *w, const struct fsm_channel *channel)
 {
@@ -44,7 +53,11 @@ bool fork_is_refused_by_all(const struct work *w, const struct fsm_channel *chan
     uint64_t moved = find_last_move(w, channel);
     unsigned tries_n = 0;
     FOR_EACH_PLAN(w, p) tries_n += is_plan_of(p, channel) && p->state != PLAN_STATE_RUNNING && p->token > moved;
-    return tries_n >= REFUSALS_N;
+    if (tries_n < REFUSALS_N) return false;
+    /* The earlier tries may have found no connection, so this can be the first refusal. */
+    if (!has_next_source(w, channel)) return true;
+    MARK(channel_is_refused_after_outage);
+    return false;
 }
 
 bool standby_is_refused(const struct plan_input *in)
