@@ -17,6 +17,7 @@ On Debian 12: apt-get install -t bookworm-backports libraft-dev; Debian 13 has i
 /* Names for additions of the installed library to the common v0 interface. */
 #define RAFT_COMPAT_STEP_CB(r) ((r)->legacy.step_cb)
 #define RAFT_COMPAT_SNAPSHOT_BUSY(r) ((r)->legacy.snapshot_taking || (r)->snapshot.installing)
+#define RAFT_COMPAT_SNAPSHOT(r) ((r)->trail.snapshot)
 #define RAFT_COMPAT_CHANGE(r) ((r)->legacy.change)
 #define RAFT_COMPAT_NOTED_STATE(r) ((r)->legacy.prev_state)
 #define RAFT_COMPAT_TERM(r) ((uint64_t)raft_current_term(r))

@@ -28,6 +28,7 @@ static void fail(struct guard *g, const char *what, int rv)
 {
     if (g->failed || g->closing) return;
     g->failed = true;
+    g->is_corrupt = rv == RAFT_CORRUPT || rv == RAFT_MALFORMED;
     const char *why = g->io.errmsg[0] != '\0' ? g->io.errmsg : raft_strerror(rv);
     (void)snprintf(g->text, sizeof g->text, "%s: %.200s", what, why);
     log_err("raft.disk_failed", "text=\"%s\"", g->text);
@@ -184,6 +185,14 @@ static bool is_of_old_term(struct guard *g, const struct raft_message *m)
     return m->type == RAFT_INSTALL_SNAPSHOT && m->install_snapshot.term < term;
 }
 
+/* A leader without io_snapshot_get() may have sent it so. libraft would free these entries twice, after each start. */
+static bool has_wrong_snapshot_term(struct guard *g, const struct raft_message *m)
+{
+    if (m->type != RAFT_APPEND_ENTRIES || is_of_old_term(g, m)) return false;
+    return m->append_entries.prev_log_index == RAFT_COMPAT_SNAPSHOT(g->raft).index &&
+           m->append_entries.prev_log_term != RAFT_COMPAT_SNAPSHOT(g->raft).term;
+}
+
 static void on_recv(struct raft_io *io, struct raft_message *m)
 {
     struct guard *g = guard_of(io);
@@ -193,6 +202,7 @@ static void on_recv(struct raft_io *io, struct raft_message *m)
     }
     note_contact(g, m->server_id);
     if (m->type == RAFT_APPEND_ENTRIES) cut_before_configuration(&m->append_entries);
+    if (has_wrong_snapshot_term(g, m)) fail(g, "the snapshot has another term than the leader's log", RAFT_CORRUPT);
     bool unsafe_snapshot = m->type == RAFT_INSTALL_SNAPSHOT && RAFT_COMPAT_SNAPSHOT_BUSY(g->raft);
     if (!g->closing && (guard_failed(g) || unsafe_snapshot)) {
         drop_message(m);
@@ -358,6 +368,16 @@ const struct raft_message *guard_with_term(const struct raft *r, const struct ra
     return copy;
 }
 
+static const struct raft_message *with_snapshot_term(const struct guard *g, const struct raft_message *message,
+                                                     struct raft_message *copy)
+{
+    if (message->type != RAFT_INSTALL_SNAPSHOT) return message;
+    MUST(g->loaded_term != 0); /* libraft sends it from within on_snapshot_get(). */
+    *copy = *message;
+    copy->install_snapshot.last_term = g->loaded_term;
+    return copy;
+}
+
 /* Never returns an error either: it would make libraft free received entries that it has already taken over. */
 static int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *message,
                    raft_io_send_cb cb)
@@ -365,6 +385,7 @@ static int io_send(struct raft_io *io, struct raft_io_send *req, const struct ra
     struct guard *g = guard_of(io);
     struct raft_message copy;
     message = guard_with_term(g->raft, message, &copy);
+    message = with_snapshot_term(g, message, &copy);
     req->cb = cb;
     int rv = guard_failed(g) ? RAFT_CANCELED : g->inner.send(io, req, message, cb);
     if (rv == RAFT_IOERR) guard_drop_connection(g, message->server_id); /* It would fail for ever. */
@@ -446,6 +467,39 @@ static int io_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io
     return rv;
 }
 
+/* A snapshot on its way from the disk to a follower, in place of libraft's request. */
+struct load {
+    struct raft_io_snapshot_get req; /* First. */
+    struct guard *g;
+    struct raft_io_snapshot_get *orig;
+};
+
+static void on_snapshot_get(struct raft_io_snapshot_get *req, struct raft_snapshot *snapshot, int status)
+{
+    struct load load = *(struct load *)req;
+    free(req);
+    if (status != 0) {
+        raft_free(snapshot);
+        raft_free(load.orig->data); /* libraft's callback would also free what was never loaded. */
+        fail(load.g, "read a snapshot", status);
+        return;
+    }
+    load.g->loaded_term = snapshot->term;
+    load.orig->cb(load.orig, snapshot, 0);
+    load.g->loaded_term = 0;
+}
+
+static int io_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req, raft_io_snapshot_get_cb cb)
+{
+    struct load *load = malloc(sizeof *load);
+    if (load == NULL) return RAFT_NOMEM;
+    *load = (struct load){.g = guard_of(io), .orig = req};
+    req->cb = cb;
+    int rv = load->g->inner.snapshot_get(io, &load->req, on_snapshot_get);
+    if (rv != 0) free(load);
+    return rv;
+}
+
 /* libraft has no other sign of these two. A message is in a static buffer of its call site: it is read at once. */
 static void on_trace(struct raft_tracer *t, int type, const void *data)
 {
@@ -474,6 +528,7 @@ void guard_wrap(struct guard *g, struct raft *raft, unsigned heartbeat_ms)
     g->io.truncate = io_truncate;
     g->io.send = io_send;
     g->io.snapshot_put = io_snapshot_put;
+    g->io.snapshot_get = io_snapshot_get;
     g->tracer = (struct raft_tracer){.impl = g, .version = 2, .emit = on_trace};
     raft_uv_set_tracer(&g->io, &g->tracer);
 }

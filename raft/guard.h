@@ -13,6 +13,10 @@
  * It also drops an InstallSnapshot that comes while a snapshot is being taken (legacy.c takeSnapshotCb would follow a
  * null pointer) or installed (libraft would leak it); the leader sends it again.
  *
+ * It sends a snapshot with its own term. When a newer one is written while a follower asks for it, libraft sends that
+ * with the term of the older one (legacy.c legacyLoadSnapshotCb). The follower stores it, and fits no leader's log any
+ * more. A node that has such a snapshot stops, and so does a leader that cannot read its own.
+ *
  * It cuts a received batch of entries before each configuration in it: libraft notes the index of the batch's first new
  * entry for every configuration (replication.c, replicationAppend), so it would never treat that one as committed,
  * never allow another change, and put a stale configuration into its snapshots. The leader sends the rest again.
@@ -81,8 +85,10 @@ struct guard {
     struct raft_io_snapshot_put put;      /* Ours, in place of put_req: at most one snapshot is written at a time. */
     struct raft_io_snapshot_put *put_req; /* libraft's. */
     uint64_t install_index, install_term; /* Of a leader's snapshot that is being written; 0: none is. */
+    uint64_t loaded_term;                 /* Of the snapshot that libraft is sending at this moment; else 0. */
     bool closing;
     bool failed;              /* Loop thread: nothing goes in or out. */
+    bool is_corrupt;          /* The failure is in the data, so another start does not help. */
     atomic_bool trace_claimed;
     atomic_bool trace_failed; /* Set by the tracer, maybe on a worker thread, after trace_text. */
     char text[300];           /* The first failure. */

@@ -165,8 +165,8 @@ static void tell_failure(struct raft_node *node)
 {
     if (node->failure[0] == '\0' && guard_failed(&node->guard)) {
         struct err e;
-        bool full = storage_is_full(node->data_dir, 64 * 1024);
-        (void)storage_raft_error(node->data_dir, full ? RAFT_NOSPACE : RAFT_IOERR, node->guard.text, &e);
+        int code = node->guard.is_corrupt ? RAFT_CORRUPT : RAFT_IOERR;
+        (void)storage_raft_error(node->data_dir, code, node->guard.text, &e);
         node_fail(node, "%.*s", (int)sizeof node->failure - 1, e.text);
     }
     if (node->failure[0] == '\0' && !node->closing && raft_state(&node->raft) == RAFT_UNAVAILABLE) {

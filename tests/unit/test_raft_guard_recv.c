@@ -169,6 +169,61 @@ static void fail_disk(void)
     guard.tracer.emit(&guard.tracer, RAFT_TRACER_DIAGNOSTIC, &info);
 }
 
+/* --- the term of a snapshot --- */
+
+static int disk_loads_newer(struct raft_io *io, struct raft_io_snapshot_get *req, raft_io_snapshot_get_cb cb)
+{
+    (void)io;
+    cb(req, &(struct raft_snapshot){.index = 20, .term = TERM}, 0);
+    return 0;
+}
+
+static void on_snapshot_sent(struct raft_io_send *req, int status)
+{
+    (void)req;
+    assert_int_equal(status, 0);
+}
+
+/* It takes over only the index of the snapshot that was loaded. */
+static void libraft_sends_loaded(struct raft_io_snapshot_get *req, struct raft_snapshot *loaded, int status)
+{
+    struct raft_message *m = req->data;
+    assert_int_equal(status, 0);
+    m->install_snapshot.last_index = loaded->index;
+    assert_int_equal(guard.io.send(&guard.io, &(struct raft_io_send){0}, m, on_snapshot_sent), 0);
+}
+
+static void a_snapshot_is_sent_with_its_own_term(void **state)
+{
+    struct raft_message m = of_peer(RAFT_INSTALL_SNAPSHOT);
+    struct raft_io_snapshot_get req = {.data = &m};
+    (void)state;
+    m.install_snapshot = (struct raft_install_snapshot){.term = TERM, .last_index = 9, .last_term = TERM - 2};
+    guard.inner.snapshot_get = disk_loads_newer;
+    assert_int_equal(guard.io.snapshot_get(&guard.io, &req, libraft_sends_loaded), 0);
+    assert_int_equal(sent.install_snapshot.last_index, 20);
+    assert_int_equal(sent.install_snapshot.last_term, TERM);
+}
+
+static bool hears_entry_behind_snapshot(uint64_t term, uint64_t previous_term)
+{
+    struct raft_message m = entries(term, 1);
+    m.append_entries.prev_log_index = RAFT_COMPAT_SNAPSHOT(&raft).index;
+    m.append_entries.prev_log_term = previous_term;
+    return hears(m);
+}
+
+static void a_snapshot_with_a_wrong_term_stops_the_node(void **state)
+{
+    (void)state;
+    RAFT_COMPAT_SNAPSHOT(&raft).index = 20;
+    RAFT_COMPAT_SNAPSHOT(&raft).term = TERM - 2;
+    assert_false(hears_entry_behind_snapshot(TERM - 3, TERM - 3)); /* A deposed leader may have another entry there. */
+    assert_true(hears_entry_behind_snapshot(TERM, TERM - 2));
+    assert_false(hears_entry_behind_snapshot(TERM, TERM));
+    assert_true(guard_failed(&guard) && guard.is_corrupt);
+}
+
 /* --- what is heard --- */
 
 /* libraft would look at candidate_state.in_pre_vote, whose memory is a pointer of follower_state then. */
@@ -526,6 +581,8 @@ int main(void)
         cmocka_unit_test_setup(a_leader_of_an_older_term_is_answered_by_the_guard, wrap),
         cmocka_unit_test_setup(who_was_removed_is_not_heard, wrap),
         cmocka_unit_test_setup(a_snapshot_waits_for_the_one_that_is_written, wrap),
+        cmocka_unit_test_setup(a_snapshot_is_sent_with_its_own_term, wrap),
+        cmocka_unit_test_setup(a_snapshot_with_a_wrong_term_stops_the_node, wrap),
         cmocka_unit_test_setup(a_batch_ends_before_a_configuration, wrap),
         cmocka_unit_test_setup(nothing_is_heard_or_said_after_the_disk_failed, wrap),
         cmocka_unit_test_setup(closing_is_no_failure, wrap),

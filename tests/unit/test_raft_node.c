@@ -2,6 +2,7 @@
 #include "tests/unit/raft_fixture.h"
 
 #include <arpa/inet.h>
+#include <glob.h>
 #include <signal.h>
 #include <sys/resource.h>
 
@@ -251,6 +252,34 @@ static void test_all_restart_from_snapshot_and_log(void **state)
     WAIT_UNTIL(f, fixture_is_settled(f));
     assert_int_equal(f->members[0].history_size, size);
     assert_true(f->members[0].restores >= 1);
+}
+
+static void test_leader_that_cannot_read_its_snapshot_stops(void **state)
+{
+    struct fixture *f = *state;
+    char pattern[400];
+    glob_t found;
+    fixture_small_snapshots(f);
+    fixture_start(f);
+    fixture_elect(f);
+    WAIT_UNTIL(f, fixture_follower(f) != NULL);
+    struct member *behind = fixture_follower(f);
+    member_stop(behind);
+    fixture_propose(f, 500);
+    struct member *leader = fixture_elect(f);
+    /* Else a new snapshot could take the place of the damaged one. */
+    raft_set_snapshot_threshold(&leader->node->raft, 100000);
+    WAIT_UNTIL(f, !RAFT_COMPAT_SNAPSHOT_BUSY(&leader->node->raft));
+    (void)snprintf(pattern, sizeof pattern, "%s/raft/snapshot-*.meta", leader->dir);
+    assert_int_equal(glob(pattern, 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) assert_int_equal(truncate(found.gl_pathv[i], 8), 0);
+    globfree(&found);
+    member_start(behind);
+    WAIT_UNTIL(f, leader->fatal[0] != '\0');
+    assert_non_null(strstr(leader->fatal, "read a snapshot"));
+    member_stop(leader);
+    fixture_elect(f);
+    fixture_propose(f, 5); /* The others go on. */
 }
 
 static void test_refused_snapshot_is_fatal(void **state)
@@ -648,6 +677,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_command_after_idle_is_fast, setup3, teardown),
         cmocka_unit_test_setup_teardown(test_far_behind_is_caught_up_by_snapshot, setup3, teardown),
         cmocka_unit_test_setup_teardown(test_all_restart_from_snapshot_and_log, setup3, teardown),
+        cmocka_unit_test_setup_teardown(test_leader_that_cannot_read_its_snapshot_stops, setup3, teardown),
         cmocka_unit_test_setup_teardown(test_refused_snapshot_is_fatal, setup3, teardown),
         cmocka_unit_test_setup_teardown(test_bad_handshakes_are_closed, setup3, teardown),
         cmocka_unit_test_setup_teardown(test_too_many_half_handshakes, setup3, teardown),
