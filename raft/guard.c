@@ -147,6 +147,13 @@ static void cut_before_configuration(struct raft_append_entries *m)
     }
 }
 
+/* libraft would lower its commit index to the end of a batch that comes again, as one that was cut may. A snapshot of
+ * that moment would have a later state than its index says. */
+static void keep_commit_index(struct guard *g, struct raft_append_entries *m)
+{
+    if (m->prev_log_index + m->n_entries < raft_commit_index(g->raft)) m->leader_commit = 0;
+}
+
 static void on_own_sent(struct raft_io_send *req, int status)
 {
     (void)status;
@@ -202,6 +209,7 @@ static void on_recv(struct raft_io *io, struct raft_message *m)
     }
     note_contact(g, m->server_id);
     if (m->type == RAFT_APPEND_ENTRIES) cut_before_configuration(&m->append_entries);
+    if (m->type == RAFT_APPEND_ENTRIES) keep_commit_index(g, &m->append_entries);
     if (has_wrong_snapshot_term(g, m)) fail(g, "the snapshot has another term than the leader's log", RAFT_CORRUPT);
     bool unsafe_snapshot = m->type == RAFT_INSTALL_SNAPSHOT && RAFT_COMPAT_SNAPSHOT_BUSY(g->raft);
     if (!g->closing && (guard_failed(g) || unsafe_snapshot)) {

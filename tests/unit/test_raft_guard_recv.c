@@ -226,6 +226,19 @@ static void a_snapshot_with_a_wrong_term_stops_the_node(void **state)
 
 /* --- what is heard --- */
 
+static void a_repeated_batch_does_not_lower_the_commit_index(void **state)
+{
+    (void)state;
+    raft.commit_index = 12;
+    for (unsigned n = 0; n <= 3; n++) {
+        struct raft_message m = entries(TERM, n);
+        m.append_entries.prev_log_index = 10;
+        m.append_entries.leader_commit = 15;
+        assert_true(hears(m));
+        assert_int_equal(heard.append_entries.leader_commit, n < 2 ? 0 : 15);
+    }
+}
+
 /* libraft would look at candidate_state.in_pre_vote, whose memory is a pointer of follower_state then. */
 static void a_vote_counts_for_a_candidate_only(void **state)
 {
@@ -583,6 +596,7 @@ int main(void)
         cmocka_unit_test_setup(a_snapshot_waits_for_the_one_that_is_written, wrap),
         cmocka_unit_test_setup(a_snapshot_is_sent_with_its_own_term, wrap),
         cmocka_unit_test_setup(a_snapshot_with_a_wrong_term_stops_the_node, wrap),
+        cmocka_unit_test_setup(a_repeated_batch_does_not_lower_the_commit_index, wrap),
         cmocka_unit_test_setup(a_batch_ends_before_a_configuration, wrap),
         cmocka_unit_test_setup(nothing_is_heard_or_said_after_the_disk_failed, wrap),
         cmocka_unit_test_setup(closing_is_no_failure, wrap),
