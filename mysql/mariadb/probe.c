@@ -41,6 +41,7 @@ static const char ask_variables[] =
     ", @@GLOBAL.rpl_semi_sync_master_wait_no_slave AS wait_no_replica"
     ", @@GLOBAL.rpl_semi_sync_slave_kill_conn_timeout AS kill_conn_timeout"
     ", @@GLOBAL.slave_net_timeout AS net_timeout"
+    ", @@GLOBAL.max_connections AS connections_max"
     ", @@GLOBAL.skip_name_resolve AS skip_name_resolve"
     ", @@GLOBAL.slave_skip_errors AS skip_errors"
     ", @@GLOBAL.replicate_events_marked_for_skip AS skip_marked;\n";

@@ -43,6 +43,7 @@ static const char ask_variables[] =
     ", @@GLOBAL.relay_log_recovery AS relay_log_recovery"
     ", @@GLOBAL.sync_relay_log AS sync_relay_log"
     ", " MY_SINCE(80026, "@@GLOBAL.replica_net_timeout", "@@GLOBAL.slave_net_timeout") " AS net_timeout"
+    ", @@GLOBAL.max_connections AS connections_max"
     ", @@GLOBAL.skip_name_resolve AS skip_name_resolve"
     ", " MY_SINCE(80026, "@@GLOBAL.replica_skip_errors", "@@GLOBAL.slave_skip_errors") " AS skip_errors"
     ", @@GLOBAL.event_scheduler AS scheduler;\n";

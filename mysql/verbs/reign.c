@@ -14,6 +14,8 @@ enum { STAGE_DID = 1u << 0, STAGE_EVENTS = 1u << 1, STAGE_OUTSIDE = 1u << 2, STA
 
 enum { DEADLOCK_MS = 1000 }; /* An acker attaches much sooner. */
 
+enum { FREE_CONNECTIONS_MIN = 8, ADDED_CONNECTIONS = 32 };
+
 enum { MARK_NO_TX = 0, MARK_STARTED = 1 };
 
 #define TIMEOUT_MAX_MS 4294967295u /* 49 days: the greatest value that all versions accept. */
@@ -131,6 +133,18 @@ static void make_durable(struct script *s)
     script_statement(s, "FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS, BINARY LOGS;\n");
 }
 
+/* The reign row and the replicas each need a login. The replicas stay, so the limit stays too. */
+static void make_room(struct script *s)
+{
+    struct db_reader in = db_reader_of(s->result, "connections_max");
+    char raised[24];
+    struct text text = TEXT_ON(raised);
+
+    if (in.set == NULL || db_read_u32(&in, 0, "connections_max") >= s->facts->sessions_n + FREE_CONNECTIONS_MIN) return;
+    text_addf(&text, "%u", s->facts->sessions_n + ADDED_CONNECTIONS);
+    script_set_global(s, "max_connections", raised);
+}
+
 static enum verb_next make_source(struct script *s)
 {
     if (s->run->verb.ends_dumps) block_ending_dumps(s);
@@ -144,6 +158,7 @@ static enum verb_next make_source(struct script *s)
     script_set_semi_sync(s, WORD_REPLICA_ENABLED, "0");
     if (s->run->verb.is_async) script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
     else script_set_lossless(s);
+    make_room(s); /* Last, for waiting clients take the room too. */
     return script_send(s);
 }
 

@@ -1,9 +1,11 @@
 """S6: a master whose connections are all taken serves its clients, and is not replaced. With TLS the client library
-makes a failed connect of the server's error."""
+makes a failed connect of the server's error. A candidate in that state is promoted."""
 import time
 
+import pymysql
 import pytest
 from fixtures import variant
+from jepsen.nemesis.faults import Stage
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
 from server_tls import use_tls
@@ -35,3 +37,21 @@ def test_full_master_stays(scene, is_tls):
         assert cursor.fetchone()["is_closed"] == 0
         cursor.execute("SET GLOBAL max_connections=100")
     group.wait_ok("db1")
+
+
+def test_full_candidate_is_promoted(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    old, new = stage.cluster.servers[:2]
+    old.sql("CREATE USER pool")
+    stage.cluster.wait_caught_up(old, [new])
+    new.sql("SET GLOBAL max_connections = 30")
+    socket, pool = new.value("@@socket"), []
+    with pytest.raises(pymysql.OperationalError, match="Too many connections"):
+        while len(pool) <= 30:
+            pool.append(pymysql.connect(user="pool", unix_socket=socket))
+    old.kill()
+    stage.group.wait_cluster(lambda c: c["master"] == new.name and not c["plan"], "db2 is master", 20)
+    assert new.is_writable() and stage.group.status_now()["epoch"] == 2
+    for session in pool:
+        session.ping(reconnect=False)
