@@ -289,6 +289,14 @@ static void end_establish(struct work *w)
     }
 }
 
+/* ATTACHED switches semi-sync off and on when no acker comes, and a probe may fall between the two. */
+static bool may_be_switching(const struct work *w, const struct view_observation *seen)
+{
+    const struct verb_outcome *o = work_outcome(w, w->plan->to, VERB_ATTACHED);
+    if (o == NULL || !traits_of(w->cluster)->ack_thread_deadlocks) return false;
+    return o->state == VERB_STATE_RUNNING || (o->state == VERB_STATE_DONE && !evidence_is_after(seen, o->age_ms));
+}
+
 /* The candidate was restarted after PROMOTE: the settings of PROMOTE are gone, and this plan does not repeat them. The
  * next plan promotes this candidate again, or another one. */
 bool failover_fail_restarted(struct work *w)
@@ -298,6 +306,7 @@ bool failover_fail_restarted(struct work *w)
     bool is_seen = work_reads(w, to) && evidence_is_after(seen, work_step_ms(w));
     bool is_set = seen->facts.source_enabled || !seen->facts.read_only;
     if (failover_acks(w) == 0 || !is_seen || is_set || work_step_ms(w) < FAILOVER_LOST_MS) return false;
+    if (may_be_switching(w, seen)) return false;
     MARK(candidate_restarted);
     WORK_FAIL(w, candidate_restarted, work_name(w, to), fsm_step_name(w->plan->step));
     return true;

@@ -300,6 +300,22 @@ static void test_a_candidate_restarted_after_the_promotion(void **state)
     assert_true(fails());
 }
 
+static void test_semi_sync_that_is_switched_off_and_on_is_no_restart(void **state)
+{
+    (void)state;
+    fail_over_to(STEP_ESTABLISH);
+    w->now += 3000;
+    world_look(w);
+    mine(DB2)->facts.source_enabled = false;
+    asked(DB2, 20, QUICK_MS);
+    (void)ended(DB2, VERB_ATTACHED, VERB_STATE_RUNNING);
+    assert_false(fails());
+    (void)ended(DB2, VERB_ATTACHED, VERB_STATE_DONE);
+    assert_false(fails());
+    asked(DB2, 3, QUICK_MS);
+    assert_true(fails());
+}
+
 static void test_seen_open_within_the_step(void **state)
 {
     (void)state;
@@ -437,6 +453,7 @@ int main(void)
         T(test_a_closed_master_is_quiet_when_asked_after_that),
         T(test_an_acker_restarted_after_it_followed),
         T(test_a_candidate_restarted_after_the_promotion),
+        T(test_semi_sync_that_is_switched_off_and_on_is_no_restart),
         T(test_seen_open_within_the_step),
         T(test_seen_alone_after_the_refusal),
         T(test_who_leaves_a_was_off_before_the_master_was_asked),
