@@ -157,12 +157,43 @@ static bool is_target_lost(const struct work *w, const struct returning *r)
     return !position_contains(w->cluster->flavour, m->binlog, r->end->target);
 }
 
+/* The failover just before 'later', if it was to replace the same master and has failed; else NULL. */
+static const struct fsm_plan *find_attempt_before(const struct work *w, const struct fsm_plan *later)
+{
+    const struct fsm_plan *found = NULL;
+    FOR_EACH_PLAN(w, p) {
+        if (!fsm_plan_moves_master(p) || p->token >= later->token || p->target[0] == '\0') continue;
+        if (found == NULL || p->token > found->token) found = p;
+    }
+    if (found == NULL || found->kind != PLAN_FAILOVER || found->from != later->from) return NULL;
+    bool has_opened = found->step == STEP_REPOINT || found->step == STEP_DONE;
+    return !has_opened && found->to != found->from ? found : NULL;
+}
+
+/* The target of its failover, without what the candidates of failed attempts have written, such as their reign rows. */
+static const char *find_end_of_reign(const struct work *w, const struct returning *r)
+{
+    enum fsm_flavour flavour = w->cluster->flavour;
+    const char *end = r->end->target;
+    if (r->is_replica || r->end->kind != PLAN_FAILOVER || r->end->fence == FENCE_NOT_NEEDED) return end;
+    for (const struct fsm_plan *p = r->end; (p = find_attempt_before(w, p)) != NULL;) {
+        if (text_equal(p->target, end)) continue;
+        if (p->step != STEP_ESTABLISH && p->step != STEP_OPEN) break; /* Its candidate has not written. */
+        if (!position_contains(flavour, end, p->target)) break;       /* A later attempt has accepted a loss. */
+        if (position_has_own(flavour, end, p->target, r->facts)) break; /* A later one has found more of the reign. */
+        if (!position_is_own(flavour, end, p->target, w->cluster->servers[p->to].server_id)) break;
+        MARK(rejoin_skips_unfinished_reign);
+        end = p->target;
+    }
+    return end;
+}
+
 /* In a ring it has transactions of other clusters beyond the target, or lacks some that its successor fetched there.
  * Only those of its own cluster have to match. Without a tail of its own it stays where it is. */
 static void find_base(const struct work *w, struct returning *r)
 {
     const struct fsm_state *state = w->in->state;
-    const char *binlog = r->facts->binlog, *target = r->end->target;
+    const char *binlog = r->facts->binlog, *target = find_end_of_reign(w, r);
     enum fsm_flavour flavour = w->cluster->flavour;
     char own[FSM_GTID_SIZE];
     (void)TEXT_COPY(r->base, target);
