@@ -34,9 +34,11 @@ static unsigned long number_of(const char *cell)
 }
 
 /* The catalogue has names in an encoding of its own, which changes none of these characters. */
+static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
+
 static bool is_plain(const char *name)
 {
-    return strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == strlen(name);
+    return strspn(name, plain) == strlen(name);
 }
 
 static bool has_plain_name(const struct catalogue_table *table)
@@ -71,13 +73,28 @@ static void add_is_referred_to(const struct question *q, struct text *sql)
     text_addf(sql, "LOWER(REF_NAME) = LOWER('%s/%s')", q->table->name.schema, q->table->name.name);
 }
 
-/* The rules of all keys that refer to the table; with an unusual name, of all keys. */
+static void add_pattern(struct text *sql, const char *name)
+{
+    for (const char *c = name; *c != '\0'; c++) text_addf(sql, "%c", strchr(plain, *c) != NULL ? *c : '%');
+}
+
+/* Whatever the encoding has made of the other characters. */
+static void add_may_be_referred_to(const struct question *q, struct text *sql)
+{
+    text_add(sql, "LOWER(REF_NAME) LIKE LOWER('");
+    add_pattern(sql, q->table->name.schema);
+    text_add(sql, "/");
+    add_pattern(sql, q->table->name.name);
+    text_add(sql, "')");
+}
+
+/* The rules of all keys that refer to the table; with an unusual name, also to tables of a similar name. */
 static bool read_rules(struct question *q, unsigned long *rules)
 {
     struct text sql = TEXT_ON(q->sql);
     text_addf(&sql, "SELECT BIT_OR(TYPE) FROM %sFOREIGN WHERE ", q->catalogue);
     if (has_plain_name(q->table)) add_is_referred_to(q, &sql);
-    else text_add(&sql, "TRUE");
+    else add_may_be_referred_to(q, &sql);
     MYSQL_RES *rows = ask(q, &sql);
     if (rows == NULL) return false;
     MYSQL_ROW row = mysql_fetch_row(rows);

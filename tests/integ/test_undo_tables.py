@@ -58,7 +58,8 @@ def test_what_applications_write_all_day_is_undone(scene):
         "INSERT INTO shop.visits (id, at) VALUES (1, '2026-01-01 03:00:00')"])
     old, new = return_with_tail(stage, [
         "UPDATE shop.users SET logins = logins + 1, added = 5", "DELETE FROM shop.users WHERE id = 2",
-        "UPDATE shop.teams SET n = 1", "INSERT INTO shop.`größe-1` VALUES (1)", "DELETE FROM shop.visits"])
+        "UPDATE shop.teams SET n = 1", "INSERT INTO shop.`größe-1` VALUES (1)", "DELETE FROM shop.visits",
+        "UPDATE shop.`größe-1` SET id = 3"])
     assert_undone(stage, old, new, [
         "SELECT * FROM shop.users, shop.tokens, shop.teams, shop.seats ORDER BY users.id",
         "SELECT COUNT(*) FROM shop.`größe-1`",
@@ -93,6 +94,7 @@ BY_TRIGGER = ["CREATE TABLE shop.orders (id INT PRIMARY KEY)", "CREATE TABLE sho
               "CREATE TRIGGER shop.t AFTER INSERT ON shop.orders FOR EACH ROW DELETE FROM shop.carts WHERE id = NEW.id"]
 VERSIONED = ["CREATE TABLE shop.teams (id INT PRIMARY KEY) WITH SYSTEM VERSIONING", "INSERT INTO shop.teams VALUES (1)",
              *KEYS[-2:]]
+ODD_KEYS = [statement.replace("shop.teams", "shop.`Té'am-s`") for statement in KEYS[-4:]]
 MARIADB = pytest.mark.mariadb_in_full
 
 
@@ -103,6 +105,7 @@ MARIADB = pytest.mark.mariadb_in_full
                  "the triggers of shop.orders would run", marks=MARIADB, id="triggers"),
     pytest.param(VERSIONED, "", ["DELETE FROM shop.teams"], "key on shop.teams", marks=MARIADB, id="versioned"),
     variant(KEYS, "", ["UPDATE shop.users SET code = 7 WHERE id = 1"], "key on shop.users", id="update"),
+    variant(ODD_KEYS, "", ["DELETE FROM shop.`Té'am-s`"], "key on shop.T", id="odd-name"),
     variant(KEYS, "", ["DELETE FROM shop.teams"], "key on shop.teams", id="delete")])
 def test_what_may_have_changed_more_is_left_alone(scene, tables, option, tail, reason):
     stage = set_up(scene, tables, option)
