@@ -125,7 +125,8 @@ void plan_report_events(const struct fsm_cluster *cluster, const struct view *vi
                      " ON, and in its option file", here->on_n);
     }
     if (!is_to_run && here->on_n > 0) {
-        text_addf(t, "%u scheduled events are ENABLED there as on a master: ALTER DEFINER=... EVENT ... %s with %s",
+        text_addf(t, "%u scheduled events are ENABLED there as on a master: ALTER DEFINER=... EVENT ... %s with %s"
+                     " (information_schema.EVENTS has their names and definers)",
                   here->on_n, words_for(f, WORD_DISABLE_ON_REPLICA),
                   ADVICE(f, "sql_log_bin = 0, ", ADVICE_BY_FLAVOUR("before its event_scheduler is switched on",
                                                                    "while event_scheduler and super_read_only are OFF"),
