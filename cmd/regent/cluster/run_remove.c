@@ -172,7 +172,7 @@ static void release_those(struct job *job, json_t *cluster, bool is_master, json
         if (field(server, "identity")[0] == '\0') continue;
         MUST(json_array_append_new(reports, release_server(job, server, is_master)) == 0);
         if (is_master && json_object_get(cluster, "site") != NULL) {
-            note(job, "done", json_string("it stays read-only, and keeps replicating from the primary site: stop and "
+            note(job, "done", json_string("it stays read-only, and keeps its channel from the primary site: stop and "
                                           "reset that channel before you make it writable"));
         }
     }
