@@ -1,4 +1,6 @@
 """Slow is not broken: servers that are late, locked or cut off for long take part again by themselves."""
+from concurrent.futures import ThreadPoolExecutor
+
 from jepsen.stage import outage
 import pymysql
 import pytest
@@ -136,6 +138,48 @@ def test_job_locks_the_only_acker(scene):
     assert not is_alive(job) and not said(stage, "plan.failed")
     stage.write(20)
     assert lost_rows(stage, new) == []
+
+
+def wait_state(server, state, sessions_n=1):
+    wait_for(f"{server.name}: {state}", BOUND_S,
+             lambda: sum(p["State"] == state for p in server.sql("SHOW PROCESSLIST")) >= sessions_n)
+
+
+@pytest.mark.parametrize("name", ["db2", "db3"], ids=["candidate", "only-acker"])
+@pytest.mark.mysql_in_full  # MariaDB's applier does not wait.
+def test_flush_of_a_dump_waits_for_a_report(scene, name):
+    """The applier then waits for that report too, without a lock, also when the dump has ended."""
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    stage.write(20)
+    server = stage.cluster.server(name)
+    stage.cluster.wait_caught_up(stage.cluster.master, [server])
+    other, report, dump = (server.connect(timeout=40) for _ in range(3))
+    with ThreadPoolExecutor() as pool:
+        pool.submit(report.query, "SELECT SLEEP(30) FROM shop.writes LIMIT 1")
+        wait_state(server, "User sleep")
+        pool.submit(dump.query, "FLUSH LOCAL TABLES")
+        stage.write(20)
+        wait_state(server, "Waiting for table flush", 2)
+        stage.fault("kill")
+        new = wait_master(stage, ["db2"])
+        assert not said(stage, "plan.failed") and is_alive(other)
+    stage.write(20)
+    assert lost_rows(stage, new) == []
+
+
+@pytest.mark.mysql_in_full
+def test_job_locks_a_replica_during_a_switchover(scene):
+    """The attempt to repoint it leaves super_read_only off, so another plan has it before it is repointed."""
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    _, new, late = stage.cluster.servers
+    with late.connect(timeout=60) as job:
+        job.query("FLUSH TABLES WITH READ LOCK")
+        stage.write(20)
+        stage.group.switch_over("shop", "--to", new.name)
+        wait_for("a tune begins", BOUND_S, lambda: any(text.startswith("tune") for text in said(stage, "plan.begin")))
+    wait_for("db3 follows db2", 2 * BOUND_S, lambda: stage.cluster.follows(late, new))
 
 
 def test_refusals_are_awaited_as_declared(scene):
