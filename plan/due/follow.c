@@ -172,7 +172,8 @@ static bool follows_returned_master(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct fsm_plan *last = fsm_plan_find(w->in->state, f->token);
-    uint64_t pointed_by = last != NULL && last->kind == PLAN_NEUTRALISE ? 0 : f->token; /* That one keeps any source. */
+    bool keeps_any_source = last != NULL && (last->kind == PLAN_NEUTRALISE || last->kind == PLAN_TUNE);
+    uint64_t pointed_by = keeps_any_source ? 0 : f->token;
     FOR_EACH_PLAN(w, p) {
         if (p->token <= pointed_by || p->state != PLAN_STATE_FINISHED) continue;
         if (!fsm_plan_moves_master(p) || p->from >= w->cluster->servers_n || p->from == w->cluster->master) continue;
