@@ -3,7 +3,6 @@
 #include "lib/base/mark.h"
 #include "lib/base/text.h"
 #include "plan/channels.h"
-#include "plan/due/fork.h"
 #include "plan/fork.h"
 #include "tests/sim/check_private.h"
 #include "tests/sim/site.h"
@@ -136,8 +135,7 @@ static bool is_told_to_replace(const struct site *site)
     if (!c || !driver_input(leader->driver, fsm_cluster_index(manager_state(leader), c), &input)) return false;
     if (fsm_site_is_standby(c)) return !site->world->options.has_agents && fork_report_rebuild_cause(&input) != NULL;
     channel_report(&input, &c->channels[0], &report);
-    return text_equal(report.state, "broken") &&
-           fork_is_refused_by_all(&(struct work){.in = &input, .cluster = c}, &c->channels[0]);
+    return strstr(report.problem, "logs that it needs, replace") != NULL;
 }
 
 /* While a reader was away, each server of its source has begun a new binary log. Status says so. */
