@@ -21,18 +21,6 @@ enum {
     STANDBY_MS = 3000, /* For a standby site that answers. */
 };
 
-bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *from, const struct fsm_channel *channel)
-{
-    const struct fsm_plan *plan = fsm_plan_find(state, from->plan);
-    if (plan == NULL || plan->kind != PLAN_FAILOVER || !fsm_plan_holds_reigns(plan) || plan->from == plan->to)
-        return false;
-    if (!text_equal(channel->source.cluster, from->name)) return false;
-    uint8_t source = fsm_server_with_id(from, channel->source.server_id);
-    if (source == FSM_SERVER_NONE || !plan->found[source].set) return true;
-    /* The finding of an old master that was not closed is only its last reading, and its links continue in any case. */
-    return source == plan->from || !position_contains(from->flavour, plan->target, plan->found[source].received);
-}
-
 /* The first reader that the failover waits for, or that has more of this cluster than the target. */
 struct reader {
     uint8_t cluster;

@@ -1,4 +1,4 @@
-/* LINK: a channel from another cluster gets the source that plan/ring/link_choice.c chooses. PURE. R1.
+/* LINK: a channel from another cluster gets the source that plan/due/link_choice.c chooses. PURE. R1.
  *
  * Happy path: REVOKE stops the receiver on the master, and lets the applier finish; REPOINT points the link at the new
  * source. A server that is not the master only drops its links.

@@ -101,14 +101,14 @@ struct link_choice {
 uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *channel, const struct work *from,
                            uint8_t best, fsm_set senders);
 
+/* True when the running failover of 'from' waits until 'channel' is cut. */
+bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *from, const struct fsm_channel *channel);
 /* For a channel of w's cluster. */
 void link_choose(const struct work *w, const struct fsm_channel *channel, struct link_choice *choice);
 bool link_begin(struct work *w); /* True when it proposed. */
 
 /* --- failover_collect.c --- */
 
-/* True when the running failover of 'from' waits until 'channel' is cut. */
-bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *from, const struct fsm_channel *channel);
 /* First in step PROMOTE. True while the candidate is not ready for it. */
 bool collect_step(struct work *w);
 /* Writes into the evidence of that step what an operator has given up. */

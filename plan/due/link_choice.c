@@ -133,6 +133,18 @@ static uint8_t replace_if_purged(struct choosing *c, const struct work *f, uint8
     return server;
 }
 
+bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *from, const struct fsm_channel *channel)
+{
+    const struct fsm_plan *plan = fsm_plan_find(state, from->plan);
+    if (plan == NULL || plan->kind != PLAN_FAILOVER || !fsm_plan_holds_reigns(plan) || plan->from == plan->to)
+        return false;
+    if (!text_equal(channel->source.cluster, from->name)) return false;
+    uint8_t source = fsm_server_with_id(from, channel->source.server_id);
+    if (source == FSM_SERVER_NONE || !plan->found[source].set) return true;
+    /* The finding of an old master that was not closed is only its last reading, and its links continue in any case. */
+    return source == plan->from || !position_contains(from->flavour, plan->target, plan->found[source].received);
+}
+
 static void choose_source(struct choosing *c)
 {
     const struct fsm_source *now = &c->channel->source;
