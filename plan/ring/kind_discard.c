@@ -190,10 +190,12 @@ static bool may_have_answered(const struct work *w)
     const struct fsm_plan *move = NULL;
     if (!is_latecomer(w) || !fork_of(w)->was_primary) return false;
     FOR_EACH_PLAN(w, p) {
-        if (!fsm_plan_moves_site(p) || p->state != PLAN_STATE_FINISHED || p->token > fork_of(w)->since) continue;
+        bool has_moved = p->state == PLAN_STATE_FINISHED || p->step == STEP_OPEN; /* That step only waits. */
+        if (!fsm_plan_moves_site(p) || !has_moved || p->token > fork_of(w)->since) continue;
         if (move == NULL || p->token > move->token) move = p;
     }
-    if (move == NULL || move->kind != PLAN_SITE_SWITCHOVER) return false;
+    bool is_given_up = move != NULL ? move->kind == PLAN_SITE_FAILOVER : w->cluster->site.failover != 0;
+    if (is_given_up) return false;
     if (returning_find_lossless_end(w, w->plan->from) != NULL) return false;
     MARK(discard_keeps_answered);
     return true;
