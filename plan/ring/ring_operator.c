@@ -1,9 +1,11 @@
 /* An operator's regent channel heal and regent channel return: channels.h. PURE. R3, R4. */
 #include <inttypes.h>
 
+#include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/ndb/ndb.h"
 #include "plan/restarted.h"
+#include "plan/rules/choose.h"
 
 #define REFUSE(t, code, ...) (text_addf((t), __VA_ARGS__), (enum fsm_code)(code))
 
@@ -96,12 +98,27 @@ static void add_steps(const struct work *w, uint64_t unsent_n, bool discards, bo
     text_addf(t, "its readers return to it\nit %s writable\n", is_open ? "stays" : "becomes");
 }
 
+static uint8_t find_candidate_with(const struct work *w, const char *position)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!choose_was_promoted(w, i) || !work_reads(w, i)) continue;
+        if (position_contains(w->cluster->flavour, facts_of(w, i)->binlog, position)) return i;
+    }
+    return FSM_SERVER_NONE;
+}
+
 static enum fsm_code judge_master(const struct work *w, const struct view_facts *master, const char *kept,
                                   struct text *t)
 {
     const char *name = w->cluster->name, *server = work_name(w, w->cluster->master);
     const char *obstacle = master->read_only ? restarted_obstacle(w) : NULL;
     if (!position_contains(w->cluster->flavour, master->binlog, kept)) {
+        uint8_t ahead = find_candidate_with(w, kept);
+        if (ahead != FSM_SERVER_NONE) {
+            MARK(ring_return_needs_replica);
+            return REFUSE(t, FSM_UNSAFE, "other clusters have transactions of %s that its master %s lacks, and %s has "
+                                         "them; regent failover %s", name, server, work_name(w, ahead), name);
+        }
         text_addf(t, "other clusters have transactions of %s that its master %s lacks (they have %s, it has %s): "
                      "first read the GTIDs of its replicas. If one has them: regent failover %s. If not, rebuild %s "
                      "from a survivor. ", name, server, POSITION_PAIR(kept, master->binlog), name, name);
