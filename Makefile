@@ -209,6 +209,7 @@ test: deps
 # The oldest and a late 8.0, the long-term release, and the newest. It goes on after a version that fails.
 MYSQL_VERSIONS ?= 8.0.19 8.0.33 8.4.2 9.6.0
 test-versions: deps
+	@deploy/deps --also fence-agents
 	$(test_builds)
 	@failed=; for version in $(MYSQL_VERSIONS); do \
 	    REGENT_TEST_MYSQLD=$$version $(RUN_TESTS) --flavour mysql --workers 2 integ || failed="$$failed $$version"; \

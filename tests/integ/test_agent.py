@@ -12,6 +12,7 @@ import pytest
 from fixtures import variant
 from checked_api import Api
 from jepsen.nemesis.faults import Stage
+from jepsen.stage import mysql
 from jepsen.stage.cluster import Writer
 from jepsen.stage.scene import binary, tail, wait_for
 
@@ -169,6 +170,8 @@ def test_replica_whose_logs_are_gone_is_rebuilt_from_the_master(scene):
 def test_rebuilds_take_turns_and_name_the_missing_rows(scene):
     stage = set_up(scene, servers_n=4)
     master, _, first, second = stage.cluster.servers
+    if scene.flavour == "mysql" and mysql.release() < (8, 4, 0):  # Else no later worker runs beside the failing one.
+        master.sql("SET GLOBAL binlog_transaction_dependency_tracking = WRITESET")
     master.sql("CREATE TABLE shop.parts (note TEXT, site CHAR(4), id INT, PRIMARY KEY (site, id))",
                "CREATE TABLE shop.loose (a INT, b INT)", "INSERT INTO shop.loose VALUES (1, NULL), (2, 3)",
                "INSERT INTO shop.parts VALUES ('', 'east', 6), ('', 'east', 7)")
@@ -177,7 +180,7 @@ def test_rebuilds_take_turns_and_name_the_missing_rows(scene):
     second.force("DELETE FROM shop.loose WHERE a = 2", logged=False)
     with stage.group.paused():
         master.sql("BEGIN", "DELETE FROM shop.parts WHERE id = 6", "UPDATE shop.parts SET id = 8", "COMMIT")
-        if scene.flavour == "mysql":
+        if scene.flavour == "mysql" and first.value("@@slave_parallel_workers") > 1:
             wait_for("the error is hidden", 60, lambda: shows_later_worker(first), 0.2)
         master.sql("BEGIN", "UPDATE shop.parts SET note = 'x'", "DELETE FROM shop.loose WHERE a > 0", "COMMIT")
     wait_for("both are rebuilt", SECONDS, lambda: len(events(stage, "job.finished")) == 2, 0.5)

@@ -15,6 +15,7 @@ import pytest
 from test_site_moves import wait_unseen
 
 from jepsen.nemesis import disk
+from jepsen.stage import mysql
 from jepsen.stage.agents import Agents
 from jepsen.stage.backups import PATIENCE_S, BackupStage
 from jepsen.stage.managers import SANITIZERS
@@ -146,9 +147,12 @@ def test_a_new_declaration_does_not_interrupt_it(scene: Scene) -> None:
 
 
 def write_all_kinds(master: Server, is_mysql: bool) -> str:
+    table = "CREATE TABLE shop.selected (id INT PRIMARY KEY)"
+    is_refused = is_mysql and mysql.release() < (8, 0, 21)  # CREATE TABLE ... SELECT, with GTIDs.
+    selected = [table, "INSERT INTO shop.selected VALUES (1)"] if is_refused else [f"{table} SELECT 1 AS id"]
     master.sql(create("plain", "MyISAM"), insert("myisam", "plain"), "ANALYZE TABLE shop.plain",
                "BEGIN", insert("kept"), "SAVEPOINT s", insert("dropped"), "ROLLBACK TO s", "COMMIT",
-               "CREATE TABLE shop.selected (id INT PRIMARY KEY) SELECT 1 AS id", "FLUSH LOCAL BINARY LOGS",
+               *selected, "FLUSH LOCAL BINARY LOGS",
                "XA START 'a'", insert("xa"), "XA END 'a'", "XA PREPARE 'a'", "XA COMMIT 'a'",
                "XA START 'b'", insert("phase"), "XA END 'b'", "XA COMMIT 'b' ONE PHASE",
                "XA START 'c'", "INSERT INTO shop.selected VALUES (2)", "XA END 'c'", "XA PREPARE 'c'",
@@ -190,7 +194,8 @@ def test_large_and_compressed_transactions_take_no_memory_and_are_restored(scene
     marks = write_all_kinds(master, is_mysql)
     master.sql("SET GLOBAL max_allowed_packet = 64 << 20")
     master.type("INSERT INTO shop.marks SELECT id, REPEAT('x', 40 << 20) FROM shop.selected WHERE id < 4")
-    master.sql("SET binlog_transaction_compression = ON" if is_mysql else "SET GLOBAL log_bin_compress = ON",
+    master.sql("/*!80020 SET binlog_transaction_compression = ON */" if is_mysql
+               else "SET GLOBAL log_bin_compress = ON",
                "INSERT INTO shop.marks VALUES ('compressed', REPEAT('y', 9999))",
                f"ALTER TABLE shop.marks COMMENT '{'z' * 999}'")
     master.sql("SET GLOBAL binlog_checksum = NONE", insert("unsigned"))

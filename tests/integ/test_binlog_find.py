@@ -41,10 +41,10 @@ def make_history(stage: BackupStage) -> None:
     change_rows(stage, AWKWARD)
     stage.cluster.wait_caught_up(stage.master(), stage.cluster.servers[1:])
     # The archive has what a replica logs, and its applier takes these settings when it starts.
-    compact = ["binlog_transaction_compression = 1", "binlog_row_value_options = PARTIAL_JSON"] if is_mysql \
-        else ["log_bin_compress = 1"]
+    compact = "binlog_row_value_options = PARTIAL_JSON /*!80020 , GLOBAL binlog_transaction_compression = 1 */" \
+        if is_mysql else "log_bin_compress = 1"
     for server in stage.cluster.servers:
-        server.sql(*(f"SET GLOBAL {setting}" for setting in [*compact, "binlog_row_image = MINIMAL"]))
+        server.sql(f"SET GLOBAL {compact}", "SET GLOBAL binlog_row_image = MINIMAL")
     with stage.group.paused():
         stage.cluster.backup.sql("STOP SLAVE SQL_THREAD", "SET GLOBAL binlog_format = MIXED", "START SLAVE SQL_THREAD")
     change_rows(stage, "shop.compressed")

@@ -119,11 +119,12 @@ def test_only_a_real_difference_is_named_and_new_servers_get_the_options(scene: 
     stage = Stage(scene, servers_n=2)
     api = Api(stage.group)
     set_up(stage)
+    alias = "utf8mb3" if scene.flavour == "mysql" and mysql.release() >= (9, 0, 0) else "utf8"  # 9.6 refuses it.
     change(stage, "innodb_buffer_pool_size=45000001", "max_allowed_packet=20000000", "slow_query_log=on",
            "long_query_time=0.5", "sql_mode=no_engine_substitution,traditional", "optimizer_switch=index_merge=off",
            "transaction_isolation=read-committed", "default_time_zone=+01:00", "innodb_print_all_deadlocks=1",
-           "innodb_io_capacity=30000", "innodb_io_capacity_max=40000", "character_set_server=utf8",
-           "collation_server=utf8_bin", "session_track_system_variables=")
+           "innodb_io_capacity=30000", "innodb_io_capacity_max=40000", f"character_set_server={alias}",
+           f"collation_server={alias}_bin", "session_track_system_variables=")
     assert values(stage, "innodb_io_capacity") == {30000}
     assert change(stage, "--dry-run").count("it has these values") == 2
     assert "sql_mode" in regent(stage, "state", "export")

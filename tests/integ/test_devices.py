@@ -317,7 +317,7 @@ def test_host_of_a_needed_manager_stays_on(scene):
 
 @in_full
 def test_fence_dummy_of_debian(scene):
-    subprocess.run([DUMMY, "--version"], check=True, capture_output=True)  # make test-full installs it.
+    subprocess.run([DUMMY, "--version"], check=True, capture_output=True)  # test-full and test-versions install it.
     lab = Lab(scene)
     power = scene.write("power", "on")
     lab.device.replace("devices/bmc-1", f"program={DUMMY}\nstatus_file={power}\n")

@@ -12,6 +12,7 @@ from typing import Any, Iterator
 
 import pymysql
 import pytest
+from jepsen.stage import mysql
 from jepsen.stage.backups import PATIENCE_S, BackupStage, time_text
 from jepsen.stage.scene import Scene, wait_for
 from jepsen.stage.servers import Server
@@ -64,7 +65,7 @@ UPDATE versioned SET id = 2""",
 REVOKE SELECT ON mysql.* FROM teller;
 CREATE TABLESPACE common ADD DATAFILE 'common.ibd';
 CREATE TABLE documents (id INT PRIMARY KEY, body JSON) TABLESPACE common;
-SET binlog_transaction_compression = ON, binlog_row_value_options = PARTIAL_JSON;
+SET /*!80020 binlog_transaction_compression = ON, */ binlog_row_value_options = PARTIAL_JSON;
 INSERT INTO documents VALUES (1, JSON_OBJECT('a', 1, 'b', REPEAT('x', 500)));
 UPDATE documents SET body = JSON_SET(body, '$.a', 2)"""}
 
@@ -241,6 +242,8 @@ def install_with_keyring(scene: Scene, server: Server) -> str:
 @pytest.mark.mysql_in_full
 @pytest.mark.also_on_8_0
 def test_a_keyring_is_not_shared_and_refuses_the_backup(scene: Scene) -> None:
+    if mysql.release() < (8, 0, 24):
+        pytest.skip("this version has no keyring components")
     stage = BackupStage(scene)
     start(stage)
     back_up(stage, "first")
