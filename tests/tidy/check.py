@@ -354,10 +354,11 @@ def symbols(objects, defined):
     return names
 
 
-def check_symbols(build, found):
+def check_symbols(root, build, found):
     objects = sorted(glob.glob(os.path.join(build, "obj", "**", "*.o"), recursive=True))
     name_of = {o: os.path.relpath(o, os.path.join(build, "obj"))[:-2] + ".c" for o in objects}
     pure_objects = [o for o in objects if name_of[o].startswith(("lib/base/", "fsm/", "plan/", "model/"))]
+    pure_objects = [o for o in pure_objects if os.path.exists(os.path.join(root, name_of[o]))]  # Else it has moved.
     defined = symbols(pure_objects, defined=True)
     pure_own = set().union(*defined.values())
     needed = symbols(objects, defined=False)
@@ -443,7 +444,7 @@ def check_tree(root, build=None):
     links.check(root, list(c_files(root)), found)
     messages.check_web(root, found)
     if build:
-        check_symbols(build, found)
+        check_symbols(root, build, found)
     return found.lines
 
 
