@@ -192,12 +192,14 @@ static bool is_of_old_term(struct guard *g, const struct raft_message *m)
     return m->type == RAFT_INSTALL_SNAPSHOT && m->install_snapshot.term < term;
 }
 
-/* A leader without io_snapshot_get() may have sent it so. libraft would free these entries twice, after each start. */
-static bool has_wrong_snapshot_term(struct guard *g, const struct raft_message *m)
+/* A leader without io_snapshot_get() may have sent a snapshot with too low a term, to this node or to today's leader.
+ * libraft would free the entries behind it twice, after each start. A snapshot is committed, so the logs do agree. */
+static void check_snapshot_term(struct guard *g, struct raft_append_entries *entries)
 {
-    if (m->type != RAFT_APPEND_ENTRIES || is_of_old_term(g, m)) return false;
-    return m->append_entries.prev_log_index == RAFT_COMPAT_SNAPSHOT(g->raft).index &&
-           m->append_entries.prev_log_term != RAFT_COMPAT_SNAPSHOT(g->raft).term;
+    raft_term own = RAFT_COMPAT_SNAPSHOT(g->raft).term;
+    if (entries->prev_log_index != RAFT_COMPAT_SNAPSHOT(g->raft).index) return;
+    if (entries->prev_log_term > own) fail(g, "the snapshot has another term than the leader's log", RAFT_CORRUPT);
+    else entries->prev_log_term = own;
 }
 
 static void on_recv(struct raft_io *io, struct raft_message *m)
@@ -210,7 +212,7 @@ static void on_recv(struct raft_io *io, struct raft_message *m)
     note_contact(g, m->server_id);
     if (m->type == RAFT_APPEND_ENTRIES) cut_before_configuration(&m->append_entries);
     if (m->type == RAFT_APPEND_ENTRIES) keep_commit_index(g, &m->append_entries);
-    if (has_wrong_snapshot_term(g, m)) fail(g, "the snapshot has another term than the leader's log", RAFT_CORRUPT);
+    if (m->type == RAFT_APPEND_ENTRIES && !is_of_old_term(g, m)) check_snapshot_term(g, &m->append_entries);
     bool unsafe_snapshot = m->type == RAFT_INSTALL_SNAPSHOT && RAFT_COMPAT_SNAPSHOT_BUSY(g->raft);
     if (!g->closing && (guard_failed(g) || unsafe_snapshot)) {
         drop_message(m);

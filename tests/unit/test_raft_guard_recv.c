@@ -220,6 +220,8 @@ static void a_snapshot_with_a_wrong_term_stops_the_node(void **state)
     RAFT_COMPAT_SNAPSHOT(&raft).term = TERM - 2;
     assert_false(hears_entry_behind_snapshot(TERM - 3, TERM - 3)); /* A deposed leader may have another entry there. */
     assert_true(hears_entry_behind_snapshot(TERM, TERM - 2));
+    assert_true(hears_entry_behind_snapshot(TERM, TERM - 3)); /* The wrong term is the leader's. */
+    assert_int_equal(heard.append_entries.prev_log_term, TERM - 2);
     assert_false(hears_entry_behind_snapshot(TERM, TERM));
     assert_true(guard_failed(&guard) && guard.is_corrupt);
 }
