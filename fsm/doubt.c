@@ -103,6 +103,7 @@ void fsm_doubt_replace(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t
     memset(&cluster->servers[server].fork, 0, sizeof(cluster->servers[server].fork));
     cluster->servers[server].started_s = cluster->servers[server].relaxed_s = 0;
     cluster->servers[server].stopped = fsm_thread_none; /* The data that it was to keep is gone. */
+    if (server == cluster->master) cluster->site.is_unverified = false; /* The doubt has its own comparison. */
     fsm_doubt_add(a, cluster, server, cause);
 }
 

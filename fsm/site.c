@@ -164,6 +164,7 @@ void fsm_site_join(struct fsm_apply *a, struct fsm_cluster *cluster)
     if (primary->site.epoch == 0) primary->site.epoch = 1;
     FSM_TEXT_SET(cluster->site.primary, primary->name);
     cluster->site.epoch = primary->site.epoch;
+    cluster->site.is_unverified = true;
     FSM_RECORD(a, cluster, site_joined, cluster->name, primary->name);
     fsm_site_connect(a, cluster);
     cluster->channels[0].linked_s = 0; /* A channel that it had is set up again, which records 'site.brought'. */
@@ -223,6 +224,8 @@ void fsm_site_set_primary(struct fsm_apply *a, struct fsm_cluster *to, const cha
     }
     /* The two differ whichever is primary, and the channel that knows it is about to go. */
     fsm_apply_cluster(a, old->name)->channels[0].difference = to->channels[0].difference;
+    fsm_apply_cluster(a, old->name)->site.is_unverified = to->site.is_unverified;
+    to->site.is_unverified = false;
     if (donor != NULL) lead_channel(a, to, donor->name);
     FSM_RECORD(a, to, site_primary, to->name, old->name, PHRASE_NUMBER(to->site.epoch));
 }

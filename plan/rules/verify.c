@@ -12,8 +12,11 @@ bool verify_is_due(const struct fsm_cluster *cluster, const struct fsm_channel *
 {
     const struct fsm_verify *v = fsm_verify_of(cluster, channel);
     int64_t every_ms = fsm_verify_every_ms(cluster, channel);
-    if (every_ms == 0 || cluster->epoch == 0 || cluster->paused) return false;
+    if (cluster->epoch == 0 || cluster->paused) return false;
     if (v->state == VERIFY_RUNNING) return false;
+    /* Once: a dump may have changed the rows of a new standby, and its GTIDs would not show that. */
+    if (channel != NULL && cluster->site.is_unverified && v->all_ended.us == 0) return true;
+    if (every_ms == 0) return false;
     /* Also backwards: one run under a clock that was far ahead must not end the schedule. */
     int64_t apart_ms = now.us / 1000 - v->all_ended.us / 1000;
     return apart_ms >= every_ms || -apart_ms >= every_ms;

@@ -265,8 +265,23 @@ def test_a_new_group_takes_a_ring_over_from_its_export(scene: Scene) -> None:
 def started_sites(scene: Scene) -> Sites:
     sites = Sites(scene)
     sites.start()
+    sites.group.wait_cluster(lambda c: "regent verify --channel site-west" in [p["command"] for p in c["problems"]],
+                             "the first comparison lacks a grant, and status asks for another", 60, "west")
     prepare(sites)
     return sites
+
+
+@pytest.mark.only_in_full
+def test_a_new_standby_is_compared_unasked(scene: Scene) -> None:
+    sites = Sites(scene)
+    sites.start_primary()
+    sites.master("east").sql("GRANT SELECT ON *.* TO regent@'%'", "CREATE TABLE shop.f (id INT PRIMARY KEY, f FLOAT)",
+                             "INSERT INTO shop.f VALUES (1, 1234567)")
+    sites.copy("west")
+    sites["west"].master.force("SET sql_log_bin = 0", "UPDATE shop.f SET f = 1234570")  # As a dump has it.
+    sites.group.add_cluster(sites.cluster_file("west"))
+    sites.group.wait_cluster(lambda c: [p["code"] for p in c["problems"]] == ["clusters_differ"],
+                             "the difference is found", 60, "west")
 
 
 @pytest.mark.only_in_full

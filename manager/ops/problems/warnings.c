@@ -1,4 +1,5 @@
 /* Problems that leave the state of a cluster and the health of a server as they are: private.h. */
+#include "fsm/site.h"
 #include "fsm/verify.h"
 #include "manager/ops/problems/private.h"
 #include "plan/foresee.h"
@@ -146,11 +147,30 @@ static void list_rotation(const struct problem_search *s, const struct report_cl
     s->found(s->arg, &p);
 }
 
+static void list_unverified(const struct problem_search *s, const struct report_cluster *c)
+{
+    const struct fsm_channel *channel = fsm_site_channel(c->cluster);
+    struct problem p;
+    if (channel == NULL || !c->cluster->site.is_unverified) return;
+    problem_clear(&p, channel->spec.name);
+    problem_is(&p, PROBLEM_NOT_COMPARED, "The rows of this standby site were not compared with those of %s yet.",
+               c->cluster->site.primary);
+    if (channel->verify.state == VERIFY_RUNNING || channel->verify.all_ended.us == 0) {
+        problem_doing(&p, "Regent compares them while the channel runs.");
+    } else {
+        problem_doing(&p, "Regent knows of no difference, and uses it as usual.");
+        problem_next(&p, "This can wait until morning: compare the data. You are told if that needs a grant.");
+        TEXT_FORMAT(p.command, "regent verify --channel %s", channel->spec.name);
+    }
+    s->found(s->arg, &p);
+}
+
 void problems_of_warnings(const struct problem_search *s, const struct report_cluster *c)
 {
     struct problem p;
     problem_clear(&p, "");
     list_rotation(s, c);
+    list_unverified(s, c);
     if (find_expiring_passwords(c, &p)) s->found(s->arg, &p);
     if (find_failed_hook(s, c, &p)) s->found(s->arg, &p);
     if (find_slow_failover(s, c, &p)) s->found(s->arg, &p);
