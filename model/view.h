@@ -54,6 +54,7 @@ enum view_outcome {
 
 /* The error of a login that MySQL refuses for this reason. */
 #define VIEW_OFFLINE "offline_mode is ON"
+#define VIEW_FULL "all its connections are taken: end idle sessions there, or raise max_connections"
 
 /* "connection refused", ...; "?" outside the enum. */
 const char *view_outcome_text(enum view_outcome outcome);
@@ -272,6 +273,7 @@ struct view_facts {
     bool resolves_names;   /* skip_name_resolve is off: each login waits for the server's name server. */
     uint32_t running_n;    /* Sessions that run a statement, this one and those that send the binary log included. */
     uint32_t sessions_n;   /* All its sessions. In this manager's own view only. */
+    uint32_t sessions_max; /* max_connections. Likewise. */
     uint32_t temporary_n;  /* Temporary tables that its appliers have open. In this manager's own view only. */
     struct view_mysql mysql;
     struct view_ring ring;
@@ -397,6 +399,12 @@ struct view_observation {
     enum view_proxies proxies;
     struct view_facts facts; /* Of the last OK probe (facts.set false: none yet). */
 };
+
+/* The probe keeps its session, and so is not refused as new clients are. */
+static inline bool view_is_full(const struct view_facts *f)
+{
+    return f->sessions_max > 0 && f->sessions_n >= f->sessions_max;
+}
 
 /* True when the server takes no sessions but those of administrators. */
 static inline bool view_is_offline(const struct view_observation *o)

@@ -189,6 +189,7 @@ static bool read_variables(const struct db_result *result, struct view_facts *fa
     facts->wait_no_replica = facts_is_on(db_text(&in, 0, "wait_no_replica"));
     facts->kill_conn_timeout_s = db_read_u32(&in, 0, "kill_conn_timeout");
     facts->net_timeout_s = db_read_u32(&in, 0, "net_timeout");
+    facts->sessions_max = db_read_u32(&in, 0, "connections_max");
     const char *skips_names = db_text(&in, 0, "skip_name_resolve");
     facts->resolves_names = skips_names[0] != '\0' && !facts_is_on(skips_names);
     struct text filters = TEXT_ON(facts->filters);

@@ -172,6 +172,7 @@ static bool read_variables(const struct db_result *result, struct view_facts *fa
     facts->mysql.drops_relay_log = facts_is_on(db_text(&in, 0, "relay_log_recovery"));
     facts->relay_durable = db_read_u64(&in, 0, "sync_relay_log", 0) == 1 && !facts->mysql.drops_relay_log;
     facts->net_timeout_s = db_read_u32(&in, 0, "net_timeout");
+    facts->sessions_max = db_read_u32(&in, 0, "connections_max");
     facts->resolves_names = !facts_is_on(db_text(&in, 0, "skip_name_resolve"));
     facts_add_filter(&filters, "replica_skip_errors", db_text(&in, 0, "skip_errors"), "OFF");
     /* The scheduler counts as running while it waits for the next event. */

@@ -136,11 +136,10 @@ static void make_durable(struct script *s)
 /* The reign row and the replicas each need a login. The replicas stay, so the limit stays too. */
 static void make_room(struct script *s)
 {
-    struct db_reader in = db_reader_of(s->result, "connections_max");
     char raised[24];
     struct text text = TEXT_ON(raised);
 
-    if (in.set == NULL || db_read_u32(&in, 0, "connections_max") >= s->facts->sessions_n + FREE_CONNECTIONS_MIN) return;
+    if (s->facts->sessions_max == 0 || s->facts->sessions_max >= s->facts->sessions_n + FREE_CONNECTIONS_MIN) return;
     text_addf(&text, "%u", s->facts->sessions_n + ADDED_CONNECTIONS);
     script_set_global(s, "max_connections", raised);
 }

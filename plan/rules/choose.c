@@ -74,6 +74,13 @@ static const char *delay_problem(const struct work *w, const struct view_channel
     return is_named ? NULL : ADVICE(f, "it is a delayed replica (", ADVICE_SOURCE, "_DELAY): choose it with --to");
 }
 
+const char *choose_refusal(const struct work *w, uint8_t server)
+{
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    if (view_is_offline(o)) return VIEW_OFFLINE ": switch it off there when that work is done";
+    return o->outcome == VIEW_TOO_MANY ? VIEW_FULL : NULL;
+}
+
 static const char *find_problem(const struct work *w, uint8_t server, bool is_named)
 {
     if (server >= w->cluster->servers_n) return "there is no such server";
@@ -81,7 +88,9 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
     if (server == w->cluster->master) return "it is the master";
     if (s->state != SERVER_MEMBER) return "it is quarantined or not registered";
     if (s->maintenance) return "it is in maintenance";
-    if (!evidence_reached(w->cluster, w->in->view, server)) return "the leader cannot reach it";
+    if (!evidence_reached(w->cluster, w->in->view, server)) {
+        return choose_refusal(w, server) != NULL ? choose_refusal(w, server) : "the leader cannot reach it";
+    }
     const struct view_facts *f = facts_of(w, server);
     if (!text_equal(f->identity, s->identity)) return "it is not the server that was registered (identity differs)";
     if (!f->read_only && !choose_was_promoted(w, server)) {

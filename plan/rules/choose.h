@@ -77,4 +77,7 @@ bool choose_reads_ackers(const struct work *w);
  * moment ago. If not, says in 't' which server to bring back. */
 bool choose_is_provable(const struct work *w, uint8_t to, bool may_close, struct text *t);
 
+/* Why a running server refuses the leader's probe, with advice. NULL: it does not, or for another cause. */
+const char *choose_refusal(const struct work *w, uint8_t server);
+
 #endif

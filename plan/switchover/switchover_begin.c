@@ -42,6 +42,7 @@ const char *switchover_problem(const struct work *w, uint8_t server, bool is_nam
 {
     const char *problem = choose_fitness_problem(w, server);
     if (problem == NULL) problem = choose_rule_problem(w, server, is_named);
+    if (problem == NULL && view_is_full(facts_of(w, server))) problem = VIEW_FULL;
     if (problem == NULL && evidence_self(w->in->view, server)->accounts[0] != '\0') {
         problem = "it refuses an account of Regent: see regent status";
     }
@@ -133,6 +134,12 @@ bool switchover_is_ready(const struct work *w, struct text *t)
 {
     const struct fsm_cluster *c = w->cluster;
     fsm_set away = choose_ackers(c) & ~choose_reached(w);
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        bool is_missed = i == c->master ? !work_reads(w, i) : fsm_set_has(away, i);
+        if (!is_missed || choose_refusal(w, i) == NULL) continue;
+        text_addf(t, "%s is needed, and %s", work_name(w, i), choose_refusal(w, i));
+        return false;
+    }
     if (w->in->state->version < 2) {
         text_add(t, "a switchover needs all managers upgraded");
     } else if (master_problem(w) != NULL) {

@@ -50,6 +50,9 @@ def test_full_candidate_is_promoted(scene):
     with pytest.raises(pymysql.OperationalError, match="Too many connections"):
         while len(pool) <= 30:
             pool.append(pymysql.connect(user="pool", unix_socket=socket))
+    stage.group.wait_cluster(lambda c: c["servers"][1]["health"] == "too-many-connections", "db2 is told to be full")
+    code, _, err = stage.group.regent("switchover", "shop", "--to", new.name, "--yes", check=False)
+    assert code == 5 and "raise max_connections" in " ".join(err.split())
     old.kill()
     stage.group.wait_cluster(lambda c: c["master"] == new.name and not c["plan"], "db2 is master", 20)
     assert new.is_writable() and stage.group.status_now()["epoch"] == 2

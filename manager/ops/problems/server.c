@@ -95,6 +95,16 @@ static const char *quoted(const char *health, struct problem *p, const struct te
     return health;
 }
 
+static const char *find_full(const struct view_facts *facts, struct problem *p, struct text *detail)
+{
+    text_addf(detail, "%sall its connections are taken", detail->len > 0 ? "; " : "");
+    problem_is(p, PROBLEM_ATTENTION, "%s refuses new clients: all its %u connections are taken.", p->subject,
+               facts->sessions_max);
+    problem_doing(p, "Regent ends no session for that, and does not replace the server.");
+    problem_next(p, "End idle sessions on %s, or raise max_connections.", p->subject);
+    return "too-many-connections";
+}
+
 static const char *judge(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
 {
     const struct fsm_server *s = &c->cluster->servers[server];
@@ -115,6 +125,7 @@ static const char *judge(const struct report_cluster *c, uint8_t server, struct 
     }
     if (observed_is(c, DIAGNOSIS_PROMOTED) && !is_master) return promoted_health(c->cluster, c->view, server, detail);
     health = is_master ? quoted(judge_master(c, facts, detail), p, detail) : problem_of_replica(c, server, p, detail);
+    if (text_equal(health, "ok") && view_is_full(facts)) return find_full(facts, p, detail);
     if (!text_equal(health, "ok") || !add_findings(c, server, detail)) return health;
     return quoted("attention", p, detail);
 }
