@@ -109,7 +109,7 @@ bool script_needs_events(const struct verb_run *run)
     /* The step before PROMOTE has parked them. */
     if (kind == VERB_FREEZE) return !run->has_parked_events && run->verb.step != STEP_PROMOTE;
     return kind == VERB_CLOSE || kind == VERB_FETCH_TAIL || kind == VERB_REJOIN || kind == VERB_CLEAR ||
-           kind == VERB_THAW;
+           kind == VERB_THAW || kind == VERB_RELEASE;
 }
 
 const char *script_cell(const struct db_result *result, unsigned row, const char *column)

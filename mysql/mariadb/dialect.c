@@ -117,6 +117,7 @@ const struct dialect dialect_mariadb = {
         .is_not_committing = "IFNULL(STATE, '') NOT IN ('Commit', 'Waiting for semi-sync ACK from slave')",
         .is_frozen = "STATE = 'Waiting for backup lock'",
         .is_slow = "TIME_MS >= 100",
+        .locks_ddl = "0",
         .order = " ORDER BY IFNULL(STATE, '') = 'Waiting for semi-sync ACK from slave'",
     },
     .write_probe = probe_mariadb_write_for_verb,

@@ -132,6 +132,9 @@ const struct dialect dialect_mysql = {
         .is_not_committing = MY_NOT_COMMITTING,
         .is_frozen = "STATE = 'Waiting for global read lock'",
         .is_slow = "IFNULL(STATE, '') <> 'Waiting for global read lock'", /* The list counts whole seconds only. */
+        .locks_ddl = "ID IN (SELECT PROCESSLIST_ID FROM performance_schema.threads JOIN"
+                     " performance_schema.metadata_locks ON OWNER_THREAD_ID = THREAD_ID WHERE OBJECT_TYPE ="
+                     " 'BACKUP LOCK' AND LOCK_TYPE = 'SHARED')",
         .order = "",
     },
     .write_probe = probe_mysql_write_for_verb,

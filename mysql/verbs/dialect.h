@@ -18,6 +18,7 @@ struct dialect_sessions {
     const char *is_not_committing;
     const char *is_frozen; /* It waits for the lock of a freeze. */
     const char *is_slow;   /* It may have held up a freeze. */
+    const char *locks_ddl; /* It holds a backup lock that lets the takeover pass. */
     const char *order;     /* Behind a condition: the order in which clients are ended. */
 };
 

@@ -172,5 +172,8 @@ enum verb_next script_thaw(struct script *s)
 
 enum verb_next script_release(struct script *s)
 {
-    return script_once(s, STAGE_SENT) ? end_lock(s) : script_done(s);
+    if (script_once(s, STAGE_SENT)) return end_lock(s);
+    /* The lock of a backup may have kept FREEZE from parking them. Its session has been ended since. */
+    bool has_events = s->facts->read_only && s->facts->events.on_n > 0;
+    return has_events && script_once(s, STAGE_EVENTS) ? s->dialect->events_park(s) : script_done(s);
 }

@@ -1,8 +1,9 @@
 /* INSPECT: finds the work that a switchover would wait for, or cut off. PURE.
  *
  * That is DDL, a statement that has run for two seconds, a transaction of that age that has changed or locked rows,
- * and a prepared XA transaction without a session. A lock of the whole server holds up the takeover before this script
- * (locks.c). The verb fails while there is such work, and lists it; with verb.ends_locks it ends the sessions. */
+ * LOCK INSTANCE FOR BACKUP, and a prepared XA transaction without a session. Other locks of the whole server hold up
+ * the takeover before this script (locks.c). The verb fails while there is such work, and lists it; with
+ * verb.ends_locks it ends the sessions. */
 #include "mysql/verbs/verbs.h"
 
 enum { STAGE_ASKED = 1u << 0, STAGE_ENDED = 1u << 1 };
@@ -10,15 +11,15 @@ enum { STAGE_ASKED = 1u << 0, STAGE_ENDED = 1u << 1 };
 /* InnoDB gives the start in the time zone of the host. */
 #define AGE_S "TIMESTAMPDIFF(SECOND, trx_started, CONVERT_TZ(NOW(), '+00:00', 'SYSTEM'))"
 
-/* A format for the condition that a session is a client's. */
+/* A format for sessions.is_client and sessions.locks_ddl. */
 #define IS_IN_THE_WAY                                                                                                 \
-    "%s AND (INFO IS NOT NULL AND TIME >= 2 OR INFO RLIKE '(?s)^([[:space:]]|/[*].*?[*]/)*(ALTER|CREATE"              \
+    "%s AND (%s OR INFO IS NOT NULL AND TIME >= 2 OR INFO RLIKE '(?s)^([[:space:]]|/[*].*?[*]/)*(ALTER|CREATE"        \
     "|DROP|RENAME|TRUNCATE|OPTIMIZE|REPAIR)[[:space:]]' OR ID IN (SELECT trx_mysql_thread_id FROM"                    \
     " information_schema.INNODB_TRX WHERE trx_rows_modified + trx_rows_locked > 0 AND " AGE_S " >= 2))"
 
 static const char question[] =
-    "SELECT ID AS blocker_id, CONCAT('session ', ID, ' of ', USER, '@', HOST, ': ', IF(INFO IS NULL, CONCAT('a"
-    " transaction, open for ', IFNULL(" AGE_S ", 0), ' s, changed rows: ', IFNULL(trx_rows_modified, 0)),"
+    "SELECT ID AS blocker_id, CONCAT('session ', ID, ' of ', USER, '@', HOST, ': ', IF(INFO IS NULL, IFNULL("
+    "CONCAT('a transaction, open for ', " AGE_S ", ' s, changed rows: ', trx_rows_modified), 'a backup lock'),"
     " CONCAT('for ', TIME, ' s at ', LEFT(REGEXP_REPLACE(INFO, '[[:space:]]+', ' '), 60)))) AS blocker FROM"
     " information_schema.PROCESSLIST LEFT JOIN information_schema.INNODB_TRX ON trx_mysql_thread_id = ID WHERE ID <>"
     " CONNECTION_ID() AND " IS_IN_THE_WAY " UNION ALL SELECT 0, 'a transaction without a session: see XA RECOVER' FROM"
@@ -27,14 +28,15 @@ static const char question[] =
 
 static enum verb_next end_sessions(struct script *s, struct db_reader *in)
 {
-    char where[1024];
+    const struct dialect_sessions *sessions = &s->dialect->sessions;
+    char where[1280];
     struct text text = TEXT_ON(where), ended = TEXT_ON(s->run->outcome.ended);
 
     for (uint32_t r = 0; r < in->set->rows_n; r++) {
         if (db_read_u64(in, r, "blocker_id", 0) == 0) continue;
         text_addf(&ended, "%s%s", ended.len == 0 ? "ended for a switchover: " : "; ", db_text(in, r, "blocker"));
     }
-    text_addf(&text, IS_IN_THE_WAY " AND %s", s->dialect->sessions.is_client, s->dialect->sessions.is_not_committing);
+    text_addf(&text, IS_IN_THE_WAY " AND %s", sessions->is_client, sessions->locks_ddl, sessions->is_not_committing);
     MUST(!text.cut);
     script_block_and_kill(s, where);
     return script_send(s);
@@ -47,7 +49,7 @@ enum verb_next script_inspect(struct script *s)
     if ((s->run->stage & STAGE_ENDED) != 0) return script_fail(s, "long transactions have not ended in time");
     if (script_once(s, STAGE_ASKED)) {
         script_block(s);
-        text_addf(&s->sql, question, s->dialect->sessions.is_client);
+        text_addf(&s->sql, question, s->dialect->sessions.is_client, s->dialect->sessions.locks_ddl);
         return script_send(s);
     }
     if (in.set == NULL) return script_fail(s, "the process list cannot be read");

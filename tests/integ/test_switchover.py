@@ -149,6 +149,28 @@ def test_work_in_the_way(stage, background, monkeypatch):
     assert stage.finish_under(db1) == []
 
 
+@pytest.mark.only_in_full
+def test_backup_lock_in_the_way(stage):
+    db1, db2, _ = set_up(stage)
+    db1.sql("CREATE EVENT shop.e ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 1")
+    if stage.scene.flavour == "mysql":
+        job = session(db1, "LOCK INSTANCE FOR BACKUP")
+        assert_refused(stage, "db1 stays master", f"session {job.connection.thread_id()} of root")
+    else:  # Without a plugin nothing shows this lock.
+        job = session(db1, "BACKUP STAGE START", "BACKUP STAGE BLOCK_DDL")
+    switch(stage, "--kill-after", "1s")
+    assert [server.value("STATUS = 'ENABLED' FROM information_schema.EVENTS") for server in (db1, db2)] == [0, 1]
+    assert stage.finish_under(db2) == []
+
+
+@pytest.mark.mysql_in_full
+def test_offline_candidate_is_named_as_such(stage):
+    _, db2, _ = set_up(stage)
+    db2.sql("SET GLOBAL offline_mode = ON")
+    stage.group.wait_cluster(lambda c: c["servers"][1]["health"] == "failing", "db2 is offline")
+    assert_refused(stage, "offline_mode", options=["--to", "db2"])
+
+
 def test_privileged_account_cannot_write_in_the_window(scene):
     """read_only does not stop root. Its session ends, and every row that it got an OK for is on the new master."""
     stage = Stage(scene, servers_n=2)
