@@ -14,7 +14,7 @@ enum { SQL_SIZE = 2048, NAMES_SIZE = 100, GROWTH_CHARS = 64 };
     "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE " OF_USERS " AND ENGINE NOT IN (" engines   \
     ", " NOT_STORED ")"
 
-static const char not_innodb[] = TABLES_BUT("'InnoDB'");
+const char losses_not_innodb[] = TABLES_BUT("'InnoDB'");
 static const char in_memory[] =
     "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE " OF_USERS " AND ENGINE = 'MEMORY'";
 static const char not_backed_up[] =
@@ -67,7 +67,7 @@ static int find_of_files(const struct site *site, struct text *why, struct err *
 {
     const char *tool = site->is_mariadb ? "mariadb-backup" : "CLONE";
     char names[NAMES_SIZE];
-    int rv = name_tables(site, site->is_mariadb ? not_backed_up : not_innodb, names, e);
+    int rv = name_tables(site, site->is_mariadb ? not_backed_up : losses_not_innodb, names, e);
     if (names[0] != '\0') {
         text_addf(why, "%s would leave out the rows of %s, for their engine: convert them to InnoDB; a rebuild also "
                        "has --dump", tool, names);
@@ -86,7 +86,7 @@ static int find_of_dump(const struct site *site, struct text *why, struct err *e
     int rv = name_tables(site, with_float, floats, e);
     if (rv == 0) rv = name_tables(site, select, zoned, e);
     if (rv == 0) rv = is_true(site, "NOT @@read_only", &is_open, e);
-    if (rv == 0 && is_open) rv = name_tables(site, not_innodb, unlocked, e);
+    if (rv == 0 && is_open) rv = name_tables(site, losses_not_innodb, unlocked, e);
     if (rv == 0 && !is_open && !site->is_mariadb) rv = name_tables(site, in_memory, logged, e);
     if (rv == 0) rv = is_true(site, "@@GLOBAL.sql_select_limit < 18446744073709551615", &is_limited, e);
     if (is_limited) {
@@ -120,7 +120,7 @@ int losses_find(const struct site *site, bool may_dump, struct losses *losses, s
 int losses_dump_needs_lock(const struct site *site, bool *needs_lock, struct err *e)
 {
     char names[NAMES_SIZE];
-    int rv = name_tables(site, not_innodb, names, e);
+    int rv = name_tables(site, losses_not_innodb, names, e);
     *needs_lock = names[0] != '\0';
     return rv;
 }

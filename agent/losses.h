@@ -19,4 +19,7 @@ int losses_find(const struct site *site, bool may_dump, struct losses *losses, s
 /* True in '*needs_lock' when a dump must lock all tables, because a snapshot does not cover some. */
 int losses_dump_needs_lock(const struct site *site, bool *needs_lock, struct err *e) MUST_CHECK;
 
+/* A SELECT of the tables whose rows CLONE leaves out. */
+extern const char losses_not_innodb[];
+
 #endif

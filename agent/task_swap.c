@@ -151,8 +151,7 @@ static int make_own(const struct task *task, const struct manifest *m, struct er
     }
     int rv = site_sql(site, sql, e);
     if (rv == 0 && restores_cluster(task)) passwords_restore(site, task->order->accounts);
-    const char *events_off = task->order->has_events ? task->order->events_off : m->events_off;
-    if (rv == 0 && restores_cluster(task)) rv = copied_events_disable(site, events_off, e);
+    if (rv == 0 && restores_cluster(task)) rv = copied_events_disable(site, task->order, m, e);
     return rv != 0 ? rv : copied_events_park(site, e);
 }
 

@@ -211,6 +211,7 @@ struct host_order {
     char verdict[FSM_TEXT_SIZE];       /* PROVE: what the comparison has found. */
     bool has_events;                   /* The next is known: */
     char events_off[VIEW_EVENTS_SIZE]; /* the scheduled events that are switched off on the master. */
+    char events_on[FSM_EVENT_KEYS_SIZE]; /* Those that are known to be on there. */
     struct host_options_order options;
     uint64_t question;          /* Only without a job; then backup, flags, server_id and peer belong to it. */
     bool needs_account;         /* The next two are the replication account. Never logged. */

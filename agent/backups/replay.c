@@ -9,6 +9,7 @@
 #include "agent/backups/relay.h"
 #include "agent/backups/stored.h"
 #include "agent/confined.h"
+#include "agent/events.h"
 #include "archive/target.h"
 #include "lib/clock.h"
 #include "mysql/cascades.h"
@@ -25,7 +26,8 @@ struct run {
     struct archive_route route;
     struct excerpt excerpt;
     struct err damage; /* Of a newer backup, which was passed over. */
-    bool has_memory_tables;
+    uint64_t unknown_events_n;
+    bool has_memory_tables, has_prepared, has_uncloned;
     bool is_dry;       /* Then a warning gets a second line, which the leader labels. */
 };
 
@@ -163,6 +165,19 @@ static int take_position(struct run *x, struct err *e)
     return err_set(e, -ENOTRECOVERABLE, "the restored data ends at %s instead of %s", POSITION_PAIR(found, wanted));
 }
 
+/* What the operator has to see to once the cluster runs on this data. */
+static int find_leftovers(struct run *x, struct err *e)
+{
+    const struct scratch *s = &x->result->scratch;
+    if (scratch_sql(s, "XA RECOVER", e) != 0) return e->code;
+    x->has_prepared = local_cell("formatID")[0] != '\0';
+    if (!s->site->is_mariadb) {
+        if (scratch_sql(s, PATH("%s LIMIT 1", losses_not_innodb), e) != 0) return e->code;
+        x->has_uncloned = local_cell("TABLE_NAME")[0] != '\0';
+    }
+    return copied_events_count_unknown(s, x->task->order, &x->unknown_events_n, e);
+}
+
 static int roll_forward(struct run *x, struct err *e)
 {
     struct relay relay = {.scratch = &x->result->scratch, .excerpt = &x->excerpt};
@@ -174,6 +189,7 @@ static int roll_forward(struct run *x, struct err *e)
     if (rv == 0) rv = relay_apply(&relay, x->task, e);
     if (rv == 0) task_end_phase(x->task, "apply");
     if (rv == -ENOTRECOVERABLE) return err_wrap(e, rv, "an archived transaction fails on %s", x->result->backup);
+    if (rv == 0 && (x->task->order->flags & JOB_RESTORES_CLUSTER) != 0) rv = find_leftovers(x, e);
     return rv != 0 ? rv : take_position(x, e);
 }
 
@@ -190,6 +206,9 @@ static void say_outcome(const struct run *x)
     text_addf(&t, ", from the backup %s", x->result->backup);
     if (x->damage.code != 0) text_addf(&t, " (a newer one was skipped: %s)", x->damage.text);
     if (x->route.warning[0] != '\0') text_addf(&t, "%s%s", x->is_dry ? "\n" : "; ", x->route.warning);
+    if (x->unknown_events_n > 0) text_add(&t, "; events of unknown state are off: see SHOW EVENTS");
+    if (x->has_prepared) text_add(&t, "; transactions are prepared: see XA RECOVER");
+    if (x->has_uncloned) text_add(&t, "; the rebuilds need all tables in InnoDB");
     if (x->has_memory_tables) text_add(&t, "; MEMORY tables have lost their rows");
     text_mark_cut(&t);
 }

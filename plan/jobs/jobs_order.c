@@ -20,6 +20,7 @@ static void add_events(const struct work *w, struct host_order *order)
     const struct view_events *events = events_of_last_master(w);
     order->has_events = events != NULL;
     if (events != NULL) (void)TEXT_COPY(order->events_off, events->off);
+    events_list_enabled(w, order->events_on);
 }
 
 /* False: the leader cannot complete it yet. */

@@ -50,15 +50,31 @@ void events_hand_over(const struct work *w, struct verb *clear)
     if (opens_site || find_origin(w) != w->plan->to) (void)TEXT_COPY(clear->events_off, old->off);
 }
 
-const struct view_events *events_of_last_master(const struct work *w)
+static uint8_t find_last_master_with_events(const struct work *w)
 {
     for (uint8_t i = 0; w->in->view != NULL && i < w->cluster->servers_n; i++) {
         const struct view_events *events = last_read(w->in->view, i);
         const struct view_facts *f = facts_of(w, i);
         bool was_master = w->cluster->epoch != 0 ? i == w->cluster->master : f->set && f->channels_n == 0;
-        if (was_master && events != NULL && events->on_n + events->off_n > 0) return events;
+        if (was_master && events != NULL && events->on_n + events->off_n > 0) return i;
     }
-    return NULL;
+    return FSM_SERVER_NONE;
+}
+
+const struct view_events *events_of_last_master(const struct work *w)
+{
+    uint8_t master = find_last_master_with_events(w);
+    return master != FSM_SERVER_NONE ? last_read(w->in->view, master) : NULL;
+}
+
+void events_list_enabled(const struct work *w, char keys[FSM_EVENT_KEYS_SIZE])
+{
+    struct text t = text_on(keys, FSM_EVENT_KEYS_SIZE);
+    uint8_t master = find_last_master_with_events(w);
+    if (master == FSM_SERVER_NONE) return;
+    const struct view_events *events = &facts_of(w, master)->events; /* Other managers send no keys. */
+    for (uint32_t i = 0; events->has_keys && i < events->on_n; i++)
+        text_addf(&t, "%s%X", i > 0 ? "," : "", events->keys[i]);
 }
 
 bool events_are_parked(const struct work *w)
@@ -116,7 +132,8 @@ void plan_report_events(const struct fsm_cluster *cluster, const struct view *vi
         text_addf(t, "%u scheduled events do not run: they are %s since it was a replica (SHOW "
                      "EVENTS). ALTER DEFINER=... EVENT ... ENABLE those that are to run, DISABLE the others",
                   idle_n, words_for(f, WORD_PARKED));
-        if (cluster->channels_n > 0) text_add(t, ", but leave those of other clusters as they are");
+        if (cluster->channels_n > 0 || evidence_self(view, server)->facts.outside_n > 0)
+            text_add(t, ", but leave those of other clusters as they are");
     }
     /* OFF is the default of MariaDB, so after a failover it may be off by mistake. */
     bool is_to_run = server == cluster->master && !fsm_site_stays_closed(cluster);

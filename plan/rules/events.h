@@ -24,6 +24,8 @@ uint32_t events_count_stopped_by_move(const struct work *standby);
 
 /* The events as the master had them when it was last read, for a backup and a restore; NULL: it had none. */
 const struct view_events *events_of_last_master(const struct work *w);
+/* The keys of those that were on. Empty also when they are not known. */
+void events_list_enabled(const struct work *w, char keys[FSM_EVENT_KEYS_SIZE]);
 
 /* --- events_foreign.c --- */
 

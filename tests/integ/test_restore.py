@@ -103,6 +103,25 @@ def test_a_restore_that_went_too_far_is_redone_while_leader_agent_and_donor_die(
     assert [len(agent.old_data()) for agent in stage.agents.values()] == [2, 2]
 
 
+@pytest.mark.parametrize("zone", ["JST-9", "PST8"])
+def test_dropped_events_come_back_enabled_only_if_they_were(scene: Scene, monkeypatch: pytest.MonkeyPatch,
+                                                            zone: str) -> None:
+    monkeypatch.setenv("TZ", zone)
+    stage = set_up(BackupStage(scene), "prefer-lossless")
+    stage.master().type("CREATE EVENT shop.late ON SCHEDULE EVERY 1 SECOND DISABLE DO DELETE FROM shop.orders",
+                        "CREATE EVENT shop.kept ON SCHEDULE EVERY 1 HOUR DO SET @x = 1",
+                        "CREATE TABLE shop.legacy (id INT) ENGINE = MyISAM",
+                        "XA START 'x'", "INSERT INTO shop.orders VALUES (9)", "XA END 'x'", "XA PREPARE 'x'")
+    moment = order(stage, 2)
+    stage.master().type("XA ROLLBACK 'x'", *(f"DROP EVENT shop.{name}" for name in ("tick", "wipe", "late")))
+    order(stage, 3)
+    said = stage.run("restore", "shop", "--yes", "--to-time", moment)
+    events = "GROUP_CONCAT(EVENT_NAME ORDER BY 1) FROM information_schema.EVENTS WHERE STATUS = 'ENABLED'"
+    wait_for(lambda: f"not {stage.master().value(events)}", 20, lambda: stage.master().value(events) == "kept,tick")
+    assert stage.master().value("COUNT(*) FROM shop.orders") == 2
+    assert "SHOW EVENTS" in said and "XA RECOVER" in said and ("InnoDB" in said) == (scene.flavour == "mysql")
+
+
 def test_a_server_that_was_away_loses_the_abandoned_rows(scene: Scene) -> None:
     stage = BackupStage(scene, servers_n=3)
     hooks = Hooks(stage.group)
