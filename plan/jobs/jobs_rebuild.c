@@ -346,6 +346,11 @@ const char *rebuild_find_donor_problem(const struct work *w, uint8_t server)
     /* It may reach the same transaction a moment later. */
     const struct view_channel *ch = is_local ? feed_of(w, fsm_server_find(w->cluster, job->peer)) : NULL;
     if (ch != NULL && jobs_is_divergence(ch->sql_errno)) return "the data of its donor differs from the master's too";
+    /* An acker is replaced when its copy is complete, often by its donor, whose job then ends. */
+    const struct host_report *r = jobs_agent(w, server);
+    bool is_done = r != NULL && r->token == job->token && r->state == PLAN_STATE_FINISHED;
+    bool has_copy = is_done && job->step == JOB_STEP_COPY;
+    if (has_copy && is_local && fsm_is_last_acker(w->cluster, fsm_server_find(w->cluster, job->peer))) return NULL;
     return fsm_job_runs(given) ? NULL : "its donor has given up: see regent agent list";
 }
 

@@ -107,6 +107,14 @@ def test_killed_servers_come_back(scene):
     finish(stage, backup, master)
 
 
+@pytest.mark.only_in_full
+def test_backup_master_is_copied_once_although_its_donor_replaces_it(scene):
+    stage = set_up(scene)
+    regent(stage, "server", "rebuild", "shop", "db2", "--from", "db3", "--yes")
+    assert events(stage, "job.failed") == []
+    assert stage.finish_under(stage.cluster.master) == []
+
+
 @pytest.mark.mariadb
 def test_replaced_master_drops_the_tail_that_no_acker_has(scene):
     stage = set_up(scene)
