@@ -78,6 +78,7 @@ struct survey {
     bool tables_known; /* The account sees all tables, and the answer came in time. */
     struct survey_tables other_engine, keyless; /* Not InnoDB; without a primary key. */
     struct survey_tables memory;                /* Its 'first' has as many names as fit, not for SQL. */
+    struct survey_tables programs;              /* MariaDB: events and routines that read_only does not stop. */
     struct survey_login logins[SURVEY_ACCOUNTS_N];
     struct survey_login own_login; /* The replication account of this server alone. */
 };

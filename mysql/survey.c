@@ -125,6 +125,8 @@ void survey_read_tables(const struct db_result *result, struct survey *survey)
     read_tables(result, "other_n", "other_first", &survey->other_engine);
     read_tables(result, "keyless_n", "keyless_first", &survey->keyless);
     read_memory_tables(result, &survey->memory);
+    if (db_reader_of(result, "programs_n").set != NULL)
+        read_tables(result, "programs_n", "programs_first", &survey->programs);
 }
 
 const char survey_managed_question[] = "SELECT COUNT(*) > 0 AND COUNT(was) = 0 AS is_released FROM regent.former";

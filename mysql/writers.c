@@ -87,6 +87,10 @@ bool writers_read_accounts(const struct db_result *result, bool is_control, stru
 #define IS_AT_WRITE                                                                                                   \
     "(STATE LIKE 'Waiting for semi-sync ACK%' OR LEFT(INFO, 300) RLIKE"                                               \
     " '(?is)^([[:space:]]|/[*].*?[*]/)*+(INSERT|UPDATE|DELETE|REPLACE|LOAD)[[:space:]]')"
+/* Within a trigger a session shows the definer, with the port of the client. read_only stops that client, so only the
+ * account that commits counts. */
+#define MAY_BE_TRIGGER                                                                                                \
+    "(HOST RLIKE '^localhost:|%' AND IFNULL(STATE, '') NOT RLIKE '^(Commit|Waiting for semi-sync ACK)')"
 
 static const struct {
     const char *pause, *own_gtids, *clients, *counters;
@@ -99,7 +103,7 @@ static const struct {
      " SLEEP(0.0001); END WHILE; SET @regent_position = @@gtid_binlog_pos",
      "REGEXP_REPLACE(CONCAT(@@gtid_binlog_state, ','), CONCAT('[0-9]+-(?!', @@server_id, '-)[0-9]+-[0-9]+,'), '')",
      "SELECT IF(" IS_WATCHED ", USER, '') AS client_user, HOST = 'localhost' AND " IS_WATCHED " AS client_is_local,"
-     CLIENT_COLUMNS "MAX(QUERY_ID > @regent_since AND " IS_AT_WRITE ") AS client_writes,"
+     CLIENT_COLUMNS "MAX(QUERY_ID > @regent_since AND " IS_AT_WRITE " AND NOT " MAY_BE_TRIGGER ") AS client_writes,"
      " BIT_XOR(IF(" MAY_WRITE ", CRC32(MD5(CONCAT_WS(' ', ID, QUERY_ID, " IS_RUNNING "))), 0)) AS client_state,"
      " MAX(" IS_RUNNING " AND " MAY_WRITE ") AS client_runs, COUNT(*) AS sessions_n,"
      " SUM(USER = 'unauthenticated user') AS nameless_n, MAX(IF(USER = 'unauthenticated user', 0, ID)) AS newest,"

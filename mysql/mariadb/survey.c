@@ -13,7 +13,17 @@ void survey_mariadb_write(const struct view_facts *facts, struct text *sql)
     text_add(sql, "BEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1227 BEGIN END; SHOW SLAVE HOSTS; END");
 }
 
-const char survey_mariadb_tables[] = SURVEY_ASK_TABLES("SET STATEMENT max_statement_time = 3 FOR SELECT");
+/* They run with the privileges of their definer. So does a trigger, but read_only stops the statement that fires it. */
+#define ASK_PROGRAMS                                                                                                  \
+    "SELECT COUNT(*) AS programs_n, MIN(CONCAT(db, '.', name)) AS programs_first FROM (SELECT db, name, definer FROM" \
+    " mysql.event WHERE status = 'ENABLED' UNION ALL SELECT db, name, definer FROM mysql.proc WHERE db NOT IN"        \
+    " ('mysql', 'sys') AND security_type = 'DEFINER' AND CONVERT(body USING latin1) RLIKE"                            \
+    " '(?i)INSERT|UPDATE|DELETE|REPLACE|CALL|EXECUTE') AS p WHERE HEX(definer) IN (SELECT HEX(REPLACE(GRANTEE,"       \
+    " '''', '')) FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE = 'READ_ONLY ADMIN')"
+
+const char survey_mariadb_tables[] =
+    SURVEY_ASK_TABLES("SET STATEMENT max_statement_time = 3 FOR SELECT") ";\n"
+    "BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR 1142, 1143 BEGIN END; " ASK_PROGRAMS "; END";
 
 /* The privileges that docs/reference/accounts.md grants to each account. */
 static const char *const needed[SURVEY_ACCOUNTS_N] = {

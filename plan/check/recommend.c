@@ -347,7 +347,11 @@ void recommend_tables(const struct checked *c)
                                    .why = "a restart empties them on that server alone, which then logs a transaction "
                                           "of its own, and stops at the next change of a lost row. For each: "
                                           ADVICE_CONVERT_MEMORY};
+    struct check_finding programs = {.point = "events and routines with a privileged definer",
+                                     .why = "they still write on a read-only old master, which then needs a rebuild, "
+                                            "and those rows are lost. Give them a definer without READ_ONLY ADMIN"};
     if (s == NULL) return;
+    if (s->programs.n > 0) judge_tables(c, &s->programs, &programs);
     judge_tables(c, &s->memory, &memory);
     if (s->tables_known && s->other_engine.first[0] != '\0') {
         TEXT_FORMAT(other.sql, "ALTER TABLE %s ENGINE = InnoDB;", s->other_engine.first);

@@ -2,6 +2,7 @@
 import contextlib
 import itertools
 import json
+import os
 import threading
 
 import pymysql
@@ -122,6 +123,24 @@ def test_what_holds_no_switchover_back(scene):
         assert "GRANT SELECT ON mysql.global_priv" in regent(stage, *dry_run)
     db1.sql(*filter(None, finding(stage)["sql"].split(";")), "GRANT READ_ONLY ADMIN ON *.* TO PUBLIC")
     assert "'webshop'@'%'" in finding(stage)["is"]
+
+
+@pytest.mark.mariadb_in_full
+def test_root_as_definer(scene):
+    stage, _ = set_up(scene, "GRANT ALL ON shop.* TO webshop", "CREATE USER admin IDENTIFIED BY 'x'",
+                      "GRANT ALL ON *.* TO admin", "CREATE TABLE shop.log (n INT)",
+                      "CREATE TRIGGER shop.t AFTER INSERT ON shop.orders FOR EACH ROW "
+                      "INSERT INTO shop.log VALUES (SLEEP(0.05))",
+                      "CREATE PROCEDURE shop.buy(n INT) INSERT INTO shop.orders VALUES (n)",
+                      "CREATE EVENT shop.e ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 1")
+    with application(stage.cluster.master):
+        regent(stage, "switchover", "shop", "--dry-run")
+    with application(stage.cluster.master, "CALL shop.buy({})"):  # read_only does not stop this.
+        assert "root@localhost seems to write" in regent(stage, "switchover", "shop", "--dry-run", code=5)
+    admin = scene.write("admin.cnf", "[client]\nuser=admin\npassword=x\n")
+    os.chmod(admin, 0o600)
+    said = stage.group.regent("cluster", "check", stage.cluster.file(), "--credentials", admin, check=False)
+    assert "privileged definer: 2, such as shop.buy" in said[1], said
 
 
 @pytest.mark.only_in_full
