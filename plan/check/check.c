@@ -257,6 +257,18 @@ static void judge_roles(struct checked *c)
     if (c->backup == master) c->backup = backup;
 }
 
+/* The other lines would close all masters of a ring but one. */
+static bool report_circle(const struct checked *c)
+{
+    struct check_finding f = {.server = c->master, .level = CHECK_YOU, .hinders = true, .point = "writable servers",
+                              .is = "several, in a circle", .should = "one",
+                              .why = "if applications write on several, give each a cluster file with its replicas "
+                                     "(docs/operate/channels.md). If not, make the others read-only, and check again"};
+    if (!findings_is_in_writable_circle(c->w->cluster, c->w->in->view, c->master)) return false;
+    c->each(c->arg, &f);
+    return true;
+}
+
 /* A server that was away at `cluster remove` still seems managed, so the master decides where it answers. */
 static bool is_managed(const struct checked *c)
 {
@@ -324,6 +336,7 @@ void check_cluster(const struct plan_input *input, const struct survey surveys[F
     c.backup = admit_with_role(cluster, ROLE_BACKUP);
     MUST(c.master != FSM_SERVER_NONE);
     if (findings_report_unfit(&c)) return; /* The other lines would close its writers, or could not work. */
+    if (report_circle(&c)) return;
     judge_roles(&c);
     c.is_managed = is_managed(&c);
     follow_backup(&c);

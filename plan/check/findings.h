@@ -79,4 +79,7 @@ void findings_describe_format(const struct checked *c, uint8_t server, struct ch
 void recommend_for_mysql(const struct checked *c, uint8_t server);
 void recommend_unit(const struct checked *c);
 
+/* True when its writes come back to it, and all servers on their way are writable. */
+bool findings_is_in_writable_circle(const struct fsm_cluster *cluster, const struct view *view, uint8_t server);
+
 #endif

@@ -19,6 +19,22 @@ unsigned findings_rank_master(const struct fsm_cluster *cluster, const struct vi
     return (is_source ? 4u : 0u) + (!is_replica ? 2u : 0u) + (f->set && !f->read_only ? 1u : 0u);
 }
 
+bool findings_is_in_writable_circle(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
+{
+    fsm_set readers = 0, before;
+    do {
+        before = readers;
+        for (uint8_t source = 0; source < cluster->servers_n; source++) {
+            if (source != server && !fsm_set_has(readers, source)) continue;
+            for (uint8_t i = 0; i < cluster->servers_n; i++) {
+                bool is_writable = !evidence_self(view, i)->facts.read_only;
+                if (is_writable && follows(cluster, view, i, source)) readers |= FSM_BIT(i);
+            }
+        }
+    } while (readers != before);
+    return fsm_set_has(readers, server);
+}
+
 /* A replica that acknowledges already comes before one that keeps all data and runs. */
 static unsigned rank_as_backup(const struct view_facts *f)
 {
