@@ -25,6 +25,9 @@ void outside_leave_out(const struct fsm_cluster *cluster, const struct view_mana
 /* True when one of its channels from outside is no link of a channel between clusters. */
 bool outside_is_unmanaged(const struct view_facts *facts);
 
+/* A link of the master for which the cluster has no channel, as after an import that could not add it. Or NULL. */
+const struct view_channel *outside_find_undeclared(const struct fsm_cluster *cluster, const struct view_facts *master);
+
 /* Gives a verb for a server with these 'facts' the names of its channels from outside. */
 void outside_name(const struct view_facts *facts, struct verb *verb);
 

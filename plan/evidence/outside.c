@@ -1,6 +1,7 @@
 /* Channels from outside of the cluster. See outside.h. PURE. */
 #include "plan/outside.h"
 
+#include "fsm/site.h"
 #include "model/advice.h"
 #include "model/gtid/gtid.h"
 #include "model/position.h"
@@ -135,6 +136,19 @@ bool outside_is_unmanaged(const struct view_facts *facts)
         if (!view_is_link(&facts->channels[facts->channels_n + i])) return true;
     }
     return false;
+}
+
+const struct view_channel *outside_find_undeclared(const struct fsm_cluster *cluster, const struct view_facts *master)
+{
+    if (fsm_site_is_in_set(cluster)) return NULL; /* Its links follow from the roles of the sites. */
+    for (uint8_t i = 0; i < master->outside_n; i++) {
+        const struct view_channel *link = &master->channels[master->channels_n + i];
+        bool is_known = !view_is_link(link) || text_equal(link->name, VIEW_TAIL_LINK);
+        for (uint8_t c = 0; !is_known && c < cluster->channels_n; c++)
+            is_known = text_equal(link->name + strlen(VIEW_LINK), cluster->channels[c].spec.name);
+        if (!is_known) return link;
+    }
+    return NULL;
 }
 
 void outside_name(const struct view_facts *facts, struct verb *verb)

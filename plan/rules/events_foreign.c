@@ -8,6 +8,7 @@
 
 #include "fsm/site.h"
 #include "plan/evidence.h"
+#include "plan/outside.h"
 #include "plan/rules/events.h"
 #include "plan/rules/ring.h"
 
@@ -59,6 +60,13 @@ static enum upstream_copy find_upstream_copy(const struct work *w, uint32_t key)
     return copy;
 }
 
+/* Its source is not known, and may own any parked event. */
+static bool has_undeclared_link(const struct work *w)
+{
+    return w->cluster->master != FSM_SERVER_NONE &&
+           outside_find_undeclared(w->cluster, facts_of(w, w->cluster->master)) != NULL;
+}
+
 /* Writes the keys of the master's parked events that belong to others, and returns their number. */
 static uint32_t list_foreign(const struct work *w, char keys[FSM_EVENT_KEYS_SIZE])
 {
@@ -67,7 +75,8 @@ static uint32_t list_foreign(const struct work *w, char keys[FSM_EVENT_KEYS_SIZE
     uint32_t n = 0;
     for (uint32_t i = 0; events->has_keys && i < events->parked_n; i++) {
         uint32_t key = events->keys[events->on_n + i];
-        if (!set_has(w->cluster->foreign_events, key) && find_upstream_copy(w, key) == COPY_NONE) continue;
+        bool is_known = set_has(w->cluster->foreign_events, key) || find_upstream_copy(w, key) != COPY_NONE;
+        if (!is_known && !has_undeclared_link(w)) continue;
         text_addf(&t, "%s%" PRIX32, n++ > 0 ? "," : "", key);
     }
     return n;
@@ -106,7 +115,7 @@ bool events_note_foreign(struct work *w)
 {
     char keys[FSM_EVENT_KEYS_SIZE] = "";
     if (w->in->state->version < FSM_VERSION_RING_NOTES) return false;
-    if (w->cluster->channels_n == 0 && w->cluster->foreign_events[0] == '\0') return false;
+    if (w->cluster->channels_n == 0 && w->cluster->foreign_events[0] == '\0' && !has_undeclared_link(w)) return false;
     /* A reader that has become a standby forgets them: it runs them when it is the primary. */
     if (!fsm_site_stays_closed(w->cluster)) {
         const struct view_facts *master = ring_master(w, w->in->cluster);

@@ -215,6 +215,27 @@ def test_a_one_way_reader_may_have_data_of_its_own_and_may_be_ahead(scene: Scene
     assert [one["table"] for one in result["left_out"]] == ["shop.log"]
 
 
+@pytest.mark.only_in_full
+def test_conflicts_are_corrected_without_losing_child_rows(scene: Scene) -> None:
+    ring = linked(scene)
+    ring.master("east").sql("CREATE TABLE shop.users (id INT PRIMARY KEY, mail CHAR(9) UNIQUE)",
+                            "CREATE TABLE shop.posts (id INT PRIMARY KEY, "
+                            "FOREIGN KEY (id) REFERENCES shop.users (id) ON DELETE CASCADE)")
+    wait_carried(ring, "east", "west")
+    at_once(ring, "INSERT INTO shop.users VALUES (1, 'a')", "INSERT INTO shop.users VALUES (2, 'a')")
+    ring.wait_states({"east-west": "broken", "west-east": "broken"})
+    for key, name in enumerate(PAIR, 1):
+        ring.master(name).sql(f"INSERT INTO shop.posts VALUES ({key})",
+                              f"UPDATE shop.users SET mail = '{name}' WHERE id = {key}")
+    for source, sink in BOTH_WAYS:
+        on_link(ring, f"{source}-{sink}", "START SLAVE {}")
+        wait_carried(ring, source, sink)
+    ring.master("east").sql("SET foreign_key_checks = 0", "BEGIN", "DELETE FROM shop.users WHERE id = 1",
+                            "INSERT INTO shop.users VALUES (1, 'a')", "COMMIT")
+    authors = "GROUP_CONCAT(mail ORDER BY id) FROM shop.users JOIN shop.posts USING (id)"
+    wait_for("all have both posts", 30, lambda: {server.value(authors) for server in ring.servers()} == {"a,west"})
+
+
 def declared(ring: Ring) -> dict[str, Any]:
     """An export without what each group counts for itself."""
     export: dict[str, Any] = json.loads(ring.regent("state", "export")[1])
@@ -260,6 +281,23 @@ def test_a_new_group_takes_a_ring_over_from_its_export(scene: Scene) -> None:
     ring.group.wait_cluster(lambda c: c["master"] == "west2", "west fails over", 60, "west")
     ring.write(9)
     ring.check()
+
+
+@pytest.mark.only_in_full
+def test_an_import_without_a_channel_leaves_the_events_of_its_source_alone(scene: Scene) -> None:
+    ring = linked(scene, (("east", "west"),))
+    ring.master("east").sql("CREATE EVENT shop.e ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 1")
+    wait_carried(ring, "east", "west")
+    path = scene.write("export.json", ring.regent("state", "export")[1])
+    for manager in ring.group.managers:
+        manager.kill()
+        shutil.rmtree(manager.data_dir)
+    ring.kill("east")
+    ring.group.start()
+    assert "repeat the import" in ring.group.regent("state", "import", path, check=False, seconds=120)[2]
+    ring.group.wait_cluster(lambda c: "not declared" in c["servers"][0]["reason"], "the link is named", 20, "west")
+    ring.regent("failover", "west", "--yes")
+    assert ring.master("west").value("STATUS FROM information_schema.EVENTS").endswith("SIDE_DISABLED")
 
 
 def started_sites(scene: Scene) -> Sites:

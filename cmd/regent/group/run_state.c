@@ -238,6 +238,9 @@ static void add_channels(struct import *x, const struct client_request *all)
         one.channels.specs[0] = all->channels.specs[i];
         change(x, &one);
     }
+    if (a.code != CLIENT_OK && a.refusal != REFUSAL_EXISTS) {
+        complain("a refused channel does not survive a failover: repeat the import when all its clusters run");
+    }
 }
 
 static void import_channels(struct import *x)

@@ -40,10 +40,19 @@ static void add_idle_applier(const struct report_cluster *c, uint8_t server, str
               ch->doing[0] != '\0' ? ch->doing : "no state");
 }
 
+static bool add_undeclared_link(const struct report_cluster *c, struct text *text)
+{
+    const struct view_channel *link = outside_find_undeclared(c->cluster, report_facts(c->view, c->cluster->master));
+    if (link == NULL) return false;
+    text_addf(text, "it reads another cluster by '%s', which is not declared, so a new master would not: regent "
+                    "channel add, or repeat regent state import", link->name);
+    return true;
+}
+
 /* Of a server that does its work. */
 static bool add_findings(const struct report_cluster *c, uint8_t server, struct text *text)
 {
-    if (server == c->cluster->master && report_stranger(c, text)) return true;
+    if (server == c->cluster->master && (report_stranger(c, text) || add_undeclared_link(c, text))) return true;
     if (report_refused_manager(c, server, text) || add_refused_accounts(c, server, text)) return true;
     if (device_add_trouble(c->cluster, c->view, server, text)) return true;
     add_idle_applier(c, server, text);
