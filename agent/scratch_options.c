@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/clock.h"
+#include "model/settable.h"
 
 static bool begins_with(const char *text, const char *beginning)
 {
@@ -16,17 +17,17 @@ static bool begins_with(const char *text, const char *beginning)
 static bool is_inherited(const char *option)
 {
     static const char *const keys[] = {
-        "aria_block_size", "aria_encrypt_tables", "authentication_policy", "basedir", "block_encryption_mode",
-        "character_sets_dir", "default_authentication_plugin", "default_storage_engine", "default_time_zone",
-        "default_week_format", "div_precision_increment", "explicit_defaults_for_timestamp", "file_key_management",
-        "ft_", "group_concat_max_len", "hashicorp_key_management", "innodb_autoinc_lock_mode", "innodb_compression_",
-        "innodb_default_", "innodb_encrypt_", "innodb_file_per_table", "innodb_ft_", "innodb_undo_tablespaces",
-        "lc_messages_dir", "max_heap_table_size", "max_sp_recursion_depth", "mysql_native_password",
-        "ngram_token_size", "old_mode", "partial_revokes", "plugin_load", "plugin_maturity",
+        "aria_block_size", "aria_encrypt_tables", "authentication_policy", "basedir", "character_sets_dir",
+        "default_authentication_plugin", "default_storage_engine", "default_time_zone",
+        "explicit_defaults_for_timestamp", "file_key_management", "ft_", "hashicorp_key_management",
+        "innodb_autoinc_lock_mode", "innodb_compression_", "innodb_default_", "innodb_encrypt_",
+        "innodb_file_per_table", "innodb_ft_", "innodb_undo_tablespaces", "lc_messages_dir", "max_heap_table_size",
+        "mysql_native_password", "ngram_token_size", "partial_revokes", "plugin_load", "plugin_maturity",
         "replica_type_conversions", "restrict_fk_on_non_standard_key", "slave_type_conversions", "thread_stack"};
     for (unsigned i = 0; i < ARRAY_LEN(keys); i++) {
         if (begins_with(option, keys[i])) return true;
     }
+    if (settable_changes_statements(option)) return true;
     return begins_with(option, "innodb_data_file_path=") && strchr(option, '/') == NULL;
 }
 

@@ -102,6 +102,30 @@ const char *settable_find_refusal(const char *name)
     return find_setting(name) != NULL ? relied_on : NULL;
 }
 
+bool settable_changes_statements(const char *option)
+{
+    static const char *const names[] = {
+        "block_encryption_mode*", "cte_max_recursion_depth*", "default_regex_flags*", "default_week_format*",
+        "div_precision_increment*", "group_concat_max_len*", "max_recursive_iterations*", "max_sort_length*",
+        "max_sp_recursion_depth*", "old_mode*", "regexp_*", "standard_compliant_cte*"};
+
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        if (matches(names[i], option)) return true;
+    }
+    return false;
+}
+
+bool settable_changes_ddl(const char *name)
+{
+    static const char *const names[] = {"alter_algorithm", "default_storage_engine", "innodb_compression_default",
+                                        "innodb_strict_mode", "old_mode", "system_versioning_alter_history"};
+
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        if (text_equal(names[i], name)) return true;
+    }
+    return false;
+}
+
 bool settable_parse_size(const char *value, uint64_t *number)
 {
     static const char units[] = "KkMmGgTt";

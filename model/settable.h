@@ -11,6 +11,10 @@
 const char *settable_find_refusal(const char *name);
 /* False: 'why' names the first option of the list that is refused, with the reason. */
 bool settable_check(const char *list, struct text *why) MUST_CHECK;
+/* True when the result of a statement depends on it, and the binary log lacks its value. 'option' may have "=VALUE". */
+bool settable_changes_statements(const char *option);
+/* Likewise for DDL, which is logged as a statement in every format. */
+bool settable_changes_ddl(const char *name);
 /* Reads a whole number as mysqld does, with K, M, G or T behind it. */
 bool settable_parse_size(const char *value, uint64_t *number);
 

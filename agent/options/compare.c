@@ -16,6 +16,7 @@
 #include "agent/options/variable.h"
 #include "agent/role.h"
 #include "fsm/options_list.h"
+#include "model/settable.h"
 
 #define NOTES "options-set"
 
@@ -124,6 +125,17 @@ static int check_memory(const char *option, const char *value, struct err *e)
     unsigned long long bytes = (unsigned long long)sysconf(_SC_PHYS_PAGES) * (unsigned long long)getpagesize();
     if (!text_equal(option, "innodb_buffer_pool_size") || value == NULL || strtoull(value, NULL, 10) < bytes) return 0;
     return err_set(e, -ENOMEM, "innodb_buffer_pool_size is more than the %llu MiB of its host", bytes >> 20);
+}
+
+/* Appliers and open sessions keep the old value, and a relay log has statements from before: no order is safe. */
+static int check_log_format(const struct comparison *c, struct err *e)
+{
+    struct variable format = {.site = c->v.site, .session = c->v.session, .option = "binlog_format"};
+    if (!settable_changes_statements(c->v.option)) return 0;
+    int rv = variable_read(&format, e);
+    if (rv != 0 || variable_is(&format, "ROW")) return rv;
+    return err_set(e, -EPERM, "with binlog_format %s, a change of %s can give replicas other rows than the master: "
+                              "use ROW first, and let the clients reconnect", format.value, c->v.option);
 }
 
 /* --- what is kept --- */
@@ -266,7 +278,9 @@ int compare_wanted(const struct site *site, const char *wanted, struct host_answ
         const char *text = json_string_value(value);
         if (rv == 0) rv = check_memory(option, text, e);
         if (rv == 0) rv = read_variable(&c, option, e);
-        if (rv == 0 && !has_value(&c, text)) add_change(&c, text);
+        if (rv != 0 || has_value(&c, text)) continue;
+        rv = check_log_format(&c, e);
+        if (rv == 0) add_change(&c, text);
     }
     answer->needs_restart = c.needs_restart;
     json_decref(values);

@@ -10,7 +10,7 @@
 
 #include "agent/options/help.h"
 #include "agent/role.h"
-#include "fsm/options_list.h"
+#include "model/settable.h"
 
 enum { RESIZE_POLL_MS = 100 };
 
@@ -57,6 +57,7 @@ bool variable_needs_restart(const struct variable *v, const char *value)
 {
     struct session *s = v->session;
     if (variable_is_of_appliers(v)) return true; /* Only plans stop and start replication. */
+    if (settable_changes_ddl(v->option)) return true; /* An applier keeps the value with which it has started. */
     if (is_buffer_pool(v) && value != NULL) {
         /* Some versions of MariaDB fix that limit at their start. */
         bool has_limit = session_askf(s, "SELECT @@GLOBAL.innodb_buffer_pool_size_max LIMIT 1");

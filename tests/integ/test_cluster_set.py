@@ -72,6 +72,10 @@ def test_option_is_set_at_run_time_and_taken_away(scene: Scene) -> None:
     said = change(stage, *map("=".join, many.items()), "--dry-run")
     for name, value in many.items():
         assert f"db1: {name} is {stage.cluster.master.value('@@GLOBAL.' + name)}, and becomes {value}\n" in said
+    assert "needs a rolling restart" in change(stage, "default_storage_engine=MyISAM", "--dry-run", code=5)
+    for log_format, code, words in (("MIXED", 1, "other rows"), ("ROW", 0, "becomes 3")):
+        stage.cluster.master.sql(f"SET GLOBAL binlog_format = {log_format}")
+        assert words in change(stage, "default_week_format=3", "--dry-run", code=code)
     assert "binary log on disk" in change(stage, "max-connections=1K", "Sync-Binlog=0", code=5)
     assert values(stage, "max_connections") == before
 
