@@ -243,13 +243,25 @@ int archive_resolve(struct archive *a, const struct archive_target *target, stru
     return rv;
 }
 
-int archive_find_since(struct archive *a, struct wall since, uint64_t first, struct archive_extent *extent,
+/* The newest timeline that no gap separates from that time; 0: from now. */
+static const struct timeline *find_tip(const struct archive *a, struct wall time)
+{
+    const struct timeline *tip = catalogue_newest(a);
+    while (tip != NULL && time.us != 0) {
+        const struct timeline *root = chain_root(tip);
+        if (root->reason != ARCHIVE_GAP || root->until.us <= time.us || root == a->catalogue.timelines) break;
+        tip = root - 1;
+    }
+    return tip;
+}
+
+int archive_find_since(struct archive *a, struct archive_period period, uint64_t first, struct archive_extent *extent,
                        struct err *e)
 {
     struct archive_point start;
     struct chain c;
-    int rv = chain_open(&c, a, catalogue_newest(a), e);
-    if (rv == 0 && first == 0) rv = chain_search(&c, (struct chain_goal){.time = since}, &first, e);
+    int rv = chain_open(&c, a, find_tip(a, period.until), e);
+    if (rv == 0 && first == 0) rv = chain_search(&c, (struct chain_goal){.time = period.since}, &first, e);
     if (rv != 0) return rv;
     *extent = (struct archive_extent){.span = {MAX(first, c.start + 1), c.end.place}, .to = c.end.until};
     if (c.beyond.code == -EBADMSG) extent->span.last.segment++; /* So that its reader is told of the damage. */

@@ -27,6 +27,10 @@ struct archive_route {
 int archive_resolve(struct archive *a, const struct archive_target *target, struct archive_route *route,
                     struct err *e) MUST_CHECK;
 
+struct archive_period {
+    struct wall since, until;
+};
+
 struct archive_extent {
     struct archive_span span;
     struct wall from; /* 0, or the later time at which the branch starts, after a gap or by retention. */
@@ -34,8 +38,9 @@ struct archive_extent {
 };
 
 /* The segments of the present branch that may have transactions since that time. Unless 'first' is 0, an earlier call
- * has found where they begin, and its reader has come to that segment. -ENODATA: nothing is archived. */
-int archive_find_since(struct archive *a, struct wall since, uint64_t first, struct archive_extent *extent,
+ * has found where they begin, and its reader has come to that segment. If 'until' is not 0 and lies before a gap, they
+ * are those before that gap. -ENODATA: nothing is archived. */
+int archive_find_since(struct archive *a, struct archive_period period, uint64_t first, struct archive_extent *extent,
                        struct err *e) MUST_CHECK;
 
 #endif

@@ -111,7 +111,8 @@ static int take_segment(void *arg, const struct archive_segment *segment, struct
 static json_t *read_page(struct finder *f, struct archive *archive, struct err *e)
 {
     struct archive_extent extent;
-    if (archive_find_since(archive, f->search->since, f->search->page >> PLACE_BITS, &extent, e) != 0) return NULL;
+    const struct archive_period period = {f->search->since, f->search->until};
+    if (archive_find_since(archive, period, f->search->page >> PLACE_BITS, &extent, e) != 0) return NULL;
     f->deadline = mono_add_ms(clock_mono(), PAGE_MS);
     if (archive_read(archive, &extent.span, take_segment, f, e) != 0) {
         if (json_array_size(f->found) == 0) return NULL;

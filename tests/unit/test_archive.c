@@ -290,6 +290,11 @@ TEST(a_gap_needs_a_new_backup)
     assert_true(summary.has_gap && summary.from.us == 0);
     FAILS(RESTORE(.backup = NULL), -ERANGE, "--to-time '1970-01-01 00:00:11 UTC'");
     RESTORES("a 0-1-1", .time = AT(11));
+    struct archive_extent extent;
+    OK(archive_find_since(a, (struct archive_period){AT(1), AT(11)}, 0, &extent, &e));
+    assert_int_equal(extent.to.us, AT(11).us);
+    OK(archive_find_since(a, (struct archive_period){AT(1), AT(22)}, 0, &extent, &e));
+    assert_int_equal(extent.to.us, AT(22).us);
     FAILS(back_up_at("b", "0-1-6", 2), -ERANGE, "older than the archive's start");
     OK(archive_find_end(a, &point, &e));
     FAILS(archive_rewind(a, "0-1-6", &point, &e), -ERANGE, "before the start");
@@ -555,9 +560,9 @@ TEST(the_newest_proven_backup_stays_with_its_segments)
     RESTORES("c 0-1-3 0-1-4 0-1-5", .backup = "c");
     OK(archive_summarise(a, &summary, &e));
     assert_true(summary.damage[0] == '\0' && summary.from.us == AT(12).us && text_equal(summary.passed.backup, "c"));
-    OK(archive_find_since(a, AT(1), 4, &extent, &e));
+    OK(archive_find_since(a, (struct archive_period){.since = AT(1)}, 4, &extent, &e));
     assert_true(extent.span.first == 4 && extent.span.last.segment == 5);
-    OK(archive_find_since(a, AT(1), 0, &extent, &e));
+    OK(archive_find_since(a, (struct archive_period){.since = AT(1)}, 0, &extent, &e));
     assert_true(extent.span.first == 3 && extent.from.us == AT(12).us);
     prove("c", false);
     OK(expire(1));

@@ -76,7 +76,10 @@ static void print_extent(const struct listing *l, json_t *page)
                l->shown_n == 1 ? "" : "s", time_to_second(text_at(page, "archived_to")));
     }
     (void)fflush(stdout);
-    if (from[0] != '\0') fprintf(stderr, "note: the archive begins only at %s\n", time_to_second(from));
+    if (from[0] != '\0') {
+        fprintf(stderr, "note: the archive begins only at %s; to search before a gap, give an earlier --until\n",
+                time_to_second(from));
+    }
     if (l->has_uncounted)
         fputs("note: a change that is logged as a statement has no number of rows; set binlog_format=ROW\n", stderr);
 }
