@@ -110,6 +110,10 @@ static const char *judge_unlogged(const struct judged *j)
 static const char *judge_open(const struct judged *j)
 {
     if (!j->f->read_only || fsm_site_is_standby(j->w->cluster) || fsm_is_restoring(j->w->cluster)) return NULL;
+    if (view_first_link(j->f) != NULL) {
+        return "it is read-only, and may have missed writes of other clusters: make it writable, but keep "
+               "applications away until its channels are declared and have caught up";
+    }
     return "it is read-only: is it the master? Make it writable, or correct the declared roles";
 }
 

@@ -200,6 +200,12 @@ static void check_by_hand(struct checking *c)
         n++;
         RING_EACH(i, c->others) {
             if (fsm_server_with_id(cluster_at(c, i), channel->source_server_id) == FSM_SERVER_NONE) continue;
+            if (channel->filters[0] != '\0' || channel->delay_s > 0) {
+                REPORT(c, RING_REFUSAL, "channel_by_hand", "its channel %s reads %s with %s, and Regent's would bring "
+                       "all at once: drop it only if this cluster has all that data, and is to get it", name,
+                       cluster_at(c, i)->name, channel->filters[0] != '\0' ? "a filter" : "a delay");
+                continue;
+            }
             struct text sql = TEXT_ON(c->finding.sql);
             text_addf(&sql, "STOP %s%s %s; RESET %s%s%s %s%s", word, on, name, word, on[0] != '\0' ? " ALL" : "", on,
                       name, on[0] != '\0' ? "" : " ALL");

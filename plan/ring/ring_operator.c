@@ -74,6 +74,14 @@ enum fsm_code ring_operator_heal(const struct plan_input *in, bool may_drop, boo
 static enum fsm_code hold(const struct work *w, uint64_t unsent_n, const char *binlog, const char *kept, struct text *t)
 {
     const char *name = w->cluster->name;
+    RING_EACH(c, ring_downstream(w->in->state, w->in->cluster)) {
+        const struct fsm_cluster *reader = &w->in->state->clusters[c];
+        if (fsm_cluster_reads(reader)) continue;
+        return REFUSE(t, FSM_UNSAFE,
+                      "%s is held out of its ring: it may have unsent transactions, which is not known while %s is out "
+                      "too.\nTo keep and send them: regent channel return %s --policy merge (a row that was changed on "
+                      "both sides may stop a channel, or differ).\n", name, reader->name, name);
+    }
     return REFUSE(t, FSM_UNSAFE,
                   "%s is held out of its ring: it has %" PRIu64 " transactions that no other cluster got (it is at %s, "
                   "they have %s).\nFirst read them in the binary log of its master.\n"

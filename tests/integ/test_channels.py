@@ -398,6 +398,9 @@ def test_check_names_each_fault_with_the_line_that_repairs_it(scene):
         west.backup.sql("SET GLOBAL gtid_domain_id = 1")
         expected |= {("refusal", "gtid_ignore_duplicates", "east2"), ("refusal", "gtid_domain_id", "west2")}
     wait_for("the old channel runs", 10, lambda: west.master.slave("old")["Slave_IO_Running"] == "Yes")
+    for delay, words in ((9, "with a delay"), (0, "at the same GTID")):
+        west.master.sql("STOP SLAVE 'old'", f"CHANGE MASTER 'old' TO master_delay={delay}", "START SLAVE 'old'")
+        wait_for(words, 10, lambda: words in ring.regent("channel", "check", path, check=False)[1])
 
     code, out, _ = ring.regent("--json", "channel", "check", path, check=False)
     findings = json.loads(out)["findings"]

@@ -285,7 +285,7 @@ def test_a_new_group_takes_a_ring_over_from_its_export(scene: Scene) -> None:
 
 @pytest.mark.only_in_full
 def test_an_import_without_a_channel_leaves_the_events_of_its_source_alone(scene: Scene) -> None:
-    ring = linked(scene, (("east", "west"),))
+    ring = linked(scene)
     ring.master("east").sql("CREATE EVENT shop.e ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 1")
     wait_carried(ring, "east", "west")
     path = scene.write("export.json", ring.regent("state", "export")[1])
@@ -298,6 +298,8 @@ def test_an_import_without_a_channel_leaves_the_events_of_its_source_alone(scene
     ring.group.wait_cluster(lambda c: "not declared" in c["servers"][0]["reason"], "the link is named", 20, "west")
     ring.regent("failover", "west", "--yes")
     assert ring.master("west").value("STATUS FROM information_schema.EVENTS").endswith("SIDE_DISABLED")
+    ring.restart("east")
+    ring.group.wait_cluster(lambda c: "keep applications away" in c["text"], "east may be behind", 30, "east")
 
 
 def started_sites(scene: Scene) -> Sites:
