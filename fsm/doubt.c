@@ -17,6 +17,7 @@ static const struct cause {
     {DOUBT_BY_COPY, PHRASE_copy},
     {DOUBT_BY_UNDO, PHRASE_undo},
     {DOUBT_BY_CUT, PHRASE_cut},
+    {DOUBT_BY_ERROR, PHRASE_replication_error},
     {DOUBT_BY_REPEAT, PHRASE_repeat},
     {DOUBT_BY_RESTART, PHRASE_restart},
 };
@@ -41,7 +42,7 @@ const char *fsm_doubt_cause_text(const struct fsm_doubt *doubt)
 
 enum fsm_check fsm_doubt_next_check(const struct fsm_doubt *doubt)
 {
-    bool is_about_all = (doubt->causes & (DOUBT_BY_CRASH | DOUBT_BY_DUMP | DOUBT_BY_HAND)) != 0;
+    bool is_about_all = (doubt->causes & (DOUBT_BY_CRASH | DOUBT_BY_DUMP | DOUBT_BY_HAND | DOUBT_BY_ERROR)) != 0;
 
     if (doubt->state == DOUBT_CRASHED) return CHECK_ACCESS;
     if (doubt->state == DOUBT_OPEN) return is_about_all ? CHECK_ALL : CHECK_PART;
@@ -282,6 +283,7 @@ enum fsm_code fsm_apply_doubt(struct fsm_apply *a)
     switch (c->act) {
     case DOUBT_ACT_START: return start(&x);
     case DOUBT_ACT_RELAX: return relax(&x);
+    case DOUBT_ACT_ERROR: fsm_doubt_add(a, x.cluster, x.server, DOUBT_BY_ERROR); return FSM_OK;
     case DOUBT_ACT_RESULT: return take_result(&x);
     case DOUBT_ACT_TRUST: return trust(&x);
     case DOUBT_ACT_REBUILT: return admit_rebuilt(&x);

@@ -83,7 +83,8 @@ struct fsm_difference {
 };
 
 /* Why the data of a server is in doubt. HAND: an operator has rebuilt it, in a way that is not known. RESTART:
- * even a durable server loses rows in a crash if their engine has no transactions. */
+ * even a durable server loses rows in a crash if their engine has no transactions. ERROR: its applier has met other
+ * data than the master had, and an operator may skip that transaction. */
 enum {
     DOUBT_BY_UNDO = 1,
     DOUBT_BY_CUT = 2,
@@ -93,8 +94,10 @@ enum {
     DOUBT_BY_CRASH = 32,
     DOUBT_BY_RESTART = 64,
     DOUBT_BY_REPEAT = 128,
-    DOUBT_BY_ANY = 255,
-    DOUBT_BY_ROUTINE = DOUBT_BY_RESTART | DOUBT_BY_REPEAT, /* These may hit all servers at once, which stay in use. */
+    DOUBT_BY_ERROR = 256,
+    DOUBT_BY_ANY = 511,
+    /* These may hit all servers at once, which stay in use. */
+    DOUBT_BY_ROUTINE = DOUBT_BY_RESTART | DOUBT_BY_REPEAT | DOUBT_BY_ERROR,
 };
 
 #define FSM_DOUBT_STATES(X)                                                                                           \

@@ -83,3 +83,12 @@ const char *passing_applier_problem(const struct view_facts *facts, const struct
     return "its SQL thread stopped on an error: correct the cause, and START SLAVE there only when the master is back: "
            "it discards the relay log";
 }
+
+bool passing_is_divergence(uint32_t error)
+{
+    static const uint32_t errors[] = {1007, 1008, 1032, 1049, 1050, 1051, 1054, 1060, 1062, 1091, 1146, 1950};
+    for (unsigned i = 0; i < ARRAY_LEN(errors); i++) {
+        if (errors[i] == error) return true;
+    }
+    return false;
+}

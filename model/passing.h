@@ -25,4 +25,7 @@ const char *passing_applier_advice(const struct view_facts *facts, const struct 
  * static text; else NULL. */
 const char *passing_applier_problem(const struct view_facts *facts, const struct view_channel *channel);
 
+/* A row, a table or a column is missing, or is there already; or the GTIDs are out of order. */
+bool passing_is_divergence(uint32_t error);
+
 #endif

@@ -34,6 +34,8 @@ void doubt_fill_release(const struct plan_input *input, uint8_t server, enum fsm
  * new run, and quarantine a member whose doubt no check can end. */
 bool doubt_note_relaxed(struct work *w);
 bool doubt_note_start(struct work *w);
+/* Records a replica whose applier has stopped at a difference, so that it is compared if it ever continues. */
+bool doubt_note_error(struct work *w);
 bool doubt_set_aside(struct work *w);
 
 #endif

@@ -26,8 +26,6 @@ fsm_set jobs_find_site_copies(const struct plan_input *input);
 
 /* True when the failed job of 'server' is tried again. */
 bool jobs_retries(const struct fsm_server *server);
-/* True when that error of an applier shows that its data differs from the master's. */
-bool jobs_is_divergence(uint32_t error);
 /* True when the agent of 'server' reports, and can take jobs. */
 bool jobs_has_agent(const struct plan_input *input, uint8_t server);
 /* True when that agent is starting its mysqld, or will do so without an operator. */

@@ -216,7 +216,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
         if (!update->propose) stopped_step(&w);
         if (!update->propose && !brake_report(&w)) maintenance_step(&w);
         /* Last, and not while the master may fail: no decision waits for it. */
-        if (!update->propose && !update->diagnosis.suspicious) (void)doubt_note_start(&w);
+        if (!update->propose && !update->diagnosis.suspicious && !doubt_note_start(&w)) (void)doubt_note_error(&w);
     }
     if (update->command.kind == CMD_PLAN_BEGIN) update->command.u.plan_begin.removals = cluster->removals;
 }

@@ -49,16 +49,6 @@ static const struct view_channel *feed_of(const struct work *w, uint8_t server)
 
 /* --- causes --- */
 
-/* A row, a table or a column is missing, or is there already; or the GTIDs are out of order. */
-bool jobs_is_divergence(uint32_t error)
-{
-    static const uint32_t errors[] = {1007, 1008, 1032, 1049, 1050, 1051, 1054, 1060, 1062, 1091, 1146, 1950};
-    for (unsigned i = 0; i < ARRAY_LEN(errors); i++) {
-        if (errors[i] == error) return true;
-    }
-    return false;
-}
-
 static bool has_row_error(const struct work *w, uint8_t server)
 {
     const struct view_channel *ch = feed_of(w, server);
@@ -124,7 +114,7 @@ static bool is_to_continue(const struct work *w, uint8_t server)
     if (!returning_is_being_rebuilt(s) || s->job.kind != JOB_REBUILD) return false;
     if (s->job.state != PLAN_STATE_ABORTED || (s->job.flags & JOB_BY_OPERATOR) != 0) return false;
     if (fsm_set_has(choose_ackers(w->cluster), server)) return false; /* It would have to give way again. */
-    return ch != NULL && jobs_is_divergence(ch->sql_errno);
+    return ch != NULL && passing_is_divergence(ch->sql_errno);
 }
 
 static const char *find_cause_of_quarantined(const struct work *w, uint8_t server)
@@ -179,7 +169,7 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
     if (verify_wants_rebuild(w->cluster, server)) return "a verification has found that its data differs";
     if (s->state == SERVER_QUARANTINED) return find_cause_of_quarantined(w, server);
     if (position_is_in_order_again(facts_of(w, server))) return NULL; /* The applier only has to be started. */
-    bool has_diverged = ch != NULL && !ch->applier && jobs_is_divergence(ch->sql_errno);
+    bool has_diverged = ch != NULL && !ch->applier && passing_is_divergence(ch->sql_errno);
     return has_diverged ? "its data differs from the master's" : NULL;
 }
 
@@ -214,7 +204,7 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
     const struct view_channel *ch = feed_of(w, server);
     const char *place = s->difference.first[0] != '\0' ? s->difference.first : fsm_difference_place(&s->difference);
     bool has_failed = s->job.state == PLAN_STATE_FAILED && (s->job.kind == JOB_START || jobs_retries(s));
-    if (ch != NULL && jobs_is_divergence(ch->sql_errno)) { /* Its text needs all the room. */
+    if (ch != NULL && passing_is_divergence(ch->sql_errno)) { /* Its text needs all the room. */
         text_addf(t, "error %u: %s", ch->sql_errno, ch->error);
         return;
     }
@@ -345,7 +335,8 @@ const char *rebuild_find_donor_problem(const struct work *w, uint8_t server)
     if (!is_local && fsm_job_runs(given)) return fsm_site_copy_flaw(w->cluster, job);
     /* It may reach the same transaction a moment later. */
     const struct view_channel *ch = is_local ? feed_of(w, fsm_server_find(w->cluster, job->peer)) : NULL;
-    if (ch != NULL && jobs_is_divergence(ch->sql_errno)) return "the data of its donor differs from the master's too";
+    if (ch != NULL && passing_is_divergence(ch->sql_errno))
+        return "the data of its donor differs from the master's too";
     /* An acker is replaced when its copy is complete, often by its donor, whose job then ends. */
     const struct host_report *r = jobs_agent(w, server);
     bool is_done = r != NULL && r->token == job->token && r->state == PLAN_STATE_FINISHED;

@@ -4,6 +4,7 @@
 #include "fsm/fork.h"
 #include "fsm/job.h"
 #include "fsm/version.h"
+#include "model/passing.h"
 #include "plan/due/returning.h"
 #include "plan/evidence.h"
 #include "plan/rules/ring.h"
@@ -215,6 +216,19 @@ bool doubt_note_start(struct work *w)
         if (is_new && is_read_lately(w, i) && evidence_reached(w->cluster, w->in->view, i)) {
             return propose_incarnation(w, i, DOUBT_ACT_START);
         }
+    }
+    return false;
+}
+
+bool doubt_note_error(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        const struct view_channel *feed = evidence_feed(w->cluster, facts_of(w, i));
+        if (feed == NULL || feed->applier || !passing_is_divergence(feed->sql_errno)) continue;
+        if (i == w->cluster->master || !is_read_lately(w, i)) continue;
+        if ((s->doubt.causes & DOUBT_BY_ERROR) != 0 || fsm_doubt_is_final(&s->doubt)) continue;
+        return propose_incarnation(w, i, DOUBT_ACT_ERROR);
     }
     return false;
 }

@@ -83,7 +83,7 @@ static bool needs_new_data(const struct report_cluster *c, uint8_t server)
 {
     const struct view_channel *ch = &report_facts(c->view, server)->channels[0];
     if (!observed_is(c, DIAGNOSIS_OK)) return false;
-    return jobs_is_divergence(ch->sql_errno) || passing_source_refuses(ch->io_errno);
+    return passing_is_divergence(ch->sql_errno) || passing_source_refuses(ch->io_errno);
 }
 
 static void advise(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
