@@ -93,8 +93,9 @@ static void shorten(json_t *report)
 
 static json_t *never_compared(const struct run *run)
 {
-    return json_pack("[s, s, s, s, s, s, s, s*]", "accounts", "views", "routines", "triggers", "events", "indexes",
-                     "virtual columns", run->flavour == FLAVOUR_MARIADB ? "the history of versioned tables" : NULL);
+    return json_pack("[s, s, s, s, s, s, s, s, s, s*]", "accounts", "views", "routines", "triggers", "events",
+                     "indexes", "constraints", "partitioning", "virtual columns",
+                     run->flavour == FLAVOUR_MARIADB ? "the history of versioned tables" : NULL);
 }
 
 static json_t *report(const struct run *run)

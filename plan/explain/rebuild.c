@@ -16,7 +16,7 @@ static void add_backup(const struct donor *d, struct text *t)
                  "--prepare --target-dir=DIR\n"
                  "3. Copy DIR over; mariadb-backup --copy-back --target-dir=DIR; chown the files to mysql.\n"
                  "4. Start it with its own option file and event_scheduler=OFF. With the GTID position of "
-                 "DIR/*_binlog_info and the replication account of the credentials file, run there "
+                 "DIR/*_binlog_info and the shared replication account of the credentials file, run there "
                  "(with MASTER_SSL=0 if the servers have no TLS):\n"
                  "   SET sql_log_bin=0; DROP TABLE IF EXISTS regent.fence; RESET MASTER;\n"
                  "   SET GLOBAL gtid_binlog_state='POSITION'; SET GLOBAL gtid_slave_pos='POSITION';\n"
@@ -38,7 +38,7 @@ static void add_clone(const struct donor *d, const struct view_facts *f, struct 
                  "   SET GLOBAL clone_valid_donor_list='%s:%u'; CLONE INSTANCE FROM 'ADMIN'@'%s':%u IDENTIFIED BY"
                  " 'SECRET';\n",
               d->name, d->host, d->port, d->host, d->port);
-    text_addf(t, "4. Start it again (error 3707 asks for that). USER is its replication account in the"
+    text_addf(t, "4. Start it again (error 3707 asks for that). USER is the shared replication account in the"
                  " credentials file. As root there:\n"
                  "   SET GLOBAL super_read_only=0; SET sql_log_bin=0; DROP TABLE IF EXISTS regent.fence; SET GLOBAL"
                  " super_read_only=1;\n"
@@ -53,7 +53,8 @@ void plan_report_rebuild(const struct fsm_cluster *cluster, const struct view *v
     if (cluster->master >= cluster->servers_n) return;
     struct donor donor = {.name = cluster->servers[cluster->master].name};
     (void)evidence_address(cluster->servers[cluster->master].address, donor.host, &donor.port);
-    text_addf(t, "1. Stop %s. Move its data directory and binary logs aside, and keep them.\n", server);
+    text_addf(t, "1. Stop %s. Move its data directory and binary logs aside, and keep them. It needs the release "
+                 "series of %s.\n", server, donor.name);
     if (!traits_of(cluster)->has_clone) add_backup(&donor, t);
     else add_clone(&donor, words_speaker(cluster, view, cluster->master), t);
     text_add(t, "Its quarantine then ends by itself.");

@@ -152,7 +152,10 @@ static void find_other(const struct report_cluster *c, uint8_t server, struct pr
     } else if (phrase_has(s->reason, PHRASE_being_rebuilt) && !observed_has_agent(c, server)) {
         problem_doing(p, "Regent takes it back when it replicates from the master, has its former server_id, and no "
                          "table regent.fence.");
-        problem_next(p, "Finish its rebuild. The command prints the steps again.");
+        const struct view_facts *f = report_facts(c->view, server);
+        bool is_refused = f != NULL && f->channels_n > 0 && f->channels[0].io_errno != 0;
+        problem_next(p, "Finish its rebuild%s. The command prints the steps again.",
+                     is_refused ? ", with the shared replication account, as its own may be locked" : "");
         TEXT_FORMAT(p->command, "regent server rejoin %s %s --rebuild", c->cluster->name, s->name);
     } else if (phrase_has(s->reason, PHRASE_not_checked)) {
         problem_of_latecomer(c, server, p);
