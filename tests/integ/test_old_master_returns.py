@@ -99,7 +99,7 @@ def silence_writer(stage):
         wait_for("the writer's sessions end", 10, lambda: not master.sql(sessions))
 
 
-def commit_unanswered(stage, statements, before_kill=lambda: None):
+def commit_unanswered(stage, statements, before_kill=lambda: None, meanwhile=lambda: None):
     """Kills the master while a transaction waits for an acknowledgement, which no replica can give."""
     master, name = stage.cluster.master, stage.cluster.name
     replicas = [server for server in stage.cluster.servers if server != master]
@@ -126,6 +126,7 @@ def commit_unanswered(stage, statements, before_kill=lambda: None):
     first.join()
     thread.join()
     stage.group.regent("cluster", "resume", name)
+    meanwhile()
     stage.wait_replaced()
     master.process.wait()
 

@@ -138,6 +138,41 @@ def test_leader_lost_at_each_step(stage, fault):
 
 
 @pytest.mark.only_in_full
+def test_tail_is_undone_after_a_failover_of_two_attempts(stage):
+    """The second attempt begins after the reign row of the first, which the old master never had."""
+    old, new, third = stage.cluster.servers
+    new.force("CREATE TRIGGER regent.hold BEFORE INSERT ON regent.reign FOR EACH ROW "
+              "DO GET_LOCK('hold', 60), RELEASE_LOCK('hold')", logged=False)
+    holder = new.connect(timeout=60)
+    holder.query("DO GET_LOCK('hold', 0)")
+
+    def restart_candidate():
+        wait_for("the reign row waits", 20,
+                 lambda: new.value("COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE = 'User lock'"))
+        for manager in stage.group.managers:
+            manager.process.send_signal(signal.SIGSTOP)
+        holder.close()
+        wait_for("it is replicated", 20, lambda: third.value("MAX(epoch) FROM regent.reign") == 2)
+        # Without that answer the restarted candidate would prove nothing, and no second attempt would be safe.
+        wait_for("it is answered", 20, lambda: not new.value(
+            "COUNT(*) FROM information_schema.PROCESSLIST WHERE USER = 'regent-control' AND COMMAND <> 'Sleep'"))
+        new.kill()
+        new.process.wait()
+        new.start()
+        new.wait_ready()
+        for manager in stage.group.managers:
+            manager.process.send_signal(signal.SIGCONT)
+
+    commit_unanswered(stage, ["DELETE FROM shop.keyless WHERE n = 5"], meanwhile=restart_candidate)
+    assert stage.group.status_now()["epoch"] == 3
+    old.start()
+    wait_whole(stage)
+    assert [s["state"] for s in ask(stage, "salvage", "list")["salvages"]] == ["undone"]
+    stage.write(20)
+    finish(stage)
+
+
+@pytest.mark.only_in_full
 def test_failovers_in_a_row(stage):
     """A supervisor restarts each master a second after its death; the next one dies as soon as the cluster is whole."""
     for _ in range(3):
