@@ -352,6 +352,13 @@ static bool has_any_problem(json_t *status)
     return json_array_size(field_array(status, "problems")) > 0;
 }
 
+/* A manager that has started without a quorum has not applied its log. */
+static void render_no_cluster(const struct style *s, json_t *status)
+{
+    if (flag_at(status, "stale")) fputs("This manager knows of no cluster until it has a leader.\n", s->out);
+    else fputs("No cluster is declared yet: `regent cluster add FILE`.\n", s->out);
+}
+
 void render_status(const struct style *s, json_t *status)
 {
     json_t *clusters = field_array(status, "clusters"), *cluster;
@@ -363,8 +370,7 @@ void render_status(const struct style *s, json_t *status)
         render_cluster(s, cluster);
         if (shows_advice) print_lines(s->out, "  advice, not urgent: ", field_array(cluster, "advice"));
     }
-    if (json_array_size(clusters) == 0)
-        fputs("No cluster is declared yet: `regent cluster add FILE`.\n", s->out);
+    if (json_array_size(clusters) == 0) render_no_cluster(s, status);
 }
 
 /* ---- topology ---- */
@@ -458,7 +464,7 @@ void render_topology(const struct style *s, json_t *status)
     {
         (is_ndb(cluster) ? render_cluster : render_tree)(s, cluster);
     }
-    if (json_array_size(clusters) == 0) fputs("No cluster is declared yet: `regent cluster add FILE`.\n", s->out);
+    if (json_array_size(clusters) == 0) render_no_cluster(s, status);
 }
 
 /* ---- explain ---- */
