@@ -7,6 +7,8 @@
 
 #include "model/view.h"
 
+struct plan_input;
+
 enum traffic_answer {
     TRAFFIC_UNSURE = 0, /* This manager does not know. */
     TRAFFIC_YES,
@@ -43,5 +45,8 @@ struct traffic_verdict {
 struct traffic_verdict traffic_judge(const struct traffic_question *q);
 /* The same for TRAFFIC_PRIMARY and a proxy that can hold new connections. */
 struct traffic_verdict traffic_judge_holding(const struct traffic_question *q);
+
+/* True when the cluster has a virtual IP, and no agent would put it on the host of that server. */
+bool traffic_lacks_vip(const struct plan_input *input, uint8_t server);
 
 #endif

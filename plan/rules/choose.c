@@ -21,6 +21,7 @@
 #include "plan/series.h"
 #include "plan/sick.h"
 #include "plan/stop_device.h"
+#include "plan/traffic.h"
 #include "plan/unit.h"
 #include "plan/zones.h"
 
@@ -279,12 +280,14 @@ static bool is_better(const struct work *w, uint8_t server, uint8_t than, fsm_se
     return is_acker != than_is ? is_acker : has_more(w, server, than);
 }
 
-/* Right rows count first, then a version that the other one can follow. */
+/* Right rows count first, then a version that the other one can follow, then that clients would find it. */
 static bool is_sounder(const struct work *w, uint8_t server, uint8_t than)
 {
     bool differs = w->cluster->servers[server].difference.is_found;
     if (differs != w->cluster->servers[than].difference.is_found) return !differs;
-    return series_is_older(w->in->view, server, than);
+    if (series_is_older(w->in->view, server, than)) return true;
+    if (series_is_older(w->in->view, than, server)) return false;
+    return traffic_lacks_vip(w->in, than) && !traffic_lacks_vip(w->in, server);
 }
 
 /* True when the last candidate to replace this master could not fetch from a newer server. Others of its version

@@ -118,6 +118,13 @@ static bool is_between_masters(const struct traffic_question *q)
     return find_move(q) != NULL || (master != FSM_SERVER_NONE && is_unreached(q, master));
 }
 
+/* This manager may be cut off together with the replica, while the master takes writes. */
+static bool may_lag_unseen(const struct traffic_question *q)
+{
+    if (q->has_leader || q->lag_max_ms < 0 || find_master(q) == FSM_SERVER_NONE) return false;
+    return evidence_self(q->view, find_master(q))->failing_ms > q->lag_max_ms;
+}
+
 static struct traffic_verdict judge_replication(const struct traffic_question *q, const struct view_facts *f)
 {
     const struct view_channel *channel = &f->channels[0];
@@ -131,6 +138,7 @@ static struct traffic_verdict judge_replication(const struct traffic_question *q
         return lags ? verdict(TRAFFIC_NO, "it lags") : verdict(TRAFFIC_YES, "replica");
     }
     if (!is_between_masters(q)) return verdict(TRAFFIC_NO, "its replication is stopped");
+    if (may_lag_unseen(q)) return verdict(TRAFFIC_NO, "its lag is not known");
     bool has_all = position_contains(q->cluster->flavour, f->executed, channel->received);
     return q->lag_max_ms < 0 || has_all ? verdict(TRAFFIC_YES, "replica") : verdict(TRAFFIC_NO, "it lags");
 }
@@ -246,4 +254,14 @@ struct traffic_verdict traffic_judge_holding(const struct traffic_question *q)
     struct traffic_verdict plain = traffic_judge(q);
     if (is_replaced_unheard(q) || !(is_handing_over(q) || is_taking_over(q))) return plain;
     return (struct traffic_verdict){TRAFFIC_YES, "a switchover runs", true};
+}
+
+bool traffic_lacks_vip(const struct plan_input *input, uint8_t server)
+{
+    enum { LIFETIME_MS = 5000, SEARCH_MS = 15000 }; /* Of the address; of an agent's search for a new leader. */
+    const struct host_view *host = input->hosts[server];
+    bool is_used = false;
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) is_used |= input->hosts[i] != NULL && input->hosts[i]->report.has_vip;
+    if (!is_used || fsm_site_stays_closed(&input->state->clusters[input->cluster])) return false;
+    return host != NULL ? !host->report.has_vip || host->age_ms > LIFETIME_MS : input->led_ms > SEARCH_MS;
 }

@@ -19,6 +19,7 @@
 #include "plan/series.h"
 #include "plan/sick.h"
 #include "plan/switchover/switchover.h"
+#include "plan/traffic.h"
 #include "plan/verify.h"
 #include "plan/zones.h"
 
@@ -38,10 +39,20 @@ static const char *channel_problem(const struct work *w, uint8_t server)
     return "it has a transaction that was written there, and that the master lacks";
 }
 
+/* An operator may name a server that is not meant to have the address, such as one in another network. */
+static const char *vip_problem(const struct work *w, uint8_t server, bool is_named)
+{
+    const struct host_view *host = w->in->hosts[server];
+    if (!traffic_lacks_vip(w->in, server)) return NULL;
+    if (host != NULL && host->report.has_vip) return "its agent is away, so it would not get the virtual IP: start it";
+    return is_named ? NULL : "no agent would give it the virtual IP: correct that, or choose it with --to";
+}
+
 const char *switchover_problem(const struct work *w, uint8_t server, bool is_named)
 {
     const char *problem = choose_fitness_problem(w, server);
     if (problem == NULL) problem = choose_rule_problem(w, server, is_named);
+    if (problem == NULL) problem = vip_problem(w, server, is_named);
     if (problem == NULL && view_is_full(facts_of(w, server))) problem = VIEW_FULL;
     if (problem == NULL && evidence_self(w->in->view, server)->accounts[0] != '\0') {
         problem = "it refuses an account of Regent: see regent status";

@@ -184,3 +184,20 @@ def test_the_address_of_another_tool_stays_on_a_watched_cluster(lan):
     stays("it gets no lifetime", 3, is_untouched)
     db1.kill()
     stays("it outlives mysqld", 3, is_untouched)
+
+
+@pytest.mark.mariadb_in_full
+def test_virtual_ip_without_its_agent(lan):
+    group, (db1, _, db3) = lan.group, lan.cluster.servers
+    Api(group, alarms={"after": "1s"})
+    lan.set_up(durability="lossless", timeout="3s")
+    agents = lan.add_agents(vip=json.dumps({"address": VIP}))
+    group.wait_ok("db1")
+    agents["db2"].stop()
+    wait_for("db2 is refused", 20,
+             lambda: "virtual IP" in group.regent("switchover", "shop", "--to", "db2", "--dry-run", check=False)[2])
+    agents["db1"].stop()
+    wait_for("the alarm", 30, lambda: "virtual IP" in group.regent("alarm", "list")[1])
+    assert group.regent("status", "--check", check=False)[0] == 2
+    db1.kill()
+    wait_for("db3 has the address", 30, lambda: inside(db3, "ip", "address", "show", "to", VIP).stdout)

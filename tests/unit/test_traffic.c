@@ -117,6 +117,12 @@ static void replica_is_judged_by_lag_and_delay(void **state)
     channel->io = VIEW_IO_CONNECTING;
     assert_int_equal(judge(DB3, TRAFFIC_REPLICA, -1), TRAFFIC_NO);
     assert_int_equal(judge(DB3, TRAFFIC_HEALTH, -1), TRAFFIC_YES);
+    world_fail(own(DB1), VIEW_TIMED_OUT, 5000, 0);
+    struct traffic_question cut_off = {w->state, world_cluster(w), w->view, false, DB3, TRAFFIC_REPLICA, 10000};
+    assert_int_equal(traffic_judge(&cut_off).answer, TRAFFIC_YES);
+    cut_off.lag_max_ms = 2000;
+    assert_int_equal(traffic_judge(&cut_off).answer, TRAFFIC_NO);
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, 2000), TRAFFIC_YES);
 }
 
 static void head_gets_readers_and_never_writers(void **state)

@@ -18,6 +18,7 @@ PROBLEM(RESTORE, "restore", CRITICAL, NO_WRITES, "cluster-is-being-restored", "c
 PROBLEM(NO_WRITES, "no_writes", CRITICAL, NO_WRITES, "no-writes", "no writes")
 
 /* It takes writes. */
+PROBLEM(NO_VIP, "no_virtual_ip", CRITICAL, NO_WRITES, "no-writes", "master may lack the virtual IP")
 PROBLEM(INTERNAL_FAULT, "internal_fault", WARNING, AT_RISK, "internal-fault", "internal fault")
 PROBLEM(PAUSED, "paused", WARNING, AT_RISK, "cluster-is-paused", "cluster is paused")
 PROBLEM(BRAKE, "brake_set", WARNING, AT_RISK, "brake-is-set", "brake is set")

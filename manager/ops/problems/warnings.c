@@ -4,6 +4,7 @@
 #include "manager/ops/problems/private.h"
 #include "plan/foresee.h"
 #include "plan/options.h"
+#include "plan/traffic.h"
 
 enum { DISK_FREE_PERCENT = 10, HOOK_S = 3600 };
 enum { AGENTS_MS = 15000 }; /* Until all have found a new leader. */
@@ -165,10 +166,26 @@ static void list_unverified(const struct problem_search *s, const struct report_
     s->found(s->arg, &p);
 }
 
+/* An outage that no probe shows. An agent that is only cut off from the leader keeps the address. */
+static void list_missing_vip(const struct problem_search *s, const struct report_cluster *c)
+{
+    uint8_t master = c->cluster->master;
+    struct problem p;
+    if (c->input == NULL || master == FSM_SERVER_NONE || !observed_by_leader(c)) return;
+    if (!traffic_lacks_vip(c->input, master)) return;
+    problem_clear(&p, c->cluster->servers[master].name);
+    problem_is(&p, PROBLEM_NO_VIP, "No agent reports the virtual IP on the master %s, so clients may not reach it.",
+               p.subject);
+    problem_doing(&p, "Regent does not replace a working master for that.");
+    problem_next(&p, "Check that regent-agent runs on %s, with the same `vip` as the others.", p.subject);
+    s->found(s->arg, &p);
+}
+
 void problems_of_warnings(const struct problem_search *s, const struct report_cluster *c)
 {
     struct problem p;
     problem_clear(&p, "");
+    list_missing_vip(s, c);
     list_rotation(s, c);
     list_unverified(s, c);
     if (find_expiring_passwords(c, &p)) s->found(s->arg, &p);
