@@ -104,6 +104,15 @@ static const char *first_acker_problem(const struct work *w, uint8_t master, uin
     return problem != NULL ? problem : lossless_problem(w, master, backup);
 }
 
+static bool add_acker_problem(const struct work *w, uint8_t master, struct text *t)
+{
+    uint8_t backup = admit_with_role(w->cluster, ROLE_BACKUP);
+    const char *problem = first_acker_problem(w, master, backup, choose_first_acker(w, backup, master));
+    if (!needs_proof(w) || problem == NULL) return false;
+    text_addf(t, "a lossless cluster needs a backup master that acknowledges. %s: %s", work_name(w, backup), problem);
+    return true;
+}
+
 /* --- begin --- */
 
 /* Commits wait for no acker yet, and need not: the reign begins without one, and soon a plan PROTECT lets them wait. */
@@ -141,15 +150,13 @@ void enrol_begin(struct work *w)
         WORK_WHY(w, "not registered: waiting for the first probe of %s", work_name(w, i));
         return;
     }
-    bool is_lossless = needs_proof(w);
-    uint8_t acker = choose_first_acker(w, backup, master);
-    const char *problem = first_acker_problem(w, master, backup, acker);
-    if (is_lossless && problem != NULL) {
+    t = TEXT_ON(wrong);
+    if (add_acker_problem(w, master, &t)) {
         MARK(enrol_no_acker);
-        WORK_WHY(w, "not registered: a lossless cluster needs a backup master that acknowledges. %s: %s",
-                 work_name(w, backup), problem);
+        WORK_WHY(w, "not registered: %s", wrong);
         return;
     }
+    uint8_t acker = choose_first_acker(w, backup, master);
     if (is_left_to_protect(w, master) || fsm_is_restoring(w->cluster)) acker = FSM_SERVER_NONE;
     const char *verdict = diagnosis_name(w->update->diagnosis.row);
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ENROL, FSM_SERVER_NONE, master, verdict);
@@ -306,7 +313,9 @@ void plan_report_unenrolled(const struct plan_input *in, struct text *t)
     char buffer[FSM_TEXT_SIZE * 2];
     struct text problem = TEXT_ON(buffer);
     if (view == NULL || w.cluster->epoch != 0 || master == FSM_SERVER_NONE) return;
-    if (evidence_ok(w.cluster, evidence_self(view, master)) && add_master_problem(&w, master, &problem)) {
-        text_add(t, buffer);
-    }
+    if (!evidence_ok(w.cluster, evidence_self(view, master))) return;
+    bool is_judged = w.cluster->plan == 0;
+    for (uint8_t i = 0; i < w.cluster->servers_n; i++) is_judged &= evidence_self(view, i)->outcome != VIEW_NONE;
+    if (add_master_problem(&w, master, &problem)) text_add(t, buffer);
+    else if (is_judged) (void)add_acker_problem(&w, master, t);
 }

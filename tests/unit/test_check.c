@@ -336,6 +336,22 @@ static void test_an_unfit_server_ends_the_list(void **state)
     assert_false(only_need()->hinders);
 }
 
+static void test_status_names_what_the_backup_lacks(void **state)
+{
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    struct plan_input in;
+    char why[2 * FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(why);
+    (void)state;
+    world_cluster(w)->durability = DURABILITY_LOSSLESS;
+    world_input(w, &in, outcomes);
+    plan_report_unenrolled(&in, &t);
+    assert_string_equal(why, "");
+    facts(DB2)->channels[0].heartbeat_period_ms = 30000;
+    plan_report_unenrolled(&in, &t);
+    assert_non_null(strstr(why, "db2: its heartbeats are too rare"));
+}
+
 static void test_ring_gets_no_statements(void **state)
 {
     (void)state;
@@ -482,7 +498,7 @@ int main(void)
         T(test_parallel_appliers), T(test_parallel_appliers_of_older_mysql),
         T(test_no_commit_waits_for_a_missing_acker), T(test_filters), T(test_replicas_that_are_not_declared),
         T(test_servers_without_an_answer), T(test_roles_are_found), T(test_roles_of_an_old_file),
-        T(test_ring_gets_no_statements),
+        T(test_ring_gets_no_statements), T(test_status_names_what_the_backup_lacks),
         T(test_transactions_of_its_own), T(test_no_declared_backup), T(test_an_unfit_server_ends_the_list),
         T(test_commits_that_do_not_wait_yet), T(test_no_server_runs_ahead_to_gtid_mode), T(test_points_of_mysql),
         T(test_no_endless_wait_for_a_backup_that_is_to_restart), T(test_the_last_acker_is_not_switched_off),
