@@ -19,6 +19,7 @@ enum {
     REFUSED_AGAIN_MS = 5000, /* The same after a refusal: shorter, since an operator may be correcting it. */
     RARELY_TIMES = 30,       /* So much longer for an account that is only asked about its password. */
     DEADLINE_MS = 5000,
+    UNANSWERED_MAX = 3,      /* Logins in a row, before that is reported. */
     LOOK_MS = 200,           /* Between two searches for a check that is due. */
     TLS_PAUSE_MS = 100,      /* In a large group, after a login with TLS: that costs as much as 50 probes. */
     URGENT_PAUSE_MS = 1000,  /* The same while a master is replaced. */
@@ -43,6 +44,7 @@ struct accounts {
     uint64_t versions[FSM_CLUSTERS_MAX]; /* Versions of the declarations that 'checks' belongs to. */
     struct check checks[FSM_CLUSTERS_MAX][FSM_SERVERS_MAX][KINDS_N];
     char refusals[FSM_CLUSTERS_MAX][FSM_SERVERS_MAX][KIND_PROBE][VIEW_ERROR_SIZE]; /* "": let in, or no result. */
+    uint8_t unanswered_n[FSM_CLUSTERS_MAX][FSM_SERVERS_MAX];
     struct db_conn *conn; /* The running login, or NULL. */
     uint8_t cluster, server, kind; /* Of that login. */
     bool is_over;        /* The login has ended: its connection is closed in the next round. */
@@ -112,13 +114,31 @@ static void take_password(struct accounts *a, const struct db_result *result)
     for (uint8_t k = 0; password->expires != did_expire && k < KINDS_N; k++) checks[k].due_at = clock_mono();
 }
 
+static bool answers(const struct accounts *a, uint8_t c, uint8_t server)
+{
+    const struct view *view = observe_view(a->observe, c);
+    return view && view->managers[view->self].servers[server].outcome == VIEW_OK;
+}
+
+/* The probe keeps its connection, so only these logins show what a new client meets. */
+static void count_unanswered(struct accounts *a, enum view_outcome outcome)
+{
+    uint8_t *n = &a->unanswered_n[a->cluster][a->server];
+    bool is_unanswered = outcome == VIEW_TIMED_OUT || outcome == VIEW_UNREACHABLE || outcome == VIEW_REFUSED;
+    if (!is_unanswered || !answers(a, a->cluster, a->server)) *n = 0;
+    else if (*n < UNANSWERED_MAX) ++*n;
+    observe_note_connections(a->observe, a->cluster, a->server, *n == UNANSWERED_MAX);
+}
+
 static void answered(void *arg, const struct db_result *result)
 {
     struct accounts *a = arg;
     char error[VIEW_ERROR_SIZE] = "";
     struct text t = TEXT_ON(error);
     if (a->stopping) return;
-    bool is_refused = result->status != DB_OK && probe_failure(result, &t) == VIEW_LOGIN_REFUSED;
+    enum view_outcome outcome = result->status == DB_OK ? VIEW_OK : probe_failure(result, &t);
+    bool is_refused = outcome == VIEW_LOGIN_REFUSED;
+    count_unanswered(a, outcome);
     take_password(a, result);
     note(a, a->cluster, a->server, a->kind, is_refused ? error : "");
     a->is_over = true;
@@ -171,12 +191,6 @@ static bool try_account(struct accounts *a, uint8_t c, uint8_t server, uint8_t k
     return false;
 }
 
-static bool answers(const struct accounts *a, uint8_t c, uint8_t server)
-{
-    const struct view *view = observe_view(a->observe, c);
-    return view && view->managers[view->self].servers[server].outcome == VIEW_OK;
-}
-
 static void run_cluster(struct accounts *a, uint8_t c)
 {
     const struct fsm_cluster *cluster = cluster_of(a, c);
@@ -185,6 +199,7 @@ static void run_cluster(struct accounts *a, uint8_t c)
     if (a->versions[c] != cluster->version) {
         memset(a->checks[c], 0, sizeof a->checks[c]);
         memset(a->refusals[c], 0, cluster->servers_n * sizeof a->refusals[c][0]);
+        memset(a->unanswered_n[c], 0, sizeof a->unanswered_n[c]);
         a->versions[c] = cluster->version;
     }
     for (uint8_t i = 0; i < cluster->servers_n; i++) {

@@ -588,6 +588,12 @@ void observe_note_accounts(struct observe *observe, uint8_t cluster, uint8_t ser
     mine->refuses_control = is_control;
 }
 
+void observe_note_connections(struct observe *observe, uint8_t cluster, uint8_t server, bool do_fail)
+{
+    struct observe_cluster *cl = observe->clusters[cluster];
+    if (cl && server < cl->servers_n) cl->view.managers[cl->view.self].servers[server].takes_no_connections = do_fail;
+}
+
 void observe_note_passwords(struct observe *observe, uint8_t cluster, uint8_t server, struct view_password passwords)
 {
     struct observe_cluster *cl = observe->clusters[cluster];

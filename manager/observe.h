@@ -47,6 +47,7 @@ void observe_push_all(struct observe *observe);
 /* Keeps in 'refused' which accounts a server refuses; "": none. 'is_control': it refuses the control account. */
 void observe_note_accounts(struct observe *observe, uint8_t cluster, uint8_t server, const char *refused,
                            bool is_control);
+void observe_note_connections(struct observe *observe, uint8_t cluster, uint8_t server, bool do_fail);
 /* Keeps what will lock an account out of a server some day. */
 void observe_note_passwords(struct observe *observe, uint8_t cluster, uint8_t server, struct view_password passwords);
 

@@ -393,12 +393,23 @@ struct view_observation {
     char accounts[VIEW_ACCOUNTS_SIZE]; /* Accounts that a failover needs and the server refuses (manager/accounts.h); of
                                        this manager's own observations only. */
     bool refuses_control;           /* The control account is among them. */
+    bool takes_no_connections;      /* New ones fail, while that of the probe works. Own view only. */
     bool says_offline, says_expired; /* It has refused for offline_mode, or for an expired password. Own view only. */
     struct view_password passwords; /* Of any account. In this manager's own view only. */
     struct view_device device;
     enum view_proxies proxies;
     struct view_facts facts; /* Of the last OK probe (facts.set false: none yet). */
 };
+
+/* True when its receiver seems connected, and not even heartbeats arrive. It shows no lag until its timeout, which a
+ * connection keeps from the time when it was made. */
+static inline bool view_is_cut_off(const struct view_observation *o)
+{
+    const struct view_channel *ch = &o->facts.channels[0];
+    if (o->outcome != VIEW_OK || o->facts.channels_n != 1 || ch->io != VIEW_IO_YES) return false;
+    if (ch->heartbeat_period_ms == 0) return false;
+    return ch->idle_ms - o->age_ms > VIEW_NET_TIMEOUT_S * 1000 + 2 * (int64_t)ch->heartbeat_period_ms;
+}
 
 /* The probe keeps its session, and so is not refused as new clients are. */
 static inline bool view_is_full(const struct view_facts *f)

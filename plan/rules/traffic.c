@@ -118,11 +118,22 @@ static bool is_between_masters(const struct traffic_question *q)
     return find_move(q) != NULL || (master != FSM_SERVER_NONE && is_unreached(q, master));
 }
 
+static bool receives(const struct traffic_question *q, uint8_t server)
+{
+    const struct view_observation *o = evidence_asked_last(q->cluster, q->view, server);
+    return o != NULL && o->facts.channels_n > 0 && o->facts.channels[0].io == VIEW_IO_YES && !view_is_cut_off(o);
+}
+
 /* This manager may be cut off together with the replica, while the master takes writes. */
 static bool may_lag_unseen(const struct traffic_question *q)
 {
-    if (q->has_leader || q->lag_max_ms < 0 || find_master(q) == FSM_SERVER_NONE) return false;
-    return evidence_self(q->view, find_master(q))->failing_ms > q->lag_max_ms;
+    uint8_t master = find_master(q);
+    if (q->lag_max_ms < 0 || master == FSM_SERVER_NONE) return false;
+    if (evidence_self(q->view, master)->failing_ms <= q->lag_max_ms) return false;
+    for (uint8_t i = 0; find_move(q) == NULL && i < q->cluster->servers_n; i++) {
+        if (receives(q, i) && evidence_channel_from(q->cluster, facts_in(q, i), master) != NULL) return true;
+    }
+    return !q->has_leader;
 }
 
 static struct traffic_verdict judge_replication(const struct traffic_question *q, const struct view_facts *f)
@@ -133,7 +144,7 @@ static struct traffic_verdict judge_replication(const struct traffic_question *q
     if (channel->delay_s > 0 && q->lag_max_ms < (int64_t)channel->delay_s * 1000) {
         return verdict(TRAFFIC_NO, "a delayed replica");
     }
-    if (channel->io == VIEW_IO_YES && channel->applier && channel->lag_ms >= 0) {
+    if (receives(q, q->server) && channel->applier && channel->lag_ms >= 0) {
         bool lags = q->lag_max_ms >= 0 && channel->lag_ms > q->lag_max_ms;
         return lags ? verdict(TRAFFIC_NO, "it lags") : verdict(TRAFFIC_YES, "replica");
     }

@@ -201,3 +201,21 @@ def test_virtual_ip_without_its_agent(lan):
     assert group.regent("status", "--check", check=False)[0] == 2
     db1.kill()
     wait_for("db3 has the address", 30, lambda: inside(db3, "ip", "address", "show", "to", VIP).stdout)
+
+
+@pytest.mark.only_in_full
+def test_dropped_packets_show_although_all_probes_are_answered(lan):
+    group, (db1, _, db3) = lan.group, lan.cluster.servers
+    api = Api(group)
+    lan.set_up(durability="lossless", timeout="3s")
+    with group.paused():  # As a connection from before Regent.
+        db3.sql("SET GLOBAL slave_net_timeout = 600", "STOP SLAVE IO_THREAD", "START SLAVE IO_THREAD")
+        lan.cluster.wait_followers(db1, [db3])
+    group.wait_ok("db1")
+    for packets, server, words in ((f"ip saddr {db3.host}", 2, "receives nothing"), ("tcp flags syn", 0, "a new one")):
+        rule = f"table ip cut {{ chain a {{ type filter hook input priority 0; {packets} drop; }}; }}"
+        inside(db1, "nft", rule).check_returncode()
+        group.wait_cluster(lambda c: words in c["servers"][server]["reason"], words, 60)
+        assert api.plain(group.wait_leader(), "/replica?cluster=shop&server=db3&lag=2s")[0] == 503
+    inside(db1, "nft", "delete table ip cut").check_returncode()
+    group.wait_cluster(lambda c: (c["servers"][0]["health"], c["epoch"]) == ("ok", 1), "db1 is ok again", 60)

@@ -122,7 +122,10 @@ static void replica_is_judged_by_lag_and_delay(void **state)
     assert_int_equal(traffic_judge(&cut_off).answer, TRAFFIC_YES);
     cut_off.lag_max_ms = 2000;
     assert_int_equal(traffic_judge(&cut_off).answer, TRAFFIC_NO);
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, 2000), TRAFFIC_NO); /* db2 hears the master. */
+    own(DB2)->facts.channels[0].io = VIEW_IO_CONNECTING;
     assert_int_equal(judge(DB3, TRAFFIC_REPLICA, 2000), TRAFFIC_YES);
+    assert_int_equal(traffic_judge(&cut_off).answer, TRAFFIC_NO);
 }
 
 static void head_gets_readers_and_never_writers(void **state)

@@ -9,6 +9,7 @@
 #include "manager/ops/maintenance.h"
 #include "manager/ops/problems/private.h"
 #include "plan/doubt.h"
+#include "plan/evidence.h"
 #include "plan/outside.h"
 #include "plan/promoted.h"
 #include "plan/servers.h"
@@ -49,12 +50,26 @@ static bool add_undeclared_link(const struct report_cluster *c, struct text *tex
     return true;
 }
 
+static bool add_network_fault(const struct report_cluster *c, uint8_t server, struct text *text)
+{
+    const struct view_observation *o = evidence_self(c->view, server);
+    if (o->takes_no_connections) {
+        text_add(text, "it answers on open connections, but this manager cannot make a new one: check its firewall and "
+                       "its name server");
+        return true;
+    }
+    /* The problem of a silent master says more. */
+    if (server == c->cluster->master || !observed_is(c, DIAGNOSIS_OK) || !view_is_cut_off(o)) return false;
+    text_add(text, "it seems connected, but receives nothing, so its lag is not known: check its network");
+    return true;
+}
+
 /* Of a server that does its work. */
 static bool add_findings(const struct report_cluster *c, uint8_t server, struct text *text)
 {
     if (server == c->cluster->master && (report_stranger(c, text) || add_undeclared_link(c, text))) return true;
     if (report_refused_manager(c, server, text) || add_refused_accounts(c, server, text)) return true;
-    if (device_add_trouble(c->cluster, c->view, server, text)) return true;
+    if (device_add_trouble(c->cluster, c->view, server, text) || add_network_fault(c, server, text)) return true;
     add_idle_applier(c, server, text);
     outside_add_trouble(report_facts(c->view, server), text);
     outside_add_missing(c->cluster, c->view, server, text);
