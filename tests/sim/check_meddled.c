@@ -61,6 +61,8 @@ void check_meddle_end(struct check_site *cs)
     bool is_seen = sim_now_us(sim_of(cs)) - cs->meddled[master].since_us > TOLD_US && mysqld_is_open(m);
     /* A server outside the core may be seen by no manager, or by too few to count. */
     if (!is_seen || !world_in_core(w, mysqld_node(m)) || sim_host(sim_of(cs), mysqld_node(m)) != SIM_HOST_UP) return;
+    /* A frozen replica has not noticed that the master has ended its connection. No commit rests on it. */
+    if (!cs->meddled[master].is_source && !mysqld_has_acker(m, cs->site->servers[cs->meddled[master].stranger])) return;
     world_break(w, WORLD_SAFETY, "S2: commits of %s %s, and its reign is still called lossless",
                 sim_node_name(sim_of(cs), mysqld_node(m)),
                 cs->meddled[master].is_source ? "do not wait for an acker" : "are acknowledged by a stranger");
