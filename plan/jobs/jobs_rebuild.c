@@ -26,7 +26,9 @@
 #include "plan/privileged.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
+#include "plan/rules/head.h"
 #include "plan/rules/overrun.h"
+#include "plan/rules/ring.h"
 #include "plan/rules/stopped.h"
 #include "plan/temporary.h"
 #include "plan/verify.h"
@@ -310,6 +312,30 @@ bool rebuild_needs_dump(const struct work *w, uint8_t donor, uint8_t server)
                            host_release(jobs_agent(w, server)->version));
 }
 
+/* True when the source has that position, and the donor has not got there yet. */
+static bool is_behind(const struct work *w, uint8_t donor, const struct view_facts *source, const char *position)
+{
+    enum fsm_flavour flavour = w->cluster->flavour;
+    if (position[0] == '\0' || !position_contains(flavour, source->binlog, position)) return false;
+    if (donor == w->cluster->master) return !head_has(w, position);
+    return !position_contains(flavour, facts_of(w, donor)->executed, position);
+}
+
+/* A replica skips transactions with its own server_id, so its copy must have all that it wrote as master. */
+static bool may_lack_writes_of(const struct work *w, uint8_t donor, uint8_t server)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (!fsm_plan_moves_master(p) || p->from != server) continue;
+        if (is_behind(w, donor, facts_of(w, w->cluster->master), p->target)) return true;
+    }
+    if (!fsm_site_is_standby(w->cluster)) return false;
+    const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
+    const struct view_observation *seen = ring_master_seen(w, fsm_cluster_index(w->in->state, primary));
+    if (seen == NULL || !is_behind(w, donor, &seen->facts, primary->site.due)) return false;
+    MARK(job_awaits_own_writes);
+    return true;
+}
+
 static uint8_t choose_donor(const struct work *w, uint8_t server, bool may_dump)
 {
     uint8_t best = FSM_SERVER_NONE;
@@ -318,6 +344,7 @@ static uint8_t choose_donor(const struct work *w, uint8_t server, bool may_dump)
         unsigned rank = i != server ? rank_donor(w, i) : 0;
         if (rank == 0 || (best_rank != 0 && rank >= best_rank)) continue;
         if (!may_dump && rebuild_needs_dump(w, i, server)) continue;
+        if (may_lack_writes_of(w, i, server)) continue;
         best = i;
         best_rank = rank;
     }
@@ -392,6 +419,9 @@ const char *rebuild_prepare(const struct work *w, uint8_t server, struct fsm_cmd
     if (job->peer[0] != '\0' && (donor == FSM_SERVER_NONE || donor == server || rank_donor(w, donor) == 0)) {
         return "that donor must be another managed server with an agent, which follows the master, is not its last "
                "semi-sync replica, and neither needs a rebuild nor has failed one";
+    }
+    if (may_lack_writes_of(w, donor != FSM_SERVER_NONE ? donor : w->cluster->master, server)) {
+        return "its donor must catch up first, or this server would skip what it wrote as master";
     }
     if (donor == FSM_SERVER_NONE && choose_donor(w, server, true) != FSM_SERVER_NONE) {
         return "no donor has its version, and Regent makes a dump only on command: regent server rebuild";
@@ -568,6 +598,9 @@ static void await_member(struct work *w, uint8_t server)
         if (!awaits_comparison(w, server)) advance(w, server, JOB_STEP_CLEAN);
     } else if (w->plan != NULL || !follow_has_master(w) || server == w->cluster->master) {
         return;
+    } else if (is_read && overrun_outdates_copy(w, server)) {
+        MARK(job_copy_has_reused);
+        give_up(w, server, PLAN_STATE_FAILED, "the copy may have undone transactions, whose GTIDs were used again");
     } else if (!text_equal(s->job.peer, work_name(w, w->cluster->master))) {
         MARK(job_follows_again);
         advance(w, server, JOB_STEP_FOLLOW);

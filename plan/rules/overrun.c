@@ -1,6 +1,7 @@
 /* Replicas that have executed a part of the tail of a replaced master: overrun.h. PURE. */
 #include "plan/rules/overrun.h"
 
+#include "fsm/job.h"
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
 #include "lib/base/mark.h"
@@ -128,6 +129,17 @@ const char *overrun_problem(const struct work *w, uint8_t server)
         return "it has undone transactions in place of new ones with the same GTIDs: rebuild it";
     }
     return NULL;
+}
+
+bool overrun_outdates_copy(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (!traits_of(w->cluster)->has_gtid_sets || !fsm_job_is_unfinished_rebuild(&s->job)) return false;
+    if ((s->doubt.causes & (DOUBT_BY_COPY | DOUBT_BY_DUMP)) == 0) return false; /* That doubt begins with the swap. */
+    FOR_EACH_PLAN(w, p) {
+        if (p->token > s->doubt.id && has_reused(w, facts_of(w, server)->executed, p)) return true;
+    }
+    return false;
 }
 
 static bool set_aside_for_good(struct work *w, uint8_t server)

@@ -22,5 +22,8 @@ const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server);
 bool overrun_keep_out(struct work *w);
 /* Why such a replica is no candidate, acker, source or donor, also before it is quarantined; NULL: it is sound. */
 const char *overrun_problem(const struct work *w, uint8_t server);
+/* True for an agent's copy that was in place before such GTIDs were used again, and has one of them. It was no member
+ * then, so nothing has looked whether it got the old or the new one. */
+bool overrun_outdates_copy(const struct work *w, uint8_t server);
 
 #endif
