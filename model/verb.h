@@ -140,6 +140,7 @@ struct verb {
     uint16_t source_port;
     char cluster_name[FSM_NAME_SIZE];
     char master_name[FSM_NAME_SIZE]; /* REIGN_ROW */
+    bool omits_epoch;                /* REIGN_ROW: it gets epoch 0, which no reign has. */
     char account[VIEW_USER_SIZE];  /* LOCK_OUT, UNLOCK. FOLLOW: a channel with another account is set up again. */
     char link[FSM_NAME_SIZE];      /* CUT, LINK, UNLINK: the whole name of a link. */
     uint8_t source_cluster;        /* LINK, ROUTE: its replication account logs in. */

@@ -22,7 +22,7 @@ def epoch_sql(cluster: str | None) -> str:
 
     It is asked before the transaction begins: inside, SERIALIZABLE would lock the end of the table, and a waiting
     commit would hold up the row of the next reign."""
-    newest = f"WHERE cluster = '{cluster}' ORDER BY epoch" if cluster else "ORDER BY id"
+    newest = f"WHERE cluster = '{cluster}' ORDER BY epoch" if cluster else "WHERE epoch > 0 ORDER BY id"
     return f"SELECT IF(@@read_only, NULL, IFNULL((SELECT epoch FROM regent.reign {newest} DESC LIMIT 1), 1)) e"
 
 

@@ -302,7 +302,7 @@ static enum verb_next insert_reign(struct script *s)
     }
     script_statement(s, "INSERT INTO regent.reign (cluster, epoch, master, token, at) VALUES (");
     text_add_sql(&s->sql, verb->cluster_name);
-    text_addf(&s->sql, ", %llu, ", (unsigned long long)verb->epoch);
+    text_addf(&s->sql, ", %llu, ", verb->omits_epoch ? 0 : (unsigned long long)verb->epoch);
     text_add_sql(&s->sql, verb->master_name);
     text_addf(&s->sql, ", %llu, %s);\n", (unsigned long long)verb->token, s->dialect->reign_time);
     ask_coordinates(s);

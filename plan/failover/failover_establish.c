@@ -13,6 +13,7 @@
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/head.h"
+#include "plan/rules/overrun.h"
 #include "plan/rules/proof.h"
 #include "plan/rules/ring.h"
 
@@ -379,6 +380,7 @@ enum verb_kind failover_ask_reign_row(struct work *w)
     if (v == NULL) return kind;
     v->k = failover_acks(w);
     v->has_lost = !is_attached && v->k > 0 && !proof_sees_other(w, to, fsm_plan_ackers(w->plan));
+    v->omits_epoch = w->plan->kind == PLAN_REOPEN && overrun_relies_on_reign_row(w);
     (void)TEXT_COPY(v->master_name, work_name(w, to));
     return kind;
 }

@@ -121,8 +121,17 @@ def sleep_through_reuse(scene):
 
 
 @pytest.mark.mysql_in_full
-def test_replica_with_gtids_that_were_used_again(scene):
+@pytest.mark.parametrize("restarts", [False, True], ids=["running", "restarted"])
+def test_replica_with_gtids_that_were_used_again(scene, restarts):
     stage, old, late = sleep_through_reuse(scene)
+    if restarts:  # Its reopening writes another row into regent.reign, which db4 does get.
+        with stage.group.paused():
+            old.kill()
+            old.process.wait()
+            old.start()
+            old.wait_ready()
+            stage.group.wait_cluster(lambda c: c["servers"][0]["health"] == "read-only", "db1 is read again")
+        wait_for("db1 is reopened", 60, old.is_writable)
     with stage.group.paused():
         late.thaw()
         wait_for("db4 seems to have all", 60, lambda: late.position() == old.position())

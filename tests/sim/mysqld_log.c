@@ -125,7 +125,7 @@ void log_add_reigns(const struct log *log, const char *cluster, struct text *t)
     uint64_t last = UINT64_MAX;
     for (size_t i = log->reigns_n, n = 0; i-- > 0 && n < REIGNS_LISTED;) {
         const struct mysqld_trx *row = &log->e[log->reigns[i]].t;
-        if (!(row->flags & F_ENGINE) || (row->flags & F_LOST) || row->id == last) continue;
+        if (!(row->flags & F_ENGINE) || (row->flags & F_LOST) || row->id == last || row->id == 0) continue;
         if (cluster != NULL && strncmp(cluster, row->cluster, sizeof row->cluster - 1) != 0) continue;
         if (n++ > 0) text_add(t, ",");
         text_add_u64(t, last = row->id, 0);
