@@ -285,6 +285,24 @@ def test_operator_rebuilds_a_member(stage):
     wait_whole(stage)
 
 
+@pytest.mark.mariadb_in_full
+def test_lost_acker_is_rebuilt_by_hand_although_its_account_is_locked(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.cluster.give_own_accounts()
+    stage.set_up(probe="100ms")
+    master, backup, _ = stage.cluster.servers
+    own = "regent-replication-db2"
+    wait_for("db2 has its own account", 30, lambda: backup.slave()["Master_User"] == own)
+    wait_whole(stage)
+    backup.kill()
+    stage.group.wait_cluster(lambda c: c["ackers"] == ["db3"] and not c["plan"], "db2 is locked out", 40)
+    steps = rejoin(stage, backup, "--rebuild")[1]
+    assert "shared replication account" in steps
+    rebuild(stage, backup, master, steps)
+    wait_whole(stage)
+    wait_for("it has its own account again", 30, lambda: backup.slave()["Master_User"] == own)
+
+
 def check_replay(stage, old, master):
     """Adds to the tail, and runs what `salvage show` prints of that on the master."""
     schema = "`Zoë's ``a-b``; c`"
