@@ -222,6 +222,7 @@ bool doubt_note_start(struct work *w)
 
 bool doubt_note_error(struct work *w)
 {
+    if (w->cluster->master == FSM_SERVER_NONE) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
         const struct view_channel *feed = evidence_feed(w->cluster, facts_of(w, i));
