@@ -14,6 +14,7 @@
 #include "plan/errant.h"
 #include "plan/jobs.h"
 #include "plan/maintenance.h"
+#include "plan/members/fence.h"
 #include "plan/ndb/ndb.h"
 #include "plan/promoted.h"
 #include "plan/restarted.h"
@@ -146,6 +147,7 @@ static void begin(struct work *w)
         sick_say_next(w);
     }
     if (d->acts && !w->cluster->paused && !w->update->propose) close_begin_replaced(w);
+    if (d->acts && !w->cluster->paused && !w->update->propose) fence_begin_for_failover(w);
 }
 
 /* True while the check of a forked site holds the other plans back. */

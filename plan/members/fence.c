@@ -10,6 +10,9 @@
 #include "lib/base/mark.h"
 #include "plan/evidence.h"
 
+enum { RESTORE_MS = 2000 }; /* For so long a failover waits for the row. */
+static const char VERDICT[] = "fence-lost";
+
 static bool is_missing(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
@@ -36,9 +39,17 @@ static uint8_t find_follower(const struct work *w)
     return w->cluster->master < w->cluster->servers_n && is_missing(w, w->cluster->master) ? any : FSM_SERVER_NONE;
 }
 
+static void propose(struct work *w, uint8_t server)
+{
+    fsm_set awaited = fsm_reign_awaited(w->cluster, fsm_reign_current(w->cluster));
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW, server, w->cluster->master, VERDICT);
+    b->acker = fsm_set_has(awaited, server) ? server : FSM_SERVER_NONE;
+    (void)TEXT_COPY(b->evidence, "the table regent.fence is missing: it was dropped, or the server was rebuilt\n");
+    WORK_WHY(w, "%s: the table regent.fence is missing, so it is created again", work_name(w, server));
+}
+
 bool fence_begin(struct work *w)
 {
-    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     uint8_t server = find_follower(w);
     if (server == FSM_SERVER_NONE) return false;
     /* Waiting commits may need this very replica as their acker. */
@@ -46,11 +57,38 @@ bool fence_begin(struct work *w)
     if (w->update->diagnosis.row != DIAGNOSIS_OK && !is_awaited) return false;
     if (work_backs_off(w, PLAN_FOLLOW)) return !is_awaited;
     MARK(fence_lost);
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW, server, w->cluster->master, "fence-lost");
-    b->acker = fsm_set_has(fsm_reign_awaited(w->cluster, reign), server) ? server : FSM_SERVER_NONE;
-    (void)TEXT_COPY(b->evidence, "the table regent.fence is missing: it was dropped, or the server was rebuilt\n");
-    WORK_WHY(w, "%s: the table regent.fence is missing, so it is created again", work_name(w, server));
+    propose(w, server);
     return true;
+}
+
+/* A4: with its identity a failover would take its word for what was acknowledged, though its data may be older. */
+static bool would_prove(const struct work *w, uint8_t server)
+{
+    uint64_t started_s[FSM_SERVERS_MAX] = {0};
+    started_s[server] = facts_of(w, server)->started_s;
+    for (const struct fsm_reign *r = w->cluster->reigns; r < w->cluster->reigns + w->cluster->reigns_n; r++) {
+        if (r->lossless && fsm_set_has(fsm_reign_intact(r, started_s), server)) return true;
+    }
+    return false;
+}
+
+void fence_begin_for_failover(struct work *w)
+{
+    int64_t ended_ms = work_since_ms(w, work_newest_ended(w, PLAN_FOLLOW));
+    if (ended_ms >= 0 && ended_ms < WORK_BACKOFF_MS) return;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == w->cluster->master || !is_missing(w, i) || would_prove(w, i)) continue;
+        if (fsm_set_has(fsm_given_up_ackers(w->cluster, NULL, 0), i)) continue; /* No plan FOLLOW may change it. */
+        MARK(fence_lost_without_master);
+        propose(w, i);
+        return;
+    }
+}
+
+bool fence_precedes_failover(const struct work *w)
+{
+    if (!text_equal(w->plan->verdict, VERDICT) || work_step_ms(w) >= RESTORE_MS) return false;
+    return facts_of(w, w->plan->from)->identity[0] == '\0' && !would_prove(w, w->plan->from);
 }
 
 bool fence_restore(struct work *w)

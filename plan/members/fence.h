@@ -7,6 +7,12 @@
 /* Begins a plan FOLLOW for a server whose fence row is missing: proposes, and returns true. */
 bool fence_begin(struct work *w);
 
+/* The same while the master must be replaced and no failover can begin: it may lack just that replica. */
+void fence_begin_for_failover(struct work *w);
+
+/* In a plan FOLLOW: true while it continues although the master must be replaced. */
+bool fence_precedes_failover(const struct work *w);
+
 /* In a plan FOLLOW: creates the missing row on the master and on the server that follows. True while it does. */
 bool fence_restore(struct work *w);
 

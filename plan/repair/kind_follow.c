@@ -27,7 +27,7 @@ static bool give_up(struct work *w)
     uint8_t server = w->plan->from;
     const struct verb_outcome *o = work_outcome(w, server, VERB_FOLLOW);
     const char *name = work_name(w, server), *master = work_name(w, w->cluster->master);
-    if (w->update->diagnosis.acts) {
+    if (w->update->diagnosis.acts && !fence_precedes_failover(w)) {
         MARK(follow_master_first);
         WORK_FAIL(w, failover_first, master);
         return true;
