@@ -158,10 +158,12 @@ def test_tail_is_undone_after_a_failover_of_two_attempts(stage):
             "COUNT(*) FROM information_schema.PROCESSLIST WHERE USER = 'regent-control' AND COMMAND <> 'Sleep'"))
         new.kill()
         new.process.wait()
-        new.start()
-        new.wait_ready()
         for manager in stage.group.managers:
             manager.process.send_signal(signal.SIGCONT)
+        wait_for("the first attempt has failed", 30,
+                 lambda: any(e["kind"] == "plan.failed" and "failover" in e["text"] for e in stage.group.events()))
+        new.start()
+        new.wait_ready()
 
     commit_unanswered(stage, ["DELETE FROM shop.keyless WHERE n = 5"], meanwhile=restart_candidate)
     assert stage.group.status_now()["epoch"] == 3
