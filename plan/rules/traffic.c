@@ -121,7 +121,9 @@ static bool is_between_masters(const struct traffic_question *q)
 static bool receives(const struct traffic_question *q, uint8_t server)
 {
     const struct view_observation *o = evidence_asked_last(q->cluster, q->view, server);
-    return o != NULL && o->facts.channels_n > 0 && o->facts.channels[0].io == VIEW_IO_YES && !view_is_cut_off(o);
+    if (o == NULL || o->facts.channels_n == 0 || o->facts.channels[0].io != VIEW_IO_YES) return false;
+    /* One large event looks like a cut, on all replicas at once. So the silence only counts as lag. */
+    return !view_is_cut_off(o) || q->lag_max_ms < 0 || o->facts.channels[0].idle_ms <= q->lag_max_ms;
 }
 
 /* This manager may be cut off together with the replica, while the master takes writes. */

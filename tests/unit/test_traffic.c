@@ -114,6 +114,11 @@ static void replica_is_judged_by_lag_and_delay(void **state)
     channel->delay_s = 3600;
     assert_int_equal(judge(DB3, TRAFFIC_REPLICA, -1), TRAFFIC_NO);
     channel->delay_s = 0;
+    channel->heartbeat_period_ms = 500;
+    channel->idle_ms = 8000; /* It is cut off, or a large event is on its way. */
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, -1), TRAFFIC_YES);
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, 10000), TRAFFIC_YES);
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, 2000), TRAFFIC_NO);
     channel->io = VIEW_IO_CONNECTING;
     assert_int_equal(judge(DB3, TRAFFIC_REPLICA, -1), TRAFFIC_NO);
     assert_int_equal(judge(DB3, TRAFFIC_HEALTH, -1), TRAFFIC_YES);
