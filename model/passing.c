@@ -8,6 +8,7 @@
 #include "lib/base/must.h"
 #include "model/advice.h"
 #include "model/position.h"
+#include "model/relay_log.h"
 
 /* A login by caching_sha2_password needs TLS or the source's public key, once the source has emptied its cache. */
 enum { MYSQL_NEEDS_KEY = 2061, MYSQL_ACCOUNT_LOCKED = 3118 };
@@ -56,6 +57,13 @@ bool passing_is_halted(const struct view_facts *facts, const struct view_channel
     if (channel->applier || channel->io == VIEW_IO_NO) return false;
     if (is_passing_applier_error(channel->sql_errno)) return true;
     return facts->channels_n == 1 && position_is_in_order_again(facts);
+}
+
+bool passing_is_lasting(const struct view_channel *channel)
+{
+    enum { MARIADB_UNREADABLE = 1594 }; /* A damaged relay log is fetched again. */
+    if (channel->sql_errno == MARIADB_UNREADABLE || channel->sql_errno == RELAY_LOG_MYSQL_UNREADABLE) return false;
+    return !channel->applier && channel->sql_errno != 0 && !is_passing_applier_error(channel->sql_errno);
 }
 
 static bool is_broken(const struct view_facts *facts, const struct view_channel *channel)

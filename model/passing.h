@@ -18,6 +18,9 @@ bool passing_source_refuses(uint32_t error);
  * not by the data; and its receiver runs, so the relay log stays when the applier is started again. */
 bool passing_is_halted(const struct view_facts *facts, const struct view_channel *channel);
 
+/* True when the applier was stopped by a transaction that it will fail on again. */
+bool passing_is_lasting(const struct view_channel *channel);
+
 /* Advice when the applier was stopped by an error of any other kind, while its receiver runs or when no start can
  * help: a static text; else NULL. */
 const char *passing_applier_advice(const struct view_facts *facts, const struct view_channel *channel);

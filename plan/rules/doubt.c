@@ -226,7 +226,7 @@ bool doubt_note_error(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
         const struct view_channel *feed = evidence_feed(w->cluster, facts_of(w, i));
-        if (feed == NULL || feed->applier || !passing_is_divergence(feed->sql_errno)) continue;
+        if (feed == NULL || !passing_is_lasting(feed)) continue; /* An operator may skip any of these. */
         if (i == w->cluster->master || !is_read_lately(w, i)) continue;
         if ((s->doubt.causes & DOUBT_BY_ERROR) != 0 || fsm_doubt_is_final(&s->doubt)) continue;
         return propose_incarnation(w, i, DOUBT_ACT_ERROR);

@@ -139,6 +139,29 @@ static void a_broken_acker_is_replaced_until_it_is_repaired(void **state)
     assert_int_equal(fsm_reign_current(world_cluster(w))->ackers, FSM_BIT(DB2));
 }
 
+static void a_replica_that_may_have_skipped_an_error_is_promoted_last(void **state)
+{
+    enum { NO_PARENT_ROW = 1452 };
+    (void)state;
+    w = world_begin(3, DURABILITY_LOSSLESS);
+    w->state->version = 3;
+    w->state->version_since = w->state->index;
+    world_cluster(w)->paused = true; /* So it stays the backup master. */
+    w->servers[DB2].applier = false;
+    w->servers[DB2].sql_errno = NO_PARENT_ROW;
+    world_run(w, 3000);
+    w->servers[DB2].applier = true;
+    w->servers[DB2].sql_errno = 0;
+    world_run(w, 3000);
+    assert_int_equal(world_cluster(w)->servers[DB2].doubt.causes, DOUBT_BY_ERROR);
+    assert_int_equal(world_cluster(w)->backup, DB2);
+
+    write_and_kill_master();
+    world_cluster(w)->paused = false;
+    world_run(w, 10000);
+    assert_int_equal(world_cluster(w)->master, DB3);
+}
+
 /* db2 finishes the statement after a minute, its acker a minute later. */
 static void one_plan_waits_for_a_long_statement(void **state)
 {
@@ -495,6 +518,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(both_threads_stay_stopped), T(an_applier_stays_stopped), T(a_receiver_stays_stopped),
         T(the_only_possible_acker_is_named), T(a_stopped_acker_is_replaced), T(one_plan_waits_for_a_long_statement),
+        T(a_replica_that_may_have_skipped_an_error_is_promoted_last),
         T(a_stop_outlives_restart_and_failover), T(a_stop_just_before_a_shutdown_is_not_recorded),
         T(a_former_acker_needs_only_its_applier_started), T(only_its_name_hands_it_back),
         T(maintenance_waits_for_the_record), T(wrong_records_are_refused),
