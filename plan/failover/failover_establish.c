@@ -380,7 +380,7 @@ enum verb_kind failover_ask_reign_row(struct work *w)
     if (v == NULL) return kind;
     v->k = failover_acks(w);
     v->has_lost = !is_attached && v->k > 0 && !proof_sees_other(w, to, fsm_plan_ackers(w->plan));
-    v->omits_epoch = w->plan->kind == PLAN_REOPEN && overrun_relies_on_reign_row(w);
+    v->omits_epoch = overrun_relies_on_reign_row(w);
     (void)TEXT_COPY(v->master_name, work_name(w, to));
     return kind;
 }

@@ -133,10 +133,10 @@ const char *overrun_problem(const struct work *w, uint8_t server)
 
 bool overrun_relies_on_reign_row(const struct work *w)
 {
-    const struct view_facts *master = facts_of(w, w->cluster->master);
-    if (!may_have_old_ones(w, master) || !filter_has_reign(master, w->cluster->epoch)) return false;
+    const struct view_facts *master = facts_of(w, w->plan->to);
+    if (!may_have_old_ones(w, master) || !filter_has_reign(master, w->plan->epoch)) return false;
     FOR_EACH_PLAN(w, p) {
-        if (p->epoch != w->cluster->epoch || !has_reused(w, master->executed, p)) continue;
+        if (p->epoch != w->plan->epoch || !has_reused(w, master->executed, p)) continue;
         MARK(overrun_keeps_single_row);
         return true;
     }

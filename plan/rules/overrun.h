@@ -22,7 +22,7 @@ const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server);
 bool overrun_keep_out(struct work *w);
 /* Why such a replica is no candidate, acker, source or donor, also before it is quarantined; NULL: it is sound. */
 const char *overrun_problem(const struct work *w, uint8_t server);
-/* True when such a replica shows only by lacking the row of the present reign. A second row would hide that. */
+/* True when such a replica shows only by lacking the row of the running plan's reign. A second row would hide that. */
 bool overrun_relies_on_reign_row(const struct work *w);
 /* True for an agent's copy that was in place before such GTIDs were used again, and has one of them. It was no member
  * then, so nothing has looked whether it got the old or the new one. */
