@@ -100,6 +100,7 @@ static bool replace_master(struct work *w)
         struct text why = work_why(w);
         text_addf(&why, "%s could be promoted, but %s could acknowledge for it, and the cluster is lossless: "
                         "bring one back.", work_name(w, to), ackers_lack(w));
+        if (acker != FSM_SERVER_NONE) text_add(&why, " Or lower `ackers`, and regent cluster apply: no write is lost.");
         choose_add_problems(w, to, &why);
         w->update->about_why.brief = "too few replicas are left to acknowledge the commits of a new master";
         return false;

@@ -100,6 +100,7 @@ def test_lossless_waits_for_k(stage):
     db3.kill()
     wait_for("the failover waits, and says why", 30,
              lambda: "fewer replicas than `ackers`" in stage.group.regent("explain", "shop", check=False)[1])
+    assert "lower `ackers`" in " ".join(stage.group.regent("explain", "shop", check=False)[1].split())
     assert db1.value("@@read_only") == db2.value("@@read_only") == 1
     stage.group.regent("cluster", "apply", stage.cluster.file(durability="lossless"))
     stage.write(20)
