@@ -41,6 +41,7 @@
       80026, REPLICA)                                                                                                 \
     X(NET_TIMEOUT, "slave_net_timeout", "slave_net_timeout", "replica_net_timeout", 80026, NONE)                      \
     X(LOG_REPLICA_UPDATES, "log_slave_updates", "log_slave_updates", "log_replica_updates", 80026, NONE)              \
+    X(EXEC_MODE, "slave_exec_mode", "slave_exec_mode", "replica_exec_mode", 80026, NONE)                              \
     X(SKIP_REPLICA_START, "skip_slave_start", "skip_slave_start", "skip_replica_start", 80026, NONE)                  \
     X(WORKERS, "slave_parallel_threads", "slave_parallel_workers", "replica_parallel_workers", 80026, NONE)           \
     X(PARALLEL_TYPE, "slave_parallel_type", "slave_parallel_type", "replica_parallel_type", 80026, NONE)              \

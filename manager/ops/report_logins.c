@@ -2,6 +2,7 @@
  * each login; and other advice. PURE but for the JSON. */
 #include "manager/ops/report.h"
 #include "model/advice.h"
+#include "plan/channels.h"
 #include "plan/foresee.h"
 #include "plan/series.h"
 
@@ -95,6 +96,14 @@ static void advise_series(const struct report_cluster *c, json_t *lines)
     json_decref(more);
 }
 
+static void advise_on_ring(void *lines, const struct ring_finding *f)
+{
+    char line[REPORT_TEXT_SIZE];
+    if (!f->is_silent) return;
+    TEXT_FORMAT(line, "%s: %s%s%s", f->server, f->why, f->sql[0] != '\0' ? ": " : "", f->sql);
+    MUST(json_array_append_new(lines, report_string(line)) == 0);
+}
+
 json_t *report_advice(const struct report_cluster *c)
 {
     if (c->cluster->watch_only) return json_array(); /* `cluster manage --dry-run` has it. */
@@ -117,5 +126,7 @@ json_t *report_advice(const struct report_cluster *c)
     advise_passwords(c, lines);
     if (!is_ndb) advise_heartbeats(c, lines);
     if (!is_ndb) advise_series(c, lines);
+    bool reads_others = c->cluster->channels_n > 0 && c->input != NULL && c->broken == NULL;
+    if (!is_ndb && reads_others) ring_check(c->input, advise_on_ring, lines);
     return lines;
 }

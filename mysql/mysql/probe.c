@@ -65,6 +65,9 @@ static const char ask_heartbeats[] =
     " heartbeat_period FROM performance_schema.replication_connection_status JOIN"
     " performance_schema.replication_connection_configuration USING (CHANNEL_NAME);\n";
 
+static const char ask_ring[] = "SELECT " MY_SINCE(80026, "@@GLOBAL.replica_exec_mode", "@@GLOBAL.slave_exec_mode")
+                               " AS ring_mode, " PROBE_AUTO_INCREMENT;
+
 /* The first statement shows that no earlier one has failed. */
 static const char ask_fence[] =
     "SELECT 1 AS fence_asked;\nSELECT identity AS fence_identity, token AS fence_token, epoch AS fence_epoch, term AS"
@@ -99,7 +102,7 @@ static void write_with(struct text *sql, const struct view_facts *last, const ch
 {
     text_addf(sql, PROBE_VERSION "%s%s", mark_session, ask_variables);
     ask_semi_sync(last != NULL ? verb_plugins_of(last) : (struct verb_plugins){0}, sql);
-    text_addf(sql, "%s%sSELECT " PROBE_AUTO_INCREMENT "%s%s%s", ask_status, ask_heartbeats, question, ask_fence,
+    text_addf(sql, "%s%s%s%s%s%s", ask_status, ask_heartbeats, ask_ring, question, ask_fence,
               ask_procedure);
 }
 

@@ -184,6 +184,16 @@ static void check_keys(struct checking *c)
     }
 }
 
+/* Some rings run so on purpose. More often it is left over from the repair of a conflict. */
+static void check_exec_mode(struct checking *c)
+{
+    if (!c->facts->ring.is_idempotent || c->w->cluster->channels_n == 0) return;
+    c->finding.is_silent = true;
+    FIX(c, sql, "SET GLOBAL %s = 'STRICT'", words_for(c->facts, WORD_EXEC_MODE));
+    REPORT(c, RING_ADVICE, "exec_mode", "it replicates as IDEMPOTENT, so a conflict overwrites or drops rows without "
+           "an error; unless you want that, end it when all conflicts are repaired");
+}
+
 /* --- channels --- */
 
 static void check_by_hand(struct checking *c)
@@ -201,8 +211,8 @@ static void check_by_hand(struct checking *c)
         RING_EACH(i, c->others) {
             if (fsm_server_with_id(cluster_at(c, i), channel->source_server_id) == FSM_SERVER_NONE) continue;
             if (channel->filters[0] != '\0' || channel->delay_s > 0) {
-                REPORT(c, RING_REFUSAL, "channel_by_hand", "its channel %s reads %s with %s, and Regent's would bring "
-                       "all at once: drop it only if this cluster has all that data, and is to get it", name,
+                REPORT(c, RING_REFUSAL, "channel_by_hand", "its channel %s reads %s with %s, and Regent's has none: "
+                       "drop it only if this cluster has all data of that one, and is to get each change at once", name,
                        cluster_at(c, i)->name, channel->filters[0] != '\0' ? "a filter" : "a delay");
                 continue;
             }
@@ -258,6 +268,7 @@ static void check_channel(struct checking *c, const struct fsm_channel *channel)
     if (source != NULL && channel->epoch == 0) check_history(c, from, source);
     uint32_t shared_n = source != NULL ? events_count_shared(&c->facts->events, &source->events) : 0;
     if (shared_n > 0) {
+        c->finding.is_silent = true;
         REPORT(c, RING_ADVICE, "events", "%u scheduled events are ENABLED here and in %s, and would run twice: in the "
                "cluster that is the copy, ALTER DEFINER=... EVENT ... %s with sql_log_bin = 0", shared_n, from->name,
                words_for(c->facts, WORD_DISABLE_ON_REPLICA));
@@ -295,6 +306,7 @@ static void check_server(struct checking *c)
     if (traits_of(c->w->cluster)->has_gtid_domains) check_duplicates(c);
     check_logging(c);
     check_keys(c);
+    check_exec_mode(c);
     check_by_hand(c);
     for (uint8_t i = 0; is_master && i < c->w->cluster->channels_n; i++) check_channel(c, &c->w->cluster->channels[i]);
 }

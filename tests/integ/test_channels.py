@@ -433,6 +433,10 @@ def test_check_names_each_fault_with_the_line_that_repairs_it(scene):
     east.master.sql(f"DELETE FROM {TABLE}", f"INSERT INTO {TABLE} VALUES ('both', 1, 7)")
     assert ring.wait_equal() == {("both", 1, 7)}
     ring.wait_whole()
+    (advice,) = wait_for("status reminds of the mode", 20,
+                         lambda: [line for line in ring.group.status_now("west")["advice"] if "IDEMPOTENT" in line])
+    west.master.type(advice.rpartition(": ")[2])
+    ring.group.wait_cluster(lambda c: advice not in c["advice"], "that has ended", name="west")
 
     west.backup.sql("STOP SLAVE SQL_THREAD")
     assert "no server of west can send" in ring.wait_states({"west-east": "blocked"})["west-east"]["problem"]

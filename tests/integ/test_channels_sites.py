@@ -117,6 +117,8 @@ def test_scheduled_events_stay_in_the_cluster_that_made_them(scene: Scene) -> No
     assert [enabled(server) for server in ring.servers()] == [{"of_east"}, set(), set(), {"of_west"}]
     ring.wait_whole()
 
+    ring.master("east").force("ALTER EVENT shop.of_west ENABLE", logged=False)
+    ring.group.wait_cluster(lambda c: "would run twice" in "".join(c["advice"]), "status says so", name="east")
     ring.master("east").type("ALTER EVENT shop.of_west ENABLE")
     wait_for("the event has moved to east", 60, lambda: not enabled(ring["west"].backup))
     ring.group.switch_over("east")

@@ -108,7 +108,7 @@ enum outcome set_global(struct session *s, enum system name)
     case SYSTEM_SKIP_NAMES: case SYSTEM_SKIP_MARKED: case SYSTEM_HAVE_SSL: case SYSTEM_IGNORED:
     case SYSTEM_SUPER_READ_ONLY: case SYSTEM_UUID: case SYSTEM_EXECUTED: case SYSTEM_OWNED: case SYSTEM_GTID_MODE:
     case SYSTEM_RELAY_RECOVERY: case SYSTEM_SCHEDULER: case SYSTEM_OFFLINE: case SYSTEM_DOMAIN:
-    case SYSTEM_INCREMENT: case SYSTEM_OFFSET:
+    case SYSTEM_INCREMENT: case SYSTEM_OFFSET: case SYSTEM_EXEC_MODE:
         not_understood("a global variable that is not set in the model", "", "");
     }
     commit_look(m);

@@ -49,6 +49,7 @@ static const char *const names[SYSTEM_IGNORED][OF_BOTH] = {
     [SYSTEM_IGNORE_DUPLICATES] = {"gtid_ignore_duplicates", ""},
     [SYSTEM_INCREMENT] = {"auto_increment_increment", "auto_increment_increment"},
     [SYSTEM_OFFSET] = {"auto_increment_offset", "auto_increment_offset"},
+    [SYSTEM_EXEC_MODE] = {"slave_exec_mode", "replica_exec_mode"},
 };
 
 static const enum system settings[] = {
@@ -157,6 +158,7 @@ struct value system_value(struct session *s, enum system name)
     case SYSTEM_NET_TIMEOUT: return number(m->now.slave_net_timeout_s);
     case SYSTEM_MAX_CONNECTIONS: return number(m->now.max_connections);
     case SYSTEM_SKIP_NAMES: return boolean(!m->now.resolves_names);
+    case SYSTEM_EXEC_MODE: return text_value("STRICT");
     case SYSTEM_SKIP_ERRORS: return text_value("OFF");
     case SYSTEM_SKIP_MARKED: return text_value("REPLICATE");
     case SYSTEM_HAVE_SSL: return text_value("DISABLED");

@@ -70,7 +70,7 @@ static void add_cluster(const char *name, const struct fsm_cluster *model)
         snprintf(s->address, sizeof(s->address), "127.0.0.1:%u", 3300 + s->server_id);
         *f = (struct view_facts){.server_id = s->server_id, .started_s = 1000u + i, .read_only = i > 0};
         f->set = f->supported = f->binlog_on = f->durable = f->gtid_strict = f->log_replica_updates = true;
-        f->ring = (struct view_ring){c + 1u, true, CLUSTERS_N, c + 1u, 0};
+        f->ring = (struct view_ring){c + 1u, true, false, CLUSTERS_N, c + 1u, 0};
         f->channels_n = i > 0;
         f->channels[0] = (struct view_channel){.source_server_id = cluster->servers[0].server_id, .io = VIEW_IO_YES,
                                                .source_host = "127.0.0.1", .source_port = (uint16_t)(3311 + 10 * c),
