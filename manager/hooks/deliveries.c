@@ -1,9 +1,13 @@
 /* Hooks after the fact: deliveries.h. */
 #include "manager/hooks/deliveries.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "fsm/kind.h"
 #include "fsm/restore.h"
@@ -53,6 +57,7 @@ struct deliveries {
     unsigned all_n, running_n;
     bool had_leader, is_alone; /* 'is_alone': the alarm no_leader is open. */
     struct mono leader_at;     /* When 'had_leader' changed. */
+    char alone_path[PATH_MAX]; /* An empty file, which exists while the hooks know that alarm as open. */
 };
 
 struct deliveries *deliveries_new(const struct config *config, struct consensus *consensus,
@@ -64,6 +69,8 @@ struct deliveries *deliveries_new(const struct config *config, struct consensus 
     d->serve = *serve;
     d->consensus = consensus;
     d->leader_at = clock_mono();
+    TEXT_FORMAT(d->alone_path, "%s/alarm-no-leader", config->data_dir);
+    d->is_alone = access(d->alone_path, F_OK) == 0;
     return d;
 }
 
@@ -98,6 +105,18 @@ static bool is_recorded(const struct fsm_state *state, const struct delivery *ca
     return false;
 }
 
+/* Without a leader no event can be recorded, and a restart is a common remedy: the next run must end the alarm. */
+static void record_own_alarm(const struct deliveries *d, const struct delivery *done)
+{
+    if (!text_equal(text_at(done->message, "state"), "raised")) {
+        (void)unlink(d->alone_path);
+        return;
+    }
+    int fd = open(d->alone_path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (fd >= 0) close(fd);
+    else log_warn("alarm.unrecorded", "text=\"cannot create %s: %s\"", d->alone_path, strerror(errno));
+}
+
 static void record(struct deliveries *d, const struct delivery *done)
 {
     struct fsm_cmd_event event = {0};
@@ -115,6 +134,7 @@ static void record(struct deliveries *d, const struct delivery *done)
     log_write(is_well ? LOG_LEVEL_INFO : LOG_LEVEL_ERR, event.kind, "hook=%s cluster=\"%s\" text=\"%s\"",
               done->hook->name, done->cluster, done->process.result);
     if (done->cause != 0) (void)record_event(d->consensus, &event, NULL, NULL);
+    else if (is_well) record_own_alarm(d, done);
 }
 
 /* --- finding causes --- */
@@ -222,7 +242,7 @@ static void watch_leader(struct deliveries *d, bool has_leader)
     d->is_alone = !has_leader;
     struct answer_world w = {0};
     d->serve.world(d->serve.arg, &w);
-    if (d->is_alone) alarm_of_no_leader(&w, &d->alone);
+    if (d->is_alone || d->alone.time.us == 0) alarm_of_no_leader(&w, &d->alone);
     d->alone.time = w.wall;
     offer(d, POINT_ALARM, 0, w.wall, message_alarm(&d->alone, d->is_alone));
 }
