@@ -67,7 +67,7 @@ static void on_problem(void *arg, const struct problem *p)
 {
     struct search *s = arg;
     struct alarm alarm = {.cause = cause_of[p->code]};
-    if (s->c != NULL && !raises_alarm(s, p)) return;
+    if (s->c != NULL ? !raises_alarm(s, p) : alarm.cause == ALARM_NONE) return;
     /* NDB has no master that could be at risk. */
     if (s->c != NULL && p->code == PROBLEM_PAUSED && s->c->cluster->flavour == FLAVOUR_NDB) {
         alarm.cause = ALARM_DEGRADED;

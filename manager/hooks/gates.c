@@ -139,7 +139,13 @@ static void take_end(struct gates *g, struct gate *gate)
         veto(g, gate, hook);
         return;
     }
-    if (gate->process.child.exit_code != 0) {
+    if (gate->process.child.exit_code == PROCESS_EXIT_VETO && hook->veto == VETO_AUTOMATIC) {
+        struct text why = TEXT_ON(gate->why);
+        PHRASE_ADD(&why, PHRASE_AS_SHOWN, hook_vetoes, config_point_name(hook->point), hook->name);
+        const char *detail = gate->why + why.len;
+        text_addf(&why, "(%s), and an operator's command overrides it", gate->process.result);
+        record(g, gate, PHRASE_hook_vetoes, detail);
+    } else if (gate->process.child.exit_code != 0) {
         struct text why = TEXT_ON(gate->why);
         PHRASE_ADD(&why, PHRASE_AS_SHOWN, no_veto, config_point_name(hook->point), hook->name);
         text_add(&why, gate->process.result);

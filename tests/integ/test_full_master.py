@@ -29,7 +29,7 @@ def test_full_master_stays(scene, is_tls):
     with clients[0].cursor() as cursor:
         cursor.execute(f"SET GLOBAL max_connections={CONNECTIONS_MIN}")
         end_sessions(clients[0], "user LIKE 'regent%'")
-        group.wait_cluster(lambda c: c["servers"][0]["health"] == "too-many-connections", "db1 is told to be full")
+        group.wait_cluster(lambda c: c["servers"][0]["health"] == "too-many-connections", "db1 is reported as full")
         time.sleep(3)  # Three times the time-out: managers and replicas are all kept out.
         status = group.status_now()
         assert status["master"] == "db1" and status["epoch"] == 1 and not status["plan"]
@@ -50,7 +50,7 @@ def test_full_candidate_is_promoted(scene):
     with pytest.raises(pymysql.OperationalError, match="Too many connections"):
         while len(pool) <= 30:
             pool.append(pymysql.connect(user="pool", unix_socket=socket))
-    stage.group.wait_cluster(lambda c: c["servers"][1]["health"] == "too-many-connections", "db2 is told to be full")
+    stage.group.wait_cluster(lambda c: c["servers"][1]["health"] == "too-many-connections", "db2 is reported as full")
     code, _, err = stage.group.regent("switchover", "shop", "--to", new.name, "--yes", check=False)
     assert code == 5 and "raise max_connections" in " ".join(err.split())
     old.kill()

@@ -81,9 +81,11 @@ def test_hooks_around_a_failover(scene):
                                               "by_operator": False, "at": "pre-failover"}.items()
     wait_for("explain names the hook", 20,
              lambda: "guard vetoes" in json.loads(group.regent("--json", "explain", "shop")[1])["next"])
+    assert "could fail over, but the pre-failover hook guard vetoes" in group.regent("status", check=False)[1]
     assert group.status_now()["epoch"] == 1 and not hooks.runs("dns")
 
     group.regent("failover", "shop", "--yes", seconds=60)
+    hooks.wait_event("hook.veto", "an operator's command overrides it")
     first = hooks.wait("dns", bool)
     assert first.items() >= {"result": "done", "master": "db2", "master_port": stage.cluster.backup.port}.items()
     wait_for("the hook has begun", 10, lambda: hooks.read("dns.fds"))
@@ -191,6 +193,35 @@ def test_alarm_comes_once_and_is_resolved(scene):
     assert states("no_writes shop") == ["raised"]
     kinds = [e["kind"] for e in group.events() if not e["kind"].startswith(("alarm.", "hook."))]
     assert ("brake.refused", "brake.refused") not in zip(kinds, kinds[1:])  # An alarm does not make it news again.
+    group.stop()
+
+
+@pytest.mark.only_in_full
+@pytest.mark.mariadb
+def test_no_leader_is_resolved_after_a_restart_and_a_failed_alarm_shows(scene):
+    group = Group(scene)
+    hooks, (first, second, last) = Hooks(group), group.managers
+    hooks.add("pager", "alarm")
+    hooks.configure(alarms="{after: 3s}")
+    group.start()
+
+    def newest():
+        return [run["state"] for run in hooks.runs("pager") if run["id"] == "no_leader m3"][-1:]
+
+    first.stop()
+    second.stop()
+    wait_for("the alarm is sent", 40, lambda: newest() == ["raised"] and "event=hook.done" in last.log())
+    last.stop()
+    for manager in group.managers:
+        manager.start()
+    wait_for("its end is sent", 40, lambda: newest() == ["resolved"])
+
+    hooks.let("pager", "echo no route to the pager; exit 1")
+    first.stop()
+    hooks.wait_event("hook.failed", "no route")
+    first.start()
+    wait_for("monitoring is told", 40,
+             lambda: "WARNING - managers: An alarm hook" in group.regent("status", "--check", check=False)[1])
     group.stop()
 
 

@@ -80,6 +80,16 @@ static void old_master(void)
     handmade_fails(h, DB4, VIEW_REFUSED);
 }
 
+static void old_master_powered_off(void)
+{
+    old_master();
+    handmade_fails(h, DB4, VIEW_TIMED_OUT);
+    handmade_event(h, 119, "shop", "");
+    struct text t = TEXT_ON(h->state.events[0].text);
+    TEXT_COPY(h->state.events[0].kind, "device.off");
+    PHRASE_ADD(&t, h->state.version, device_off, "m1", "db4", "bmc-4");
+}
+
 static void old_master_with_agent(void)
 {
     old_master();
@@ -457,6 +467,7 @@ static void situations(void **unused)
         ROW(errant_undone), ROW(failover_has_stopped_io_threads), ROW(stalled_while_replica_is_reconnected),
         ROW(disk_full_under_one_commit), ROW(advice), ROW(advice_and_manager_down), ROW(advice_and_rare_finding),
         ROW(semi_sync_replica_down), ROW(lossless_with_one_replica), ROW(rotation_unfinished),
+        ROW(old_master_powered_off),
     };
     char *text;
     size_t size;

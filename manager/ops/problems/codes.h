@@ -84,6 +84,7 @@ PROBLEM(NOT_COMPARED, "not_compared", INFO, NONE, "data-differs", "data is not c
 PROBLEM(NO_QUORUM, "no_quorum", CRITICAL, NO_LEADER, "no-quorum", "no quorum")
 PROBLEM(MANAGER_DOWN, "manager_down", WARNING, MANAGER, "manager-is-down", "manager is down")
 PROBLEM(MANAGER_FAULT, "manager_fault", WARNING, MANAGER, "manager-is-down", "manager needs attention")
+PROBLEM(ALARM_HOOK, "alarm_hook_failed", WARNING, NONE, "hook-has-failed", "alarm was not sent")
 PROBLEM(GROUP_FAULT, "group_fault", WARNING, MANAGER, "internal-fault", "internal fault")
 PROBLEM(CERTIFICATE, "certificate_expires", WARNING, CERTIFICATE, "certificate-expires", "certificate expires")
 

@@ -97,6 +97,7 @@ void problems_of_group(const struct problem_search *s, const struct answer_world
         s->found(s->arg, &p);
     }
     find_fault(s, w);
+    problems_of_alarm_hooks(s, w);
     for (const struct fsm_member *m = w->state->members; m < w->state->members + w->state->members_n; m++) {
         const struct hello *hello = upgrade_find_hello(node->hellos, node->hellos_n, m->id);
         if (m->want == MEMBER_GONE) continue;

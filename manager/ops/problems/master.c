@@ -130,12 +130,23 @@ void problem_add_failover_obstacle(const struct report_cluster *c, struct text *
     }
 }
 
+static bool advise_vetoed(const struct report_cluster *c, struct problem *p)
+{
+    if (c->foresight == NULL || !c->foresight->is_possible) return false;
+    const struct fsm_event *veto = observed_since_failure(c, c->cluster->master, "hook.veto", "point", "pre-failover");
+    const struct fsm_plan *failed = observed_failed_plan(c);
+    if (veto == NULL || (failed != NULL && failed->started.us > veto->time.us)) return false;
+    problem_doing(p, "Regent could fail over, but %s.", PHRASE_SHOWN(veto->text));
+    problem_refer(p, "Bring the master back, or remove the reason for the veto.", c->cluster);
+    return true;
+}
+
 static void find_down(const struct report_cluster *c, struct problem *p)
 {
     char buffer[FSM_TEXT_SIZE];
     struct text obstacle = TEXT_ON(buffer);
     problem_is(p, PROBLEM_MASTER_DOWN, "The master %s is down, so the cluster takes no writes.", p->subject);
-    if (problem_advise_braked(c, p)) return;
+    if (problem_advise_braked(c, p) || advise_vetoed(c, p)) return;
     if (is_failover_near(c)) {
         problem_doing(p, "Regent fails over to %s.", name_of(c->cluster, c->foresight->to));
         return;

@@ -76,3 +76,16 @@ const struct fsm_plan *observed_failed_plan(const struct report_cluster *c)
     return last != NULL && last->state == PLAN_STATE_FAILED ? last : NULL;
 }
 
+const struct fsm_event *observed_since_failure(const struct report_cluster *c, uint8_t server, const char *kind,
+                                               const char *name, const char *value)
+{
+    const struct view_observation *o = observed_best(c->view, server);
+    if (o == NULL || c->input == NULL) return NULL;
+    for (uint64_t n = c->state->events_n, first = fsm_events_first(c->state); n > first; n--) {
+        const struct fsm_event *e = fsm_event_at(c->state, n - 1);
+        if ((c->input->wall.us - e->time.us) / 1000 > o->failing_ms) return NULL;
+        if (!text_equal(e->kind, kind) || !text_equal(e->cluster, c->cluster->name)) continue;
+        if (text_equal(EVENT_FIELD(e, name), value)) return e;
+    }
+    return NULL;
+}

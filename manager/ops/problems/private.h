@@ -39,6 +39,9 @@ bool observed_has_agent(const struct report_cluster *c, uint8_t server);
 const struct fsm_plan *observed_running_plan(const struct report_cluster *c);
 /* The youngest plan of the cluster, when it failed; else NULL. Its reason says why nothing more happens. */
 const struct fsm_plan *observed_failed_plan(const struct report_cluster *c);
+/* The cluster's newest event of that kind since the server last answered, whose field 'name' is 'value'; or NULL. */
+const struct fsm_event *observed_since_failure(const struct report_cluster *c, uint8_t server, const char *kind,
+                                               const char *name, const char *value);
 /* False: this manager hears neither the agents nor the other managers. */
 bool observed_by_leader(const struct report_cluster *c);
 
@@ -98,6 +101,7 @@ void problems_of_degraded(const struct problem_search *search, const struct repo
 /* False: the diagnosis has nothing against the master. */
 bool problem_of_suspect(const struct report_cluster *c, struct problem *p);
 /* warnings.c. What leaves the state of a cluster, or the health of a server, as it is. */
+void problems_of_alarm_hooks(const struct problem_search *s, const struct answer_world *w);
 void problems_of_warnings(const struct problem_search *search, const struct report_cluster *c);
 void problems_of_disk(const struct problem_search *search, const struct report_cluster *c, uint8_t server);
 void problems_of_lag(const struct problem_search *search, const struct report_cluster *c, uint8_t server);

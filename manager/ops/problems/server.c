@@ -45,8 +45,8 @@ static bool add_undeclared_link(const struct report_cluster *c, struct text *tex
 {
     const struct view_channel *link = outside_find_undeclared(c->cluster, report_facts(c->view, c->cluster->master));
     if (link == NULL) return false;
-    text_addf(text, "it reads another cluster by '%s', which is not declared, so a new master would not: regent "
-                    "channel add, or repeat regent state import", link->name);
+    text_addf(text, "its channel '%s' is not declared, so a failover would drop it: regent channel add, or repeat "
+                    "regent state import", link->name);
     return true;
 }
 
@@ -60,7 +60,8 @@ static bool add_network_fault(const struct report_cluster *c, uint8_t server, st
     }
     /* The problem of a silent master says more. */
     if (server == c->cluster->master || !observed_is(c, DIAGNOSIS_OK) || !view_is_cut_off(o)) return false;
-    text_add(text, "it seems connected, but receives nothing, so its lag is not known: check its network");
+    text_add(text, "it seems connected, but receives nothing, or one very large event, so its lag is not known: "
+                   "check its network");
     return true;
 }
 
@@ -185,7 +186,7 @@ static bool judge_data(const struct report_cluster *c, uint8_t server, struct pr
         problem_is(p, PROBLEM_NOT_COMPARED, "%s was not compared after %s.", p->subject,
                    fsm_doubt_cause_text(&c->cluster->servers[server].doubt));
         problem_doing(p, "Regent knows of no difference, and uses it as usual.");
-        problem_next(p, "This can wait until morning: compare the data. You are told if that needs a grant.");
+        problem_next(p, "This can wait until morning: compare the data. The command names any missing grant.");
         problem_offer(p, "verify", c->cluster);
     } else if (has_remark) {
         problem_is(p, PROBLEM_NOT_COMPARED, "%s: %s.", p->subject, detail->base);

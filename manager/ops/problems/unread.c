@@ -41,7 +41,11 @@ void problem_advise_start(const struct report_cluster *c, uint8_t server, const 
         return;
     }
     problem_doing(p, "Once it answers%s, Regent %s.", c->cluster->paused ? " and the cluster is resumed" : "", then);
-    if (!has_ended || (has_agent && c->input->hosts[server]->report.is_running)) {
+    const struct fsm_event *off = has_ended ? NULL : observed_since_failure(c, server, "device.off", "server", name);
+    if (off != NULL) {
+        problem_next(p, "Power the host of %s on: Regent has told its device %s to power it off.", name,
+                     EVENT_FIELD(off, "device"));
+    } else if (!has_ended || (has_agent && c->input->hosts[server]->report.is_running)) {
         problem_next(p, "Check the host of %s, its mysqld and the network to it.", name);
     } else if (traits_of(c->cluster)->has_sql_nodes) {
         problem_next(p, "Start mysqld on %s.", name);

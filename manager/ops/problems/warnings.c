@@ -99,13 +99,32 @@ static bool find_failed_hook(const struct problem_search *s, const struct report
         const struct fsm_event *e = fsm_event_at(state, n - 1);
         if (c->input->wall.us - e->time.us > HOOK_S * INT64_C(1000000)) return false;
         if (!text_equal(e->kind, "hook.failed") || !text_equal(e->cluster, c->cluster->name)) continue;
-        if (text_equal(EVENT_FIELD(e, "point"), "alarm")) continue; /* That alarm would fail too, and be the next. */
+        if (text_equal(EVENT_FIELD(e, "point"), "alarm")) continue; /* That is a problem of the managers. */
         problem_is(p, PROBLEM_HOOK, "A hook has failed within the last hour: %s.", PHRASE_SHOWN(e->text));
         problem_doing(p, "Regent does not repeat that run.");
         problem_next(p, "Check whether its work is still to be done, and do it by hand.");
         return true;
     }
     return false;
+}
+
+/* It raises no alarm, which would fail too. So only status and outside monitoring can tell. */
+void problems_of_alarm_hooks(const struct problem_search *s, const struct answer_world *w)
+{
+    const struct fsm_state *state = w->state;
+    struct problem p;
+    for (uint64_t n = state->events_n, first = fsm_events_first(state); n > first; n--) {
+        const struct fsm_event *e = fsm_event_at(state, n - 1);
+        if (w->wall.us - e->time.us > HOOK_S * INT64_C(1000000)) return;
+        if (!text_equal(e->kind, "hook.failed") || !text_equal(EVENT_FIELD(e, "point"), "alarm")) continue;
+        problem_clear(&p, "");
+        problem_is(&p, PROBLEM_ALARM_HOOK, "An alarm hook has failed within the last hour: %s.", PHRASE_SHOWN(e->text));
+        problem_doing(&p, "Regent does not send that alarm again.");
+        problem_next(&p, "Repair the hook on every manager, and see which alarms you have missed.");
+        (void)TEXT_COPY(p.command, "regent alarm list");
+        s->found(s->arg, &p);
+        return;
+    }
 }
 
 /* No operator waits for the result of a scheduled run. Differences are problems of their servers. */
@@ -160,7 +179,7 @@ static void list_unverified(const struct problem_search *s, const struct report_
         problem_doing(&p, "Regent compares them while the channel runs.");
     } else {
         problem_doing(&p, "Regent knows of no difference, and uses it as usual.");
-        problem_next(&p, "This can wait until morning: compare the data. You are told if that needs a grant.");
+        problem_next(&p, "This can wait until morning: compare the data. The command names any missing grant.");
         TEXT_FORMAT(p.command, "regent verify --channel %s", channel->spec.name);
     }
     s->found(s->arg, &p);
