@@ -4,8 +4,11 @@
  * which a freeze would hold writes. */
 #include "fsm/kind.h"
 #include "fsm/version.h"
+#include "lib/base/mark.h"
 #include "plan/due/repair.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
+#include "plan/rules/choose.h"
 #include "plan/rules/proof.h"
 #include "plan/rules/stopped.h"
 #include "plan/switchover/switchover.h"
@@ -120,11 +123,23 @@ static bool still_replicate(struct work *w, fsm_set needed)
     return true;
 }
 
+/* They may be newer than the probe that chose it, and the next acker would get them as it attaches. */
+static bool refuse_new_errant(struct work *w)
+{
+    if (!choose_is_errant(w, facts_of(w, w->plan->to)->executed)) return false;
+    struct text reason = switchover_give_up(w);
+    MARK(switchover_finds_errant_early);
+    WORK_SAY(w, &reason, candidate_errant, work_name(w, w->plan->to));
+    errant_add_of(w, w->plan->to, &reason);
+    return true;
+}
+
 static void begin_prepare(struct work *w, bool keeps_acker)
 {
     uint8_t from = w->plan->from, acker = keeps_acker ? w->plan->acker : from;
     if (!keeps_acker && work_outcome(w, from, VERB_INSPECT)->age_ms < SPARE_MS) return;
     if (!still_replicate(w, (FSM_BIT(w->plan->to) | FSM_BIT(acker) | w->plan->partners) & ~FSM_BIT(from))) return;
+    if (refuse_new_errant(w)) return;
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_PREPARE);
     step->started_s[from] = work_reading(w, from, VERB_INSPECT)->started_s;
     step->acker = acker;
