@@ -56,6 +56,22 @@ static int refuse_damaged_end(const struct chain *c, struct err *e)
     return err_set(e, -EBADMSG, "%s; --to-time '%s' does not need it", c->beyond.text, UNTIL(c->end.until));
 }
 
+/* After a clock was ahead, segments keep that time until it has come, so the target may be in any of them. */
+static int take_same_time(const struct chain *c, uint64_t *last, struct err *e)
+{
+    struct archive_point point;
+    struct err ignored;
+    uint64_t later;
+    if (chain_point(c, *last, &point, e) != 0) return e->code;
+    struct wall time = point.until;
+    /* Damage behind the target must not fail a restore. */
+    if (*last == c->end.place.segment || chain_point(c, *last + 1, &point, &ignored) != 0) return 0;
+    if (point.until.us != time.us) return 0;
+    int rv = chain_search(c, (struct chain_goal){.time = {time.us + 1}}, &later, e);
+    if (rv == 0) *last = later - 1;
+    return rv;
+}
+
 /* --- each kind of target moves 'c' from the present branch to its own, and finds its last segment there --- */
 
 static int find_time(struct chain *c, struct wall time, uint64_t *last, struct err *e)
@@ -74,7 +90,8 @@ static int find_time(struct chain *c, struct wall time, uint64_t *last, struct e
                        FROM(start->until));
     }
     if (time.us > c->end.until.us) return err_set(e, -EAGAIN, "the archive ends at %s", UNTIL(c->end.until));
-    return chain_search(c, (struct chain_goal){.time = time}, last, e);
+    int rv = chain_search(c, (struct chain_goal){.time = time}, last, e);
+    return rv != 0 ? rv : take_same_time(c, last, e);
 }
 
 static int find_gtid(struct chain *c, const char *gtid, uint64_t *last, struct err *e)

@@ -107,8 +107,8 @@ static void report_gauges(const struct host_view *host, struct jobs_problems *ou
                   (unsigned long long)(g->sync_us / 1000));
     }
     if (host->clock_ms > CLOCK_MAX_MS || host->clock_ms < -CLOCK_MAX_MS) {
-        text_addf(t, "its clock differs from the leader's by %lld ms, so its lag is wrong: check NTP on both hosts\n",
-                  (long long)host->clock_ms);
+        text_addf(t, "its clock differs from the leader's by %lld ms, so its lag and the times of the archive may be "
+                     "wrong: check NTP on both hosts\n", (long long)host->clock_ms);
     }
 }
 

@@ -217,6 +217,14 @@ TEST(what_is_stored_comes_back)
     SH("cd ../..; diff -r data fetched; test -z \"$(find fetched -perm /077)\"");
 }
 
+TEST(a_clock_that_was_ahead_hides_no_segment)
+{
+    commit(1);
+    OK(archive_note_idle(a, AT(7200), &e));
+    commit(3);
+    RESTORES("a 0-1-1 0-1-2 0-1-3 0-1-4", .time = AT(14));
+}
+
 TEST(a_target_takes_the_newest_backup_before_it)
 {
     commit(2);
@@ -647,6 +655,7 @@ int main(void)
     const struct CMUnitTest history[] = {CASE(each_kept_second_survives_branches_and_retention)};
     const struct CMUnitTest tests[] = {
         CASE(what_is_stored_comes_back),
+        CASE(a_clock_that_was_ahead_hides_no_segment),
         CASE(a_target_takes_the_newest_backup_before_it),
         CASE(late_segments_of_a_deposed_archiver_do_not_count),
         CASE(a_restore_within_a_segment_can_be_redone),
