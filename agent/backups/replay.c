@@ -17,6 +17,8 @@
 enum {
     LAG_MS = 8000, /* So long the archive may take to reach a target that has only just passed. */
     POLL_US = 500000,
+    RECENT_MS = 600000, /* An archive that ends later may still be written, with lag or by another clock. */
+    WATCH_MS = 6000,    /* Its writer has then had three rounds. */
 };
 
 struct run {
@@ -59,6 +61,25 @@ static int resolve(struct run *x, struct wall older_than, struct err *e)
         (void)usleep(POLL_US);
         if (archive_refresh(x->archive, e) != 0) return e->code;
     }
+}
+
+/* A restore begins the archive's newest timeline. One that rehearses a total loss on spare hosts would so take the
+ * archive from the real cluster, and in time delete its backups. */
+static int check_store_is_free(struct run *x, struct err *e)
+{
+    static struct archive_point end;
+    struct mono deadline = mono_add_ms(clock_mono(), WATCH_MS);
+    struct err ignored; /* resolve() names what is wrong with the store. */
+    if (archive_find_end(x->archive, &end, &ignored) != 0 || end.history_id == x->task->order->history_id) return 0;
+    struct wall first = end.until;
+    while ((clock_wall().us - first.us) / 1000 < RECENT_MS && mono_before(clock_mono(), deadline)) {
+        (void)usleep(POLL_US);
+        if (archive_refresh(x->archive, e) != 0 || archive_find_end(x->archive, &end, e) != 0) return e->code;
+        if (end.until.us == first.us) continue;
+        return task_refuse(x->task, e, "another cluster of this name still writes to the store: stop its agents, or "
+                                       "restore from a copy of the store");
+    }
+    return 0;
 }
 
 static int check_gtid_is_met(const struct run *x, struct err *e)
@@ -221,6 +242,7 @@ static int begin(struct run *x, struct task *task, struct replay *result, struct
     result->backup[0] = '\0';
     result->faults = (struct archive_faults){0};
     int rv = stored_open(&x->archive, task->site, task->order->store, e);
+    if (rv == 0 && (task->order->flags & JOB_RESTORES_CLUSTER) != 0) rv = check_store_is_free(x, e);
     return rv != 0 ? rv : choose(x, (struct wall){0}, e);
 }
 
