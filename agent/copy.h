@@ -29,6 +29,9 @@ void copy_keep_limit(const struct task *task, uint64_t bytes);
 /* The receiver's side of the stream: asks for it by 'ask', and writes it to 'fd'. */
 int copy_receive(struct task *task, struct line *line, enum copy_frame ask, int fd, struct err *e) MUST_CHECK;
 
+/* Reads a whole backup of this host, and compares its checksum. One in the store passes. */
+int copy_check_backup(const struct task *task, const struct manifest *m, struct err *e) MUST_CHECK;
+
 /* These fill the new directory 'to', and for MariaDB the position in '*m'. */
 int copy_clone(struct task *task, const struct manifest *m, const char *to, struct err *e) MUST_CHECK;
 int copy_dump(struct task *task, struct line *line, struct manifest *m, const char *to, struct err *e) MUST_CHECK;

@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -42,7 +43,7 @@ bool gauges_has_data(const char *path)
 {
     DIR *dir = opendir(path);
     bool has = false;
-    if (dir == NULL) return false;
+    if (dir == NULL) return errno != ENOENT; /* S5: what cannot be read may be data. */
     for (const struct dirent *entry; !has && (entry = readdir(dir)) != NULL;) {
         /* Some packages create an empty database test. */
         has = is_database(dirfd(dir), entry->d_name) &&

@@ -3,8 +3,10 @@
 
 #include <errno.h>
 #include <glob.h>
+#include <limits.h>
 #include <mntent.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/text.h"
@@ -12,13 +14,36 @@
 static const char *const log_options[] = {"log_bin", "relay_log", "log_bin_index", "relay_log_index"};
 
 /* What follows the data directory and a slash in 'path'; NULL: it is outside. */
-static const char *below_datadir(const struct site *site, const char *path)
+static const char *below_real_datadir(const struct site *site, const char *path)
 {
     size_t len = strlen(site->datadir);
     return strncmp(path, site->datadir, len) == 0 && path[len] == '/' ? path + len + strspn(path + len, "/") : NULL;
 }
 
+/* The same for a path that may lead there through a link, as /var/lib/mysql often is. */
+static const char *below_datadir(const struct site *site, const char *path)
+{
+    const char *below = below_real_datadir(site, path);
+    for (const char *slash = strchr(path + 1, '/'); below == NULL && slash != NULL; slash = strchr(slash + 1, '/')) {
+        char real[PATH_MAX];
+        bool is_found = realpath(PATH("%.*s", (int)(slash - path), path), real) != NULL;
+        if (is_found && text_equal(real, site->datadir)) below = slash + strspn(slash, "/");
+    }
+    return below;
+}
+
 /* --- what is refused --- */
+
+static bool would_lose(const struct site *site, const char *dir, struct err *e)
+{
+    char real[PATH_MAX];
+    if (dir[0] != '/') return false;
+    const char *path = PATH("%.*s/", FSM_PATH_SIZE, realpath(dir, real) != NULL ? real : dir);
+    const char *below = below_datadir(site, path);
+    if (below == NULL || below[0] == '.') return false; /* What is hidden is not moved. */
+    (void)err_set(e, -ENOTSUP, "%.120s is inside its data directory, and would be deleted with it: move it", dir);
+    return true;
+}
 
 /* A copy has these files in its own directory, and mysqld would take the old ones. */
 static bool has_data_outside(const struct site *site, struct err *e)
@@ -46,7 +71,7 @@ static bool has_mount_inside(const struct site *site, struct err *e)
     bool is_found = false;
     if (mounts == NULL) return false; /* Then the swap finds it, and puts the old data back. */
     for (const struct mntent *mount; !is_found && (mount = getmntent(mounts)) != NULL;) {
-        is_found = below_datadir(site, mount->mnt_dir) != NULL;
+        is_found = below_real_datadir(site, mount->mnt_dir) != NULL;
         if (is_found) {
             (void)err_set(e, -ENOTSUP, "%.120s is a mount point inside its data directory: mount it elsewhere, or "
                                        "rebuild the server by hand", mount->mnt_dir);
@@ -56,14 +81,15 @@ static bool has_mount_inside(const struct site *site, struct err *e)
     return is_found;
 }
 
-bool layout_has_problem(const struct site *site, struct err *e)
+bool layout_has_problem(const struct site *site, const char *store, struct err *e)
 {
     if (strstr(site->service.options, "--datadir") != NULL) { /* No option file could block its start on half a copy. */
         (void)err_set(e, -ENOTSUP, "the command of %s has --datadir: move that into an option file, or rebuild the "
                                    "server by hand", site->unit);
         return true;
     }
-    return has_data_outside(site, e) || has_mount_inside(site, e);
+    if (would_lose(site, site->config->backup_dir, e) || would_lose(site, site->config->state_dir, e)) return true;
+    return would_lose(site, store, e) || has_data_outside(site, e) || has_mount_inside(site, e);
 }
 
 /* --- what stays --- */
@@ -79,12 +105,14 @@ static int keep_entry(const struct site *site, const char *below, const char *to
 int layout_keep_own(const struct site *site, const char *to, struct err *e)
 {
     /* MySQL's keys and its SET PERSIST, the marks of Debian's package. */
-    static const char *const patterns[] = {"*.pem", "mysqld-auto.cnf", "debian-*.flag", "*_upgrade_info"};
+    static const char *const patterns[] = {"*.pem", "mysqld-auto.cnf", "debian-*.flag", "*_upgrade_info", "mysqld.my",
+                                           "component_keyring_*"};
     static const char *const keys[] = {
         "ssl_ca", "ssl_capath", "ssl_cert", "ssl_key", "ssl_crl", "ssl_crlpath", "admin_ssl_ca", "admin_ssl_cert",
         "admin_ssl_key", "mysqlx_ssl_ca", "mysqlx_ssl_cert", "mysqlx_ssl_key", "init_file",
         "caching_sha2_password_private_key_path", "caching_sha2_password_public_key_path",
-        "file_key_management_filename"};
+        "file_key_management_filename", "file_key_management_filekey", "keyring_file_data",
+        "keyring_encrypted_file_data"};
     glob_t files = {0};
     int rv = tree_make(to, &site->owner, e);
     for (unsigned i = 0; i < ARRAY_LEN(patterns); i++) {
@@ -175,6 +203,17 @@ int layout_return_logs(const struct site *site, const char *name, struct err *e)
         if (rv == 0) rv = tree_sync(dir.text, e);
     }
     return rv != 0 ? rv : layout_remove_logs(site, name, e);
+}
+
+bool layout_find_logs(const struct site *site, const char *name, struct path *found)
+{
+    for (unsigned i = 0; i < ARRAY_LEN(log_options); i++) {
+        struct path dir;
+        const char *file;
+        if (!find_outside(site, log_options[i], &dir, &file)) continue;
+        if (tree_bytes(path_fill(found, "%s/%s", dir.text, name)->text, false) > 0) return true;
+    }
+    return false;
 }
 
 int layout_remove_logs(const struct site *site, const char *name, struct err *e)

@@ -191,6 +191,7 @@ bool site_path(const struct site *site, const char *key, struct path *path)
 {
     const char *value = site_option(site, key);
     if (value == NULL || value[0] == '\0' || strlen(value) >= FSM_PATH_SIZE) return false;
+    if (strncmp(value, "FILE:", 5) == 0) value += 5; /* As in file_key_management_filekey. */
     while (strncmp(value, "./", 2) == 0) value += 2;
     if (value[0] == '/') (void)path_fill(path, "%s", value);
     else (void)path_fill(path, "%s/%s", site->datadir, value);

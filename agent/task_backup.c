@@ -195,13 +195,24 @@ int copy_find_backup(const struct task *task, struct manifest *m, struct err *e)
     return task_refuse(task, e, "%s is a backup of the cluster %s", dir, m->cluster);
 }
 
+#define DATA_OF(task) PATH("%s/%s/data", (task)->site->config->backup_dir, (task)->order->backup)
+
+static int compare_checksum(const struct task *task, const struct manifest *m, const char *dir, struct err *e)
+{
+    uint64_t checksum = 0;
+    int rv = tree_checksum(dir, &checksum, e);
+    if (rv != 0 || checksum == m->checksum) return rv;
+    return task_refuse(task, e, "%s has changed since the backup was taken: its checksum differs", DATA_OF(task));
+}
+
+int copy_check_backup(const struct task *task, const struct manifest *m, struct err *e)
+{
+    return is_in_store(task) ? 0 : compare_checksum(task, m, DATA_OF(task), e);
+}
+
 int copy_restore(struct task *task, const struct manifest *m, const char *to, struct err *e)
 {
-    const char *from = PATH("%s/%s/data", task->site->config->backup_dir, task->order->backup);
-    uint64_t checksum = 0;
     if (is_in_store(task)) return restore_from_store(task, to, e);
-    int rv = tree_copy(from, to, &task->site->owner, e);
-    if (rv == 0) rv = tree_checksum(to, &checksum, e);
-    if (rv != 0 || checksum == m->checksum) return rv;
-    return task_refuse(task, e, "%s has changed since the backup was taken: its checksum differs", from);
+    int rv = tree_copy(DATA_OF(task), to, &task->site->owner, e);
+    return rv != 0 ? rv : compare_checksum(task, m, to, e);
 }

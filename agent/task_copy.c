@@ -94,7 +94,7 @@ static int check_version(const struct task *task, const struct manifest *m, stru
 static int prepare_host(struct task *task, struct err *e)
 {
     struct site *site = task->site;
-    if (layout_has_problem(site, e)) return task_refuse(task, e, "%s", PATH("%s", e->text));
+    if (layout_has_problem(site, task->order->store, e)) return task_refuse(task, e, "%s", PATH("%s", e->text));
     int rv = tree_make(site->datadir, &site->owner, e);
     if (rv == 0) rv = tree_make(site->work, &site->owner, e);
     if (rv == 0) confined_label(site, site->work);
@@ -131,7 +131,7 @@ int task_foresee(struct task *task, struct err *e)
     line_init(&line, DIAL_MS);
     int rv = begin(task, &line, &m, 1 + tree_bytes(task->site->datadir, false), e);
     line_close(&line);
-    return rv;
+    return rv == 0 && task->order->backup[0] != '\0' ? copy_check_backup(task, &m, e) : rv;
 }
 
 int task_try_restore(struct task *task, struct err *e)
@@ -143,7 +143,8 @@ int task_try_restore(struct task *task, struct err *e)
     bool is_from_store = (task->order->flags & JOB_FROM_STORE) != 0;
     bool is_beside = is_from_store && (task->order->flags & JOB_RESTORES_CLUSTER) == 0;
     bool has_role = task->order->flavour != fsm_flavour_none; /* Else its option file comes with its first job. */
-    if (!is_beside && (layout_has_problem(site, e) || (has_role && role_has_problem(site, false, e)))) {
+    const char *store = task->order->store;
+    if (!is_beside && (layout_has_problem(site, store, e) || (has_role && role_has_problem(site, false, e)))) {
         return task_refuse(task, e, "%s", PATH("%s", e->text));
     }
     if (is_from_store) return replay_try(task, e);

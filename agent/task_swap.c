@@ -4,6 +4,7 @@
  * (agent/role.h). The first start on the copy has no network: the copy still has the identity and the scheduled events
  * of its donor. When that start fails, the old data comes back. */
 #include <errno.h>
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -279,11 +280,26 @@ int task_swap(struct task *task, struct err *e)
     if (rv == 0) rv = move_in(site, e);
     if (rv == 0) rv = start_hidden(task, &m, e);
     if (rv == 0 && restores_cluster(task) && m.timeline[0] != '\0') branch_archive(task, &m);
+    bool is_untouched = tree_exists(WHOLE(task)) && !tree_exists(OLD(task)) && !tree_exists(MOVED(task));
+    if (rv != 0 && is_untouched) (void)!role_unblock(task->site, NULL);
     if (rv == 0 || !tree_exists(OLD(task))) return rv;
     bool comes_back = tree_exists(WHOLE(task)) &&
                       file_write_atomic(FAILED(task), e->text, strlen(e->text), 0600, NULL) == 0;
     if (comes_back) return give_up(task, e);
     return task_refuse(task, e, "%s; the old data is in %s", PATH("%.160s", e->text), OLD(task));
+}
+
+/* After a job that failed behind its swap, this job's old data was only that copy. */
+static void say_earlier_data(struct task *task)
+{
+    glob_t all = {0};
+    (void)glob(PATH("%s/old-*", task->site->work), 0, NULL, &all);
+    for (size_t i = 0; i < all.gl_pathc; i++) {
+        if (text_equal(all.gl_pathv[i], OLD(task))) continue;
+        task_say(task, "%s; earlier data is in %s", PATH("%s", task->result->text), all.gl_pathv[i]);
+        break;
+    }
+    globfree(&all);
 }
 
 int task_clean(struct task *task, struct err *e)
@@ -293,7 +309,10 @@ int task_clean(struct task *task, struct err *e)
     if (keeps_all) (void)rmdir(OLD(task)); /* If it is empty. Logs outside of it stay even then. */
     bool has_old = keeps_all ? tree_exists(OLD(task)) : gauges_has_data(OLD(task));
     bool keeps = (task->order->flags & JOB_KEEPS_OLD) != 0 && has_old;
-    int rv = keeps || keeps_all ? 0 : remove_old(task, e);
+    /* S5: after the loss of its data volume, its logs on another one may be all that has its last commits. */
+    struct path logs;
+    bool keeps_logs = (task->order->flags & JOB_KEEPS_OLD) != 0 && layout_find_logs(site, OLD_LOGS(task), &logs);
+    int rv = keeps || keeps_all ? 0 : keeps_logs ? tree_remove(OLD(task), e) : remove_old(task, e);
     if (rv == 0) rv = tree_remove(PATH("%s/manifest", site->work), e);
     if (rv == 0) rv = tree_remove(MOVED(task), e);
     if (rv == 0) rv = tree_remove(WHOLE(task), e);
@@ -304,6 +323,8 @@ int task_clean(struct task *task, struct err *e)
         task_say(task, "its old data may have transactions of its own, or the copy was not compared in full: it stays "
                        "in %s until you delete it", OLD(task));
     else if (has_old) task_say(task, "it replicates, and its old data is deleted");
+    else if (keeps_logs) task_say(task, "it replicates; its old logs stay in %s until you delete them", logs.text);
     else task_say(task, "it replicates");
+    say_earlier_data(task);
     return rv;
 }

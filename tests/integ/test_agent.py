@@ -444,6 +444,7 @@ def test_backup_is_taken_and_restored(scene):
         f.seek(20000)
         f.write(b"rot")
     assert "checksum differs" in regent(stage, "backup", "restore", "shop", replica.name, "damaged", code=1)
+    assert "checksum differs" in regent(stage, "backup", "restore", "shop", "db3", "damaged", "--discard", code=1)
     stage.wait_whole(master, backup)
     stage.write(20)
     regent(stage, "backup", "restore", "shop", replica.name, "monday")

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
-from test_agent import events, finish, regent, set_up
+from test_agent import events, finish, regent, set_up, wait_rebuilt
 
 pytestmark = pytest.mark.only_in_full
 
@@ -221,8 +221,12 @@ def test_files_of_the_host_and_logs_elsewhere_are_handled(scene):
     def lay_out(stage, server):
         os.mkdir(logs)
         os.mkdir(f"{server.data}/tls")
+        os.symlink(server.data, scene.path("link"))
         for kind in ("crt", "key"):
             shutil.copy(f"{stage.group.pki.dir}/m1.{kind}", f"{server.data}/tls/server.{kind}")
+        with open(f"{server.data}/start.sql", "w") as f:
+            f.write("DO 1;\n")
+        server.append_option(f"init_file={scene.path('link')}/start.sql")
         server.append_option(f"log_bin={logs}/db.3.log\nlog_bin_index={logs}/db.3.log.index\n"
                              f"relay_log={logs}/relay\nrelay_log_index={logs}/list.of.relay\n"
                              f"ssl_cert=tls/server.crt\nssl_key={server.data}/tls/server.key"
@@ -237,6 +241,47 @@ def test_files_of_the_host_and_logs_elsewhere_are_handled(scene):
     assert "its old data is deleted" in regent(stage, *REBUILD)
     assert not glob.glob(f"{logs}/regent-*") and os.path.exists(f"{stage.cluster.servers[2].data}/tls/server.key")
     finish(stage)
+
+
+@pytest.mark.mariadb_in_full
+def test_logs_elsewhere_outlast_a_lost_data_volume(scene):
+    logs = scene.path("logs")
+    os.mkdir(logs)
+    stage = set_up_with(scene, lambda _, server: server.append_option(f"log_bin={logs}/bin"))
+    replica = stage.cluster.servers[2]
+    with stage.group.paused():
+        stage.agents[replica.name].mysqld.kill()
+        shutil.rmtree(replica.data)
+        os.mkdir(replica.data)
+        os.makedirs(f"{replica.data}.regent/old-1")
+    wait_rebuilt(stage, replica)
+    assert glob.glob(f"{logs}/regent-old-*/bin.0*")
+    assert any("its old logs stay in" in text and "/old-1" in text for text in events(stage, "job.finished"))
+    finish(stage)
+
+
+@pytest.mark.mariadb_in_full
+def test_backups_inside_the_data_directory_are_not_deleted(scene):
+    stage = set_up(scene)
+    inside, named = f"{stage.cluster.servers[2].data}/backups", stage.agents["db3"].backup_dir
+    os.mkdir(inside)
+    shutil.rmtree(named, ignore_errors=True)
+    os.symlink(inside, named)
+    assert_refused(stage, "is inside its data directory", *REBUILD)
+
+
+@pytest.mark.mariadb_in_full
+def test_a_swap_that_has_moved_nothing_lets_the_server_start(scene):
+    stage = set_up(scene)
+    replica = stage.cluster.servers[2]
+    os.mkdir(f"{replica.data}.regent")
+    for name in (f"{replica.data}.regent/kept", f"{replica.data}/own.pem"):  # The first is to be a directory.
+        open(name, "w").close()
+    assert "kept" in regent(stage, *REBUILD, code=1)
+    with stage.group.paused():
+        replica.start()
+        replica.wait_ready()
+        assert replica.value("COUNT(*) FROM shop.writes") > 0
 
 
 @pytest.mark.mariadb_in_full
