@@ -129,13 +129,25 @@ static const char *judge_event(const struct tail_reader *r)
     }
 }
 
+/* After a crash MariaDB keeps in its log the beginning of a transaction that InnoDB has rolled back. */
+static bool is_last_of_unfinished(const struct tail_reader *r)
+{
+    bool is_gtid = r->type == TAIL_GTID || r->type == TAIL_UUID_GTID;
+    bool needs_more = is_gtid || r->type == TAIL_ANNOTATE || r->type == TAIL_MAP || r->map.bytes != NULL;
+    if (r->end - r->at < TAIL_EVENT_HEAD) return needs_more;
+    return needs_more && r->at[TAIL_EVENT_TYPE] == TAIL_GTID;
+}
+
 const char *tail_obstacle(const uint8_t *file, size_t size)
 {
     struct tail_reader r;
     const char *obstacle = NULL;
     tail_begin(&r, file, size);
     if (!tail_next(&r) || r.type != TAIL_FORMAT) return row_image_damaged;
-    while (obstacle == NULL && tail_next(&r)) obstacle = judge_event(&r);
+    while (obstacle == NULL && tail_next(&r)) {
+        obstacle = judge_event(&r);
+        if (obstacle == NULL && is_last_of_unfinished(&r)) obstacle = "its binary log has only a part of one of them";
+    }
     return r.is_damaged ? row_image_damaged : obstacle;
 }
 

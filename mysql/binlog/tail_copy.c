@@ -50,6 +50,27 @@ const char *tail_copy_obstacle(const struct tail_copy *t, bool is_mixed)
     return "later transactions, which stay, may have changed the same rows";
 }
 
+/* Also true for a damaged file, which has an obstacle of its own. */
+static bool has_gtid(const struct tail_copy *t, const struct gtid_domain *gtid)
+{
+    struct tail_reader r;
+    for (tail_begin(&r, t->file, t->size); tail_next(&r);) {
+        if (r.type != TAIL_GTID) continue;
+        struct cursor c = cursor_on(&r.event, 0);
+        if (cursor_take(&c, 8) == gtid->seq && cursor_take(&c, 4) == gtid->domain) return true;
+    }
+    return r.is_damaged;
+}
+
+bool tail_copy_reaches(const struct tail_copy *t, const struct gtid_pos *after, const struct gtid_pos *until)
+{
+    for (const struct gtid_domain *last = until->d; last < until->d + until->n; last++) {
+        const struct gtid_domain *kept = gtid_pos_last(after, last->domain);
+        if ((kept == NULL || kept->seq < last->seq) && !has_gtid(t, last)) return false;
+    }
+    return true;
+}
+
 void tail_copy_begin(struct tail_copy *t, bool is_mysql)
 {
     memset(t, 0, sizeof(*t));

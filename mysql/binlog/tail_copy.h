@@ -3,6 +3,7 @@
 #ifndef REGENT_MYSQL_BINLOG_TAIL_COPY_H
 #define REGENT_MYSQL_BINLOG_TAIL_COPY_H
 
+#include "model/gtid/gtid.h"
 #include "mysql/binlog/tail.h"
 
 enum { TAIL_SESSIONS_MAX = 4096 };
@@ -39,6 +40,9 @@ void tail_copy_begin(struct tail_copy *t, bool is_mysql);
 void tail_copy_add(struct tail_copy *t, const uint8_t *event, size_t size);
 /* Writes the checksum of an event into its last bytes. */
 void tail_copy_sign(uint8_t *event, size_t size);
+
+/* MariaDB: true when it has the last transaction of each domain in which 'until' is ahead of 'after'. */
+bool tail_copy_reaches(const struct tail_copy *t, const struct gtid_pos *after, const struct gtid_pos *until);
 
 /* A reason against an undo that its file does not show, or NULL. 'is_mixed': as in struct verb. */
 const char *tail_copy_obstacle(const struct tail_copy *t, bool is_mixed);

@@ -90,11 +90,46 @@ static bool copy_event(void *arg, const uint8_t *event, size_t size)
     return !tail->is_cut;
 }
 
+static bool has_all_of_mysql(const struct undo *u, const struct tail_copy *tail)
+{
+    struct gtid_set *gtids = calloc(1, sizeof(*gtids));
+    MUST(gtids != NULL);
+    bool has_all = gtid_set_parse(gtids, u->gtids) == 0 && tail->transactions >= gtid_set_count(gtids);
+    free(gtids);
+    return has_all;
+}
+
+static bool has_all_of_mariadb(MYSQL *mysql, const struct undo *u, const struct tail_copy *tail)
+{
+    MYSQL_RES *rows = mysql_query(mysql, "SELECT @@GLOBAL.gtid_binlog_pos") == 0 ? mysql_store_result(mysql) : NULL;
+    if (rows == NULL) return false;
+    MYSQL_ROW row = mysql_fetch_row(rows);
+    struct gtid_pos *after = calloc(1, sizeof(*after)), *until = calloc(1, sizeof(*until));
+    MUST(after != NULL && until != NULL);
+    bool is_read = row != NULL && row[0] != NULL && !longtext_is_name(row[0]) && gtid_pos_parse(until, row[0]) == 0;
+    bool has_all = is_read && gtid_pos_parse(after, u->after) == 0 && tail_copy_reaches(tail, after, until);
+    free(after);
+    free(until);
+    mysql_free_result(rows);
+    return has_all;
+}
+
 bool db_tail_fetch(const struct db_session *session, const struct undo *u, struct tail_copy *tail,
                    struct db_result *result)
 {
     tail_copy_begin(tail, undo_is_mysql(u));
-    return read_log(session, u, copy_event, tail, result);
+    if (!read_log(session, u, copy_event, tail, result)) return false;
+    if (tail->is_cut) return true;
+    /* After KILL QUERY MariaDB ends its answer as if that were the whole log. */
+    if (undo_is_mysql(u) ? has_all_of_mysql(u, tail) : has_all_of_mariadb(session->mysql, u, tail)) return true;
+    if (mysql_errno(session->mysql) != 0) {
+        db_reply_error(result, session->mysql);
+        return false;
+    }
+    result->status = DB_ERROR;
+    result->code = ER_QUERY_INTERRUPTED;
+    (void)TEXT_COPY(result->error, "the server has sent only a part of its binary log");
+    return false;
 }
 
 static bool judge_event(void *arg, const uint8_t *event, size_t size)

@@ -119,6 +119,11 @@ static void only_whole_rows_of_transactions_are_undone(void **state)
     assert_obstacle(rows + TAIL_EVENT_HEAD + 9, 1, "binlog_row_image");
     assert_obstacle(rows + TAIL_EVENT_HEAD + 10, 2, "binlog_row_image");
     assert_obstacle(rows + TAIL_EVENT_HEAD, 2, "cannot read");
+    size -= TAIL_EVENT_HEAD; /* Without the XID. */
+    assert_non_null(strstr(tail_obstacle(file, size), "only a part"));
+    (void)ADD(TAIL_GTID, "\7\0\0\0\0\0\0\0" "\0\0\0\0" "\4");
+    (void)ADD(TAIL_XID, "");
+    assert_non_null(strstr(tail_obstacle(file, size), "only a part"));
 }
 
 /* Each value in each place, in a block of the exact size, for the sanitizers. */

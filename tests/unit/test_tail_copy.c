@@ -28,6 +28,7 @@ static const char *doubt_after(const char *letters)
         uint8_t event[EVENT_SIZE] = {0};
         event[TAIL_EVENT_TYPE] = types[(uint8_t)*letter];
         event[TAIL_EVENT_FLAGS] = *letter == 'A' ? FLAG_ARTIFICIAL : 0;
+        event[TAIL_EVENT_HEAD] = (uint8_t)(tail.transactions + 11); /* The number of a GTID. */
         event[FORMAT_STARTED] = *letter == 'S';
         bytes_put_u32(event + TAIL_EVENT_LENGTH, sizeof(event));
         tail_copy_add(&tail, event, sizeof(event));
@@ -57,11 +58,25 @@ static void a_tail_that_begins_a_file_may_follow_a_restart(void **state)
     }
 }
 
+static void a_dump_that_ends_early_is_no_whole_tail(void **state)
+{
+    static struct gtid_pos after, until;
+
+    (void)state;
+    assert_int_equal(gtid_pos_parse(&after, "0-1-10,1-2-7"), 0);
+    assert_int_equal(gtid_pos_parse(&until, "0-1-12,1-2-5"), 0);
+    (void)doubt_after("FAGG");
+    assert_true(tail_copy_reaches(&tail, &after, &until));
+    (void)doubt_after("FAG");
+    assert_false(tail_copy_reaches(&tail, &after, &until));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_tail_in_the_file_of_the_transaction_before_it_was_not_answered),
         cmocka_unit_test(a_tail_that_begins_a_file_may_follow_a_restart),
+        cmocka_unit_test(a_dump_that_ends_early_is_no_whole_tail),
     };
 
     return cmocka_run_group_tests_name("tail_copy", tests, NULL, NULL);
