@@ -1,6 +1,8 @@
 /* The SQL of each query: query.h. */
 #include "manager/verify/query.h"
 
+#include <string.h>
+
 #include "manager/verify/relay.h"
 #include "mysql/flavour.h"
 #include "mysql/survey_sql.h"
@@ -127,6 +129,9 @@ const char *query_settings(enum fsm_flavour flavour)
                      " lock_wait_timeout = 1, innodb_lock_wait_timeout = 1, %s",
               flavour_find(flavour)->session_settings,
               flavour == FLAVOUR_MARIADB ? "max_statement_time = 2" : "max_execution_time = 2000");
+    /* Else a generated primary key could be hidden, and a repair would give the rows new numbers. */
+    if (flavour != FLAVOUR_MARIADB)
+        text_add(&text, " /*!80030 , show_gipk_in_create_table_and_information_schema = 1 */");
     MUST(!text.cut);
     return settings;
 }
@@ -148,4 +153,16 @@ bool query_ask(struct session *s, const struct query *q)
 {
     query_send(s, q, SESSION_DEADLINE_MS);
     return session_await(s);
+}
+
+bool query_is_restricted(struct session *s, const char *privilege)
+{
+    if (s->flavour == FLAVOUR_MARIADB) return false;
+    if (!session_askf(s, "SHOW GRANTS")) return true;
+    for (uint32_t i = 0; i < s->rows_n; i++) {
+        const char *line = session_cell(s, i, 0), *on = strstr(line, " ON `"), *named = strstr(line, privilege);
+        if (strstr(line, "REVOKE ") != line || on == NULL || named == NULL || named > on) continue;
+        if (strstr(on, " ON `mysql`.") != on && strstr(on, " ON `sys`.") != on) return true;
+    }
+    return false;
 }

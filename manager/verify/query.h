@@ -50,5 +50,8 @@ void query_send_direct(struct session *s, const struct query *q, uint32_t deadli
 
 /* For endpoint->init_sql. Static. */
 const char *query_settings(enum fsm_flavour flavour);
+/* True when MySQL's partial_revokes may take a global privilege of the session's account away for a schema of the
+ * users. information_schema does not show that. Not for a session through an agent. */
+bool query_is_restricted(struct session *s, const char *privilege);
 
 #endif

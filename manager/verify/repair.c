@@ -249,7 +249,8 @@ static bool is_permitted(struct repair *x)
                       " AND " SURVEY_HAS("DELETE") " AND " SURVEY_HAS("TRIGGER"))) return fail(x, &x->control);
     text_addf(&text, "run on %s: GRANT SELECT, INSERT, DELETE, TRIGGER ON *.* TO %s", x->run->grant_on,
               session_cell(&x->control, 0, 0));
-    return text_equal(session_cell(&x->control, 0, 1), "1") || refuse(x, why);
+    if (text_equal(session_cell(&x->control, 0, 1), "1") && !query_is_restricted(&x->control, "TRIGGER")) return true;
+    return x->control.is_ok ? refuse(x, why) : fail(x, &x->control);
 }
 
 /* An agent gives out no rows. */

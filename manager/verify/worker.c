@@ -90,13 +90,11 @@ static bool may_read(const struct session *s)
     return text_equal(session_cell(s, 0, 1), "1");
 }
 
-/* The session has the probe account's answer. */
-static bool turn_to_agent(struct run *run, struct server *server)
+static bool turn_to_agent(struct run *run, struct server *server, const char *account)
 {
     struct session *s = &server->session;
-    char account[FSM_TEXT_SIZE], why[FSM_TEXT_SIZE];
+    char why[FSM_TEXT_SIZE];
     struct text text = TEXT_ON(why);
-    (void)TEXT_COPY(account, session_cell(s, 0, 2));
     relay_attach(s, server->cluster, server->declared_name, false);
     while (!query_ask(s, &(struct query){.kind = QUERY_ACCESS}) && relay_lacks_agent(s) &&
            mono_before(clock_mono(), run->agents_at)) run_pause_ms(100);
@@ -118,7 +116,11 @@ static bool examine(struct run *run, struct server *server)
         run_pause_ms(500);
         if (!leader_ask(server, false, &permit)) return session_fail(s, permit.problem);
     }
-    return is_that_server(server) && (may_read(s) || turn_to_agent(run, server));
+    char account[FSM_TEXT_SIZE];
+    (void)TEXT_COPY(account, session_cell(s, 0, 2));
+    if (!is_that_server(server)) return false;
+    if (may_read(s) && !query_is_restricted(s, "SELECT")) return true;
+    return s->is_ok && turn_to_agent(run, server, account);
 }
 
 /* The server of that host would pass every comparison in its place. Only the restored backup has no network. */

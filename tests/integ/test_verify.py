@@ -690,6 +690,23 @@ def test_grants_schedule_policy_and_alarms(scene):
     lab.group.stop()
 
 
+@pytest.mark.mysql_in_full
+def test_what_mysql_hides_from_the_catalogue(scene):
+    if mysql.release() < (8, 0, 30):
+        pytest.skip("MySQL generates primary keys from 8.0.30 on")
+    lab = Lab(scene)
+    for server in lab.cluster.servers:
+        server.sql("SET GLOBAL partial_revokes = 1, GLOBAL show_gipk_in_create_table_and_information_schema = 0")
+    lab.run("SET sql_generate_invisible_primary_key = 1", "CREATE TABLE t (v INT)", "INSERT INTO t VALUES (1), (2)",
+            "REVOKE SELECT ON lab.* FROM " + TO_READ.partition(" TO ")[2])
+    lab.damage(lab.db3, "UPDATE t SET v = 9 WHERE v = 2")
+    assert TO_READ in " ".join("".join(lab.group.regent("verify", "shop", check=False, seconds=90)[1:]).split())
+    lab.run(TO_READ)
+    lab.verify("--repair")
+    assert lab.db3.value("GROUP_CONCAT(my_row_id, ':', v ORDER BY v) FROM lab.t") == "1:1,2:2"
+    lab.group.stop()
+
+
 def test_a_failed_scheduled_run_is_an_alarm(scene):
     lab = Lab(scene, grants=())
     lab.declare("{every: 1h}")
