@@ -75,8 +75,16 @@ static bool has_gtid_of(const struct work *w, const char *position, const struct
            position_lacks(w->cluster->flavour, s->tail.after, s->tail.until);
 }
 
-/* A MySQL server uses the GTIDs of its undone tail again, in the reign that plan 'p' begins. True when 'position' has
- * one of them, old or new. */
+/* MariaDB: true when 'position' has a number of the tail that lies beyond 'target'. There are such numbers only if the
+ * masters in between have written less than that tail. */
+static bool has_number_of(const struct work *w, const char *position, const char *target, const struct fsm_salvage *s)
+{
+    enum fsm_flavour flavour = w->cluster->flavour;
+    return position_lacks(flavour, position, s->tail.until) < position_lacks(flavour, target, s->tail.until);
+}
+
+/* A server uses the GTIDs of its undone tail again, in the reign that plan 'p' begins. True when 'position' has one of
+ * them, old or new. */
 static bool has_reused(const struct work *w, const char *position, const struct fsm_plan *p)
 {
     const struct fsm_state *state = w->in->state;
@@ -84,6 +92,11 @@ static bool has_reused(const struct work *w, const char *position, const struct 
     for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
         if (!s->is_undone || s->id > p->token || !text_equal(s->cluster, w->cluster->name)) continue;
         if (p->ended_reigns_n == 0 || !text_equal(s->server, work_name(w, p->to))) continue;
+        if (traits_of(w->cluster)->has_gtid_domains) {
+            if (p->target[0] == '\0' || !has_number_of(w, position, p->target, s)) continue;
+            MARK(overrun_reuses_numbers);
+            return true;
+        }
         if (has_gtid_of(w, p->target, s) || !position_contains(w->cluster->flavour, p->target, s->tail.after)) continue;
         if (has_gtid_of(w, position, s)) return true;
     }
@@ -117,7 +130,9 @@ static bool has_skipped(const struct work *w, const struct view_facts *f, const 
 
 static bool may_have_old_ones(const struct work *w, const struct view_facts *f)
 {
-    return traits_of(w->cluster)->has_gtid_sets && w->in->state->salvages_n > 0 && f->reigns[0] != '\0';
+    /* MySQL's rows are not always read. On MariaDB such a replica skips all later ones, and may have none. */
+    bool are_read = traits_of(w->cluster)->has_gtid_domains || f->reigns[0] != '\0';
+    return w->in->state->salvages_n > 0 && are_read;
 }
 
 const char *overrun_problem(const struct work *w, uint8_t server)
