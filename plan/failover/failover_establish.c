@@ -324,6 +324,18 @@ static bool has_other_candidate(const struct work *w)
     return false;
 }
 
+/* The old master is back, and could continue with this candidate as its acker. */
+static bool is_master_back(const struct work *w)
+{
+    uint8_t from = w->plan->from;
+    if (!work_reads(w, from) || !facts_of(w, from)->read_only || !facts_of(w, from)->durable) return false;
+    if (work_outcome(w, w->plan->to, VERB_REIGN_ROW) != NULL) return false; /* The old master would lack that row. */
+    uint8_t acker = awaited_acker(w);
+    if (acker != FSM_SERVER_NONE && failover_is_busy(w, acker)) return false;
+    MARK(candidate_yields_to_master);
+    return true;
+}
+
 /* For how long ackers have been tried, by all leaders, as measured by wall clocks. A leader elected before the step
  * began measures it with its own steady clock, which never jumps. */
 static int64_t unfollowed_ms(const struct work *w)
@@ -340,8 +352,9 @@ static int64_t unfollowed_ms(const struct work *w)
 static bool fail_unfollowed(struct work *w)
 {
     int64_t since_ms = unfollowed_ms(w);
-    if (!needs_acker(w) || w->plan->by_operator || since_ms < UNFOLLOWED_MS || !has_other_candidate(w)) return false;
+    if (!needs_acker(w) || w->plan->by_operator || since_ms < UNFOLLOWED_MS) return false;
     if (w->plan->from == w->plan->to || w->plan->step_at[STEP_PROMOTE].us == 0) return false;
+    if (!has_other_candidate(w) && !is_master_back(w)) return false;
     /* This leader may reach ackers that the last one did not (L3). */
     if (w->in->led_ms < 2 * FAILOVER_ACKER_MS) return false;
     MARK(candidate_unfollowed);

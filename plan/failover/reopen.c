@@ -49,6 +49,8 @@ bool reopen_is_due(const struct work *w)
     bool is_of_now = last != NULL && text_equal(last->verdict, diagnosis_name(DIAGNOSIS_RESTARTED));
     /* The two ways alternate: after a failed failover to another server the master itself is tried, and the reverse. */
     if (is_of_now && last->state == PLAN_STATE_FAILED) return last->from != last->to;
+    bool is_of_master = last != NULL && last->state == PLAN_STATE_FAILED && last->epoch > w->cluster->epoch;
+    if (is_of_master && phrase_has(last->reason, PHRASE_none_attaches)) return true;
     if (!can_anybody(w)) return true;
     /* A busy master has more after each crash, and would never be replaced. */
     return !restarted_too_often(w) && has_more(w);
