@@ -320,7 +320,11 @@ static bool has_old_channel(const struct work *w, const struct returning *r)
     for (uint8_t i = 0; i < r->end->ended_reigns_n; i++) {
         const struct fsm_plan *promotion = fsm_plan_find(w->in->state, r->end->ended_reigns[i].token);
         if (promotion == NULL || promotion->to != r->server || promotion->target[0] == '\0') continue;
-        return position_contains(w->cluster->flavour, promotion->target, f->executed);
+        if (position_contains(w->cluster->flavour, promotion->target, f->executed)) return true;
+        /* MySQL's executed set also has what it wrote as master. */
+        if (!traits_of(w->cluster)->has_gtid_sets || position_has_others(f->executed, promotion->target, f)) break;
+        MARK(rejoin_wrote_with_old_channel);
+        return true;
     }
     return false;
 }
