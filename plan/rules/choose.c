@@ -440,7 +440,7 @@ static bool is_healthy_acker(const struct work *w, uint8_t server)
     const struct view_channel *ch = first_channel(f);
     if (!ackers_keeps_relay_log(w, f)) return false; /* A10: a restart would lose what it acknowledged. */
     if (ch != NULL && ch->sql_errno != 0) return false; /* It could not execute that. */
-    return !choose_is_errant(w, f->executed);
+    return !choose_is_errant(w, f->executed) && !choose_is_errant(w, f->binlog);
 }
 
 /* An acker attaches only after it has executed all that it received. 0: that is too short to choose by. */
