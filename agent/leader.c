@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "agent/agent_private.h"
+#include "agent/lookup.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/log.h"
@@ -39,7 +40,11 @@ static void dial(struct agent *a)
     if (a->leader[0] != '\0') (void)TEXT_COPY(a->dialled, a->leader);
     else (void)TEXT_COPY(a->dialled, a->config->group[a->next_manager++ % a->config->group_n].address);
     a->leader[0] = '\0';
-    if (line_dial(&a->line, a->tls, a->dialled, FRAME_AGENT, &e) != 0) hang_up(a, e.text);
+    int rv = lookup_dial(&a->line, a->tls, a->dialled, FRAME_AGENT, &e);
+    /* A slow name server is worth the wait, unless this loop has a virtual IP to renew. */
+    bool may_wait = rv == -EHOSTUNREACH && !(a->report.has_vip && vip_is_held(&a->vip));
+    if (may_wait) rv = line_dial(&a->line, a->tls, a->dialled, FRAME_AGENT, &e);
+    if (rv != 0) hang_up(a, e.text);
     a->heard_at = clock_mono();
     a->has_news = true;
 }

@@ -1,4 +1,5 @@
-/* Connects by names that are remembered. A name server that does not answer must not cost a master its lease. */
+/* Connects by names that are remembered. A name server that does not answer must not cost a master its lease,
+ * or its virtual IP. */
 #ifndef REGENT_AGENT_LOOKUP_H
 #define REGENT_AGENT_LOOKUP_H
 

@@ -3,6 +3,7 @@ import json
 import os
 import re
 import signal
+import socket
 import subprocess
 import time
 import types
@@ -219,3 +220,36 @@ def test_dropped_packets_show_although_all_probes_are_answered(lan):
         assert api.plain(group.wait_leader(), "/replica?cluster=shop&server=db3&lag=2s")[0] == 503
     inside(db1, "nft", "delete table ip cut").check_returncode()
     group.wait_cluster(lambda c: (c["servers"][0]["health"], c["epoch"]) == ("ok", 1), "db1 is ok again", 60)
+
+
+@pytest.mark.only_in_full
+def test_virtual_ip_outlasts_a_silent_name_server(lan, scene):
+    group, db1, vip = lan.group, lan.cluster.master, json.dumps({"address": VIP})
+    lan.set_up(durability="lossless", timeout="3s")
+    agent = lan.add_agents(vip=vip)["db1"]
+    silent = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    scene.at_close(silent.close)
+    silent.bind((NETWORK + "254", 53))
+    own = f"127.0.0.1 localhost {socket.gethostname()}\n"
+    hosts = scene.write("hosts", f"{own}{NETWORK}254 managers.example\n")
+    resolver = scene.write("resolv.conf", f"nameserver {NETWORK}254\n")
+    agent.stop()
+    agent.program = scene.write("agent-with-names", f"""#!/bin/sh
+exec unshare --mount sh -c 'mount --bind {hosts} /etc/hosts && mount --bind {resolver} /etc/resolv.conf &&
+exec {binary('regent-agent')} "$@"' sh "$@"
+""", mode=0o755)
+    agent.write_config(vip=vip, group=json.dumps([
+        {"name": m.name, "address": "managers.example:" + m.address.split(":")[1]} for m in group.managers]))
+    agent.start()
+
+    def has_address():
+        return inside(db1, "ip", "address", "show", "to", VIP).stdout
+
+    wait_for("it holds the address", 30,
+             lambda: "agent.connected" in agent.log(1000).rpartition("agent.start")[2] and has_address())
+    with open(hosts, "w") as f:
+        f.write(own)
+    group.wait_leader().kill()
+    for _ in range(40):  # Twice the lifetime of the address.
+        assert has_address()
+        time.sleep(0.25)
