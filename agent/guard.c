@@ -8,6 +8,7 @@
 #include "agent/nft.h"
 #include "agent/ports.h"
 #include "lib/base/text.h"
+#include "lib/file.h"
 
 enum { SCRIPT_SIZE = 4096, LISTING_SIZE = 8192, RESET_S = 10 };
 
@@ -48,13 +49,30 @@ static int read_kernel(struct guard *g, bool *is_open, struct err *e)
     return 0;
 }
 
-int guard_find(struct guard *g, const struct agent_config *config, bool *is_open, struct err *e)
+static int find_table(struct guard *g, const char *table, bool *is_open, struct err *e)
 {
     memset(g, 0, sizeof(*g));
     *is_open = false;
-    snprintf(g->table, sizeof g->table, "regent_lease_%s_%s", config->cluster, config->server);
+    (void)TEXT_COPY(g->table, table);
     int rv = read_kernel(g, is_open, e);
     return rv != 0 || g->token != 0 ? rv : guard_remove(g, e);
+}
+
+/* A file names the table in use: after a rename of the server, the rules of the old one would block it for ever. */
+int guard_find(struct guard *g, const struct agent_config *config, bool *is_open, struct err *e)
+{
+    const char *table = PATH("regent_lease_%s_%s", config->cluster, config->server);
+    const char *path = PATH("%s/lease-table", config->state_dir);
+    char *last;
+    size_t size;
+    if (file_read(path, sizeof g->table, &last, &size, NULL) == 0) {
+        bool is_same = text_equal(last, table);
+        int rv = find_table(g, last, is_open, e);
+        free(last);
+        if (is_same || (rv == 0 && g->token != 0)) return rv;
+    }
+    (void)!file_write_atomic(path, table, strlen(table), 0600, NULL); /* A full disk must not cost the lease. */
+    return find_table(g, table, is_open, e);
 }
 
 int guard_start_timer(struct guard *g, uint32_t length_ms, struct err *e)

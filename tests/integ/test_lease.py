@@ -446,3 +446,20 @@ def test_new_certificates_leave_the_lease_alone(scene):
     time.sleep(2 * LEASE_S)  # A lease that is not renewed any more has ended by then.
     assert (site.wait_held()["epoch"], site.mysqld("db1")) == (1, pid)
     assert json.loads(site.regent("--json", "status"))["term"] == term
+
+
+@FULL
+@pytest.mark.skipif(ON_HOSTS, reason="the CA is that of the scene")
+def test_a_renamed_agent_takes_over_its_rules(scene):
+    site = Site(scene, "lossless", lease_s=8)
+    site.wait_held()
+    agent, process = site.hosts["db1"].agent, site.mysqld("db1")
+    agent.group.pki.issue("agent", "main")
+    agent.write_config(server="main", tls=agent.group.pki.tls("main"))
+    agent.stop()
+    agent.start()
+    site.regent("server", "rename", "shop", "db1", "main")
+    time.sleep(12)  # Rules that are not renewed have closed the port by then.
+    assert (site.wait_held()["epoch"], site.mysqld("db1")) == (1, process)
+    site.regent("cluster", "pause", "shop")
+    wait_for("the rules are gone", 30, lambda: "lease" not in site.nft("db1", "list tables"))
