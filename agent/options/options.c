@@ -81,6 +81,7 @@ void options_run(struct agent *a)
         return;
     }
     if (o->comparer != 0) return;
+    if (a->order.flavour == fsm_flavour_none) return; /* The server may have been removed, and is then its owner's. */
     if (o->mysqld.started != a->mysqld.started) begin_anew(a);
     o->mysqld = a->mysqld;
     /* These jobs stop the server, or start it with options of their own. */

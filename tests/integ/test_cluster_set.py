@@ -1,6 +1,7 @@
 """`regent cluster set`, judged by the variables of the servers."""
 import json
 import os
+import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -221,3 +222,20 @@ def test_value_that_keeps_a_server_from_starting_is_taken_back(scene: Scene) -> 
     change(stage, "collation_server=default")
     assert values(stage, "wait_timeout") == {999}
     finish(stage)
+
+
+@pytest.mark.only_in_full
+def test_a_removed_cluster_keeps_the_options_of_its_owner(scene: Scene) -> None:
+    stage = set_up(Stage(scene, servers_n=2))
+    server, agent = stage.cluster.backup, stage.agents["db2"]
+    change(stage, "max_connections=77")
+    regent(stage, "cluster", "remove", "shop", "--yes")
+    time.sleep(2)  # The agent's next order is not shown.
+    lines = tail(agent.option_file, 100)
+    with open(agent.option_file, "w") as f:
+        f.write(lines.replace('"77"', '"300"'))
+    agent.mysqld.kill()
+    server.start()
+    server.wait_ready()
+    time.sleep(4)  # It compares the options within a second of a start.
+    assert server.value("@@max_connections") == 300

@@ -204,8 +204,10 @@ static void print_reports(struct job *job, json_t *reports)
     }
     if (json_array_size(reports) == 0) return;
     bool is_mysql = job->spec.flavour != FLAVOUR_MARIADB;
-    printf("Replication continues as it is, with GTID and heartbeats. On a host, this finds all such lines:\n"
-           "    grep -RsnE --include='*.cnf' '^ *((super.)?read.only|skip.(slave|replica).start)' /etc/my*\n%s"
+    printf("Replication continues as it is, with GTID and heartbeats. An agent's option file also switches semi-sync\n"
+           "off at each start. On a host, this finds all such lines:\n"
+           "    grep -RsnE --include='*.cnf' '^ *((super.)?read.only|skip.(slave|replica).start|[a-z_]*semi.sync)' "
+           "/etc/my*\n%s"
            "The accounts of Regent stay, because the replicas log in with them; so does `regent salvage list`.\n",
            is_mysql ? "Review KillSignal=SIGKILL and Restart=no in the units, too.\n" : "");
     if (job->cli->drop_schema) return;
