@@ -133,6 +133,17 @@ def test_refusals_change_nothing(scene, bare):
     assert bare.master.value("(SELECT COUNT(*) FROM mysql.user WHERE User LIKE 'regent%')") == 1
 
 
+@pytest.mark.only_in_full
+def test_an_account_that_got_no_grants_is_named(scene, bare):
+    credentials = scene.write("admin.cnf", "[client]\nuser=admin\npassword=adm1n\n", mode=0o600)
+    os.remove(bare.defaults_file)
+    bare.master.sql("REVOKE GRANT OPTION ON *.* FROM admin@'%'")
+    done = accounts(bare.file(), "--apply", "--credentials", credentials)
+    assert done.returncode == 1 and "the new account regent may lack its grants" in done.stderr, done.stderr
+    bare.master.sql("DROP USER regent", "GRANT ALL ON *.* TO admin@'%' WITH GRANT OPTION")
+    assert "regent: created" in accounts(bare.file(), "--apply", "--credentials", credentials).stdout
+
+
 def test_the_login_is_asked_for(bare, terminal):
     ours, theirs = terminal
     os.remove(bare.defaults_file)

@@ -238,6 +238,20 @@ static int create_accounts(struct job *job, struct db_endpoint *admin, struct er
     return run_statements(job, admin, e);
 }
 
+/* The next run would leave the last account that this one has created as it is, perhaps without its grants. */
+static void name_unfinished(struct job *job, const struct query *question, struct err *e)
+{
+    bool existed[ACCOUNTS_MAX];
+    for (unsigned i = 0; i < job->accounts_n; i++) existed[i] = job->accounts[i].exists;
+    if (query_run(question, &(struct err){0}) != 0) return;
+    for (unsigned i = job->accounts_n; i-- > 0;) {
+        if (existed[i] || !job->accounts[i].exists) continue;
+        (void)err_wrap(e, e->code, "the new account %s may lack its grants, so DROP USER it before you try again",
+                       job->accounts[i].user);
+        return;
+    }
+}
+
 static int create(struct job *job, struct db_endpoint *admin, struct err *e)
 {
     static char sql[ACCOUNTS_SQL_SIZE];
@@ -246,7 +260,8 @@ static int create(struct job *job, struct db_endpoint *admin, struct err *e)
     int rv = find_master(job, admin, &address, e);
     if (rv == 0) rv = address_split(address, admin->host, sizeof admin->host, &admin->port);
     accounts_write_question(job->accounts, job->accounts_n, &t);
-    if (rv == 0) rv = query_run(&(struct query){job->spec.flavour, admin, sql, read_accounts, job, 0}, e);
+    const struct query question = {job->spec.flavour, admin, sql, read_accounts, job, 0};
+    if (rv == 0) rv = query_run(&question, e);
     for (unsigned i = 0; i < job->accounts_n && rv == 0; i++) {
         const struct account *a = &job->accounts[i];
         if (!a->exists || !job->is_drawn[i]) continue;
@@ -255,7 +270,10 @@ static int create(struct job *job, struct db_endpoint *admin, struct err *e)
                        job->spec.defaults_file);
     }
     if (rv == 0) rv = job->is_new ? save_option_file(job, e) : extend_option_file(job, e);
-    return rv != 0 ? rv : create_accounts(job, admin, e);
+    if (rv != 0) return rv;
+    rv = create_accounts(job, admin, e);
+    if (rv != 0) name_unfinished(job, &question, e);
+    return rv;
 }
 
 /* --- the command --- */
