@@ -231,6 +231,19 @@ static bool is_ahead_in_ring(const struct work *w, const struct returning *r)
     return !position_contains(w->cluster->flavour, masters, theirs);
 }
 
+/* The master has the same GTIDs by now, but for other transactions. */
+static bool has_undone_of_ring(const struct work *w, const struct returning *r)
+{
+    RING_EACH(c, ring_upstream(w->in->state, w->in->cluster)) {
+        struct ring_other room;
+        const struct work *from = c != w->in->cluster ? ring_other(w, c, &room) : NULL;
+        if (from == NULL || overrun_find_reuse(from, r->base, r->base) == FSM_SERVER_NONE) continue;
+        MARK(rejoin_has_undone_of_ring);
+        return true;
+    }
+    return false;
+}
+
 static bool is_head_ahead(const struct work *w, const struct returning *r)
 {
     char masters[FSM_GTID_SIZE];
@@ -252,6 +265,8 @@ static void judge_data(const struct work *w, struct returning *r)
     } else if (is_target_lost(w, r) && !MUTANT(rejoins_with_lost)) {
         MARK(rejoin_target_lost);
         hinder(r, RETURNING_REBUILD, "it has transactions that were lost with its successor", "");
+    } else if (has_undone_of_ring(w, r)) {
+        hinder(r, RETURNING_REBUILD, "it has transactions that another cluster has undone since", "");
     } else if (is_ahead_in_ring(w, r) || is_head_ahead(w, r)) {
         hinder(r, RETURNING_SETTING, "it has transactions of other clusters that the master has not received yet; if "
                                      "they never come, save its data directory and rebuild it", "");

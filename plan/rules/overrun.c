@@ -1,9 +1,11 @@
 /* Replicas that have executed a part of the tail of a replaced master: overrun.h. PURE. */
 #include "plan/rules/overrun.h"
 
+#include "fsm/fork.h"
 #include "fsm/job.h"
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
+#include "fsm/site.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/evidence.h"
@@ -135,13 +137,54 @@ static bool may_have_old_ones(const struct work *w, const struct view_facts *f)
     return w->in->state->salvages_n > 0 && are_read;
 }
 
+/* A head writes its reign row only when its site becomes the primary, so the target of its promotion says nothing. The
+ * proof of the open reign lies behind that row. */
+static bool has_skipped_opening(const struct work *w, const struct view_facts *f)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_reign *reign = fsm_reign_current(c);
+    if (!fsm_site_is_in_set(c) || fsm_site_stays_closed(c) || fsm_is_opening(c)) return false;
+    if (reign == NULL || reign->since[0] == '\0' || filter_has_reign(f, c->epoch)) return false;
+    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, c->master);
+    if (saved == NULL || !saved->is_undone) return false;
+    if (!is_row_in_history(w, c->epoch) || !position_contains(c->flavour, f->executed, reign->since)) return false;
+    MARK(overrun_skips_opening);
+    return true;
+}
+
+/* G5: it has been away since its head was replaced, with more than the next head. A later failover has lost that, and
+ * has marked only the former head. Returns that head, or none. */
+static uint8_t find_head_beyond_fork(const struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_facts *f = facts_of(w, server);
+    char kept[FSM_GTID_SIZE];
+    if (f->token >= c->last_forked || c->last_fork[0] == '\0' || fsm_is_forked(c)) return FSM_SERVER_NONE;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_FAILOVER || p->fence != FENCE_NOT_NEEDED || p->state != PLAN_STATE_FINISHED) continue;
+        if (p->token <= f->token || p->token > c->last_forked || p->from == p->to) continue;
+        const struct view_channel *ch = evidence_channel_from(c, f, p->from);
+        const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, p->from);
+        bool had_tail = saved != NULL && saved->id > p->token;
+        if (ch == NULL || (ch->io == VIEW_IO_YES && !had_tail)) continue; /* That server has sent newer ones since. */
+        if (!TEXT_COPY(kept, c->last_fork) || !position_add(c->flavour, kept, p->target)) continue;
+        if (position_lacks(c->flavour, kept, choose_received(w, server)) == 0) continue;
+        MARK(overrun_is_beyond_fork);
+        return p->from;
+    }
+    return FSM_SERVER_NONE;
+}
+
 const char *overrun_problem(const struct work *w, uint8_t server)
 {
+    static const char problem[] = "it has undone transactions in place of new ones with the same GTIDs: rebuild it";
+    if (find_head_beyond_fork(w, server) != FSM_SERVER_NONE) return "it has transactions that were lost: rebuild it";
     if (!may_have_old_ones(w, facts_of(w, server))) return NULL;
+    if (has_skipped_opening(w, facts_of(w, server))) return problem;
     FOR_EACH_PLAN(w, p) {
         if (!has_old_ones(w, facts_of(w, server), p)) continue;
         MARK(overrun_is_unfit);
-        return "it has undone transactions in place of new ones with the same GTIDs: rebuild it";
+        return problem;
     }
     return NULL;
 }
@@ -174,39 +217,44 @@ static bool set_aside_for_good(struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     if (!may_have_old_ones(w, f)) return false;
     if (server == w->cluster->master || !work_reads(w, server)) return false;
+    uint8_t author = has_skipped_opening(w, f) ? w->cluster->master : FSM_SERVER_NONE;
     FOR_EACH_PLAN(w, p) {
-        if (!has_skipped(w, f, p) || !work_is_read_since(w, server)) continue;
-        struct text reason = work_set_state(w, server, SERVER_QUARANTINED);
-        WORK_SAY(w, &reason, has_skipped, work_name(w, p->to), w->cluster->name, work_name(w, server));
-        WORK_WHY(w, "%s has skipped transactions of %s", work_name(w, server), work_name(w, p->to));
-        return true;
+        if (author == FSM_SERVER_NONE && has_skipped(w, f, p)) author = p->to;
     }
-    return false;
+    if (author == FSM_SERVER_NONE || !work_is_read_since(w, server)) return false;
+    struct text reason = work_set_state(w, server, SERVER_QUARANTINED);
+    WORK_SAY(w, &reason, has_skipped, work_name(w, author), w->cluster->name, work_name(w, server));
+    WORK_WHY(w, "%s has skipped transactions of %s", work_name(w, server), work_name(w, author));
+    return true;
 }
 
 /* The new transactions come after the target of that promotion, so a server without the target has the old ones. */
-static const struct fsm_plan *find_reuse(const struct work *w, uint8_t server)
+uint8_t overrun_find_reuse(const struct work *w, const char *executed, const char *received)
 {
+    if (!traits_of(w->cluster)->has_gtid_sets || w->in->state->salvages_n == 0) return FSM_SERVER_NONE;
     FOR_EACH_PLAN(w, p) {
-        if (!has_reused(w, facts_of(w, server)->executed, p)) continue;
+        if (w->cluster->master == FSM_SERVER_NONE || !has_reused(w, executed, p)) continue;
         if (!position_contains(w->cluster->flavour, facts_of(w, w->cluster->master)->binlog, p->target)) continue;
-        if (!position_contains(w->cluster->flavour, choose_received(w, server), p->target)) return p;
+        if (!position_contains(w->cluster->flavour, received, p->target)) return p->to;
     }
-    return NULL;
+    return FSM_SERVER_NONE;
 }
 
 bool overrun_keep_out(struct work *w)
 {
-    if (!traits_of(w->cluster)->has_gtid_sets || w->in->state->salvages_n == 0) return false;
+    if (w->in->state->salvages_n == 0 && w->cluster->last_forked == 0) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
         if (i == w->cluster->master || s->maintenance || !work_reads(w, i)) continue;
-        const struct fsm_plan *p = s->state == SERVER_MEMBER || fsm_server_is_errant(s) ? find_reuse(w, i) : NULL;
-        if (p == NULL || p->to == i || overrun_find(w, i) != NULL || !work_is_read_since(w, i)) continue;
+        if (s->state != SERVER_MEMBER && !fsm_server_is_errant(s)) continue;
+        uint8_t source = overrun_find_reuse(w, facts_of(w, i)->executed, choose_received(w, i));
+        if (source == FSM_SERVER_NONE) source = find_head_beyond_fork(w, i);
+        if (source == FSM_SERVER_NONE || source == i || overrun_find(w, i) != NULL) continue;
+        if (!work_is_read_since(w, i)) continue;
         struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
-        WORK_SAY(w, &reason, has_undone, work_name(w, p->to), w->cluster->name, s->name);
+        WORK_SAY(w, &reason, has_undone, work_name(w, source), w->cluster->name, s->name);
         MARK(overrun_keeps_out);
-        WORK_WHY(w, "%s would skip transactions of %s", s->name, work_name(w, p->to));
+        WORK_WHY(w, "%s would skip transactions of %s", s->name, work_name(w, source));
         return true;
     }
     return false;

@@ -20,6 +20,9 @@ const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server);
 /* Quarantines for good a MySQL replica whose part of a tail Regent cannot undo, once the GTIDs are used again: it would
  * look sound then. True when it proposed. */
 bool overrun_keep_out(struct work *w);
+/* MySQL: the server of this cluster whose undone transactions are in those positions, and which has used their GTIDs
+ * again; or none. The positions may be those of another cluster. */
+uint8_t overrun_find_reuse(const struct work *w, const char *executed, const char *received);
 /* Why such a replica is no candidate, acker, source or donor, also before it is quarantined; NULL: it is sound. */
 const char *overrun_problem(const struct work *w, uint8_t server);
 /* True when such a replica shows only by lacking the row of the running plan's reign. A second row would hide that. */

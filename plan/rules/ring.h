@@ -49,7 +49,7 @@ int64_t ring_master_unheard_ms(const struct work *w, uint8_t cluster);
 bool ring_master_is_gone(const struct work *w, uint8_t cluster);
 /* Appends what a new copy of w's cluster would lose, and how to save that. Its master is read. */
 void ring_add_only_here(const struct work *w, struct text *t);
-/* MariaDB: true when w's master has transactions that a failover of 'from' has lost, so that it can never follow that
+/* True when w's master has transactions that a failover of 'from' has lost, so that it can never follow that
  * cluster again. 't' gets that, and what to do. */
 bool ring_has_lost_tail(const struct work *w, const struct work *from, struct text *t);
 /* Proposes that act on 'cluster', and returns it to be filled. */

@@ -1,31 +1,46 @@
-/* A MariaDB cluster that has transactions which a failover of its source has lost: ring.h. PURE. R2.
+/* A cluster that has transactions which a failover of its source has lost: ring.h. PURE. R2.
  *
- * The new master there has used their numbers again. With gtid_ignore_duplicates it takes a reader that is ahead of it,
- * and silently sends nothing of that domain. Once its numbers have passed the reader's, it refuses it for good. */
+ * The new master there has used their numbers again. With gtid_ignore_duplicates MariaDB takes a reader that is ahead
+ * of it, and silently sends nothing of that domain. Once its numbers have passed the reader's, it refuses it for good.
+ * On MySQL only the server that wrote them uses their numbers again. */
 #include "fsm/kind.h"
+#include "fsm/salvage.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
+#include "plan/rules/overrun.h"
 #include "plan/rules/ring.h"
 
+/* True when the reader has been lost since before that promotion, and has no more than was undone on its server. */
+static bool has_missed(const struct work *w, const struct work *from, const struct fsm_plan *promotion, const char *has)
+{
+    const struct fsm_cluster *c = from->cluster;
+    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, promotion->to);
+    if (w->cluster->ring.absence != ABSENCE_LOST || w->cluster->ring.since > promotion->token) return false;
+    if (saved == NULL || saved->id > promotion->token) return false;
+    return !position_is_ahead(c->flavour, has, saved->tail.until, c->servers[promotion->to].server_id);
+}
+
 /* A former master that was promoted again has written what is beyond the target of that promotion since. */
-static bool may_be_of_later_reign(const struct work *from, const struct fsm_plan *replaced, const char *has)
+static bool may_be_of_later_reign(const struct work *w, const struct work *from, const struct fsm_plan *replaced,
+                                  const char *has)
 {
     uint32_t id = from->cluster->servers[replaced->from].server_id;
     FOR_EACH_PLAN(from, p) {
         if (p->token <= replaced->token || !fsm_plan_moves_master(p) || p->to != replaced->from) continue;
+        if (has_missed(w, from, p, has)) continue;
         if (p->target[0] == '\0' || position_is_ahead(from->cluster->flavour, has, p->target, id)) return true;
     }
     return false;
 }
 
-static bool is_beyond_failover(const struct work *from, uint8_t server, const char *has)
+static bool is_beyond_failover(const struct work *w, const struct work *from, uint8_t server, const char *has)
 {
     FOR_EACH_PLAN(from, p) {
         if (p->kind != PLAN_FAILOVER || p->from != server || p->to == server) continue;
         if (p->step != STEP_REPOINT && p->step != STEP_DONE) continue; /* It has not replaced the master. */
         if (!position_is_ahead(from->cluster->flavour, has, p->target, from->cluster->servers[server].server_id))
             continue;
-        if (may_be_of_later_reign(from, p, has)) continue;
+        if (may_be_of_later_reign(w, from, p, has)) continue;
         MARK(ring_reader_beyond_failover);
         return true;
     }
@@ -37,12 +52,14 @@ bool ring_has_lost_tail(const struct work *w, const struct work *from, struct te
     const struct fsm_cluster *c = from->cluster;
     const struct view_facts *master = ring_master(from, from->in->cluster);
     char has[FSM_GTID_SIZE];
-    if (!traits_of(c)->has_gtid_domains || master == NULL) return false;
+    if (master == NULL) return false;
     ring_received(w->cluster, ring_master(w, w->in->cluster), has);
+    uint8_t author = fsm_site_is_in_set(c) ? FSM_SERVER_NONE : overrun_find_reuse(from, has, has);
+    if (author != FSM_SERVER_NONE) MARK(ring_reader_has_reused);
     for (uint8_t i = 0; i < c->servers_n; i++) {
         bool is_ahead = i != c->master && position_is_ahead(c->flavour, has, master->binlog, c->servers[i].server_id);
         /* A standby site is compared with the fork instead, and its tail is undone (G5). */
-        if (!is_ahead && (fsm_site_is_in_set(c) || !is_beyond_failover(from, i, has))) continue;
+        if (!is_ahead && i != author && (fsm_site_is_in_set(c) || !is_beyond_failover(w, from, i, has))) continue;
         text_addf(t, "%s has transactions of %s that the master of %s lacks, and would skip new ones with the "
                      "same numbers: rebuild it from that cluster. ", w->cluster->name, c->servers[i].name, c->name);
         ring_add_only_here(w, t);

@@ -113,12 +113,12 @@ static bool lacks_ackers(const struct check_site *cs)
     return cs->site->durability == DURABILITY_LOSSLESS && members_n <= cs->site->acks_n;
 }
 
-/* MariaDB: a cluster has returned with writes that a failover of another one lost while it was out of the ring. Their
+/* A cluster has returned with writes that a failover of another one lost while it was out of the ring. Their
  * numbers are used again, so no server can ever have both. Regent has said so, and how to replace the cluster. */
 static bool has_lost_write(const struct check_site *cs)
 {
     const struct check *check = cs->check;
-    if (cs->site->flavour != FLAVOUR_MARIADB || !cs->is_out_of_ring || !cs->site->is_to_replace) return false;
+    if (!cs->is_out_of_ring || !cs->site->is_to_replace) return false;
     for (const struct check_site *other = check->sites; other < check->sites + check->world->sites_n; other++) {
         const struct mysqld_trx *trx = other != cs ? find_last_write(cs->site->servers[cs->master], other->site) : NULL;
         if (trx && !mysqld_has_write(other->site->servers[other->master], trx->id)) return true;
