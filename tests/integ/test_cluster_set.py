@@ -229,8 +229,9 @@ def test_a_removed_cluster_keeps_the_options_of_its_owner(scene: Scene) -> None:
     stage = set_up(Stage(scene, servers_n=2))
     server, agent = stage.cluster.backup, stage.agents["db2"]
     change(stage, "max_connections=77")
+    time.sleep(3)  # Nothing shows when the agent has taken the end of the change, or the removal.
     regent(stage, "cluster", "remove", "shop", "--yes")
-    time.sleep(2)  # The agent's next order is not shown.
+    time.sleep(2)
     lines = tail(agent.option_file, 100)
     with open(agent.option_file, "w") as f:
         f.write(lines.replace('"77"', '"300"'))
