@@ -9,9 +9,10 @@
 #include "mysql/mariadb/events.h"
 #include "mysql/mariadb/verbs.h"
 
-/* Quotes a definer: mysql.event has app@%, the statement needs 'app'@'%'. A role has no host. */
+/* Quotes a definer: mysql.event has app@%, the statement needs 'app'@'%'. A role is jobs@, and needs 'jobs'. */
 #define DEFINER                                                                                                       \
-    "IF(INSTR(definer, '@') = 0, QUOTE(definer), CONCAT(QUOTE(LEFT(definer, CHAR_LENGTH(definer) -"                   \
+    "IF(definer NOT LIKE '%%@_%%', QUOTE(TRIM(TRAILING '@' FROM definer)),"                                           \
+    " CONCAT(QUOTE(LEFT(definer, CHAR_LENGTH(definer) -"                                                              \
     " CHAR_LENGTH(SUBSTRING_INDEX(definer, '@', -1)) - 1)), '@', QUOTE(SUBSTRING_INDEX(definer, '@', -1))))"
 
 #define EVENT_NAME "CONCAT('`', REPLACE(db, '`', '``'), '`.`', REPLACE(name, '`', '``'), '`')"

@@ -78,6 +78,17 @@ def test_events_move_with_the_master(busy):
     assert not old.is_writable()
 
 
+@pytest.mark.only_in_full
+def test_an_event_keeps_a_role_as_its_definer(busy):
+    old, new = busy.cluster.master, busy.cluster.backup
+    old.sql("CREATE ROLE jobs", "GRANT ALL ON shop.* TO jobs", "ALTER DEFINER=jobs EVENT shop.`od``d` ENABLE")
+    before = statuses(old)["od`d"]
+    busy.group.switch_over("shop")
+    wait_for("the event runs on the new master", 10,
+             lambda: new.value("(SELECT COUNT(*) FROM shop.ticks WHERE server = @@server_id)") > 0)
+    assert statuses(new)["od`d"] == before
+
+
 def test_events_that_cannot_move_are_reported(busy):
     """An account of an older version may not alter them."""
     grants = {"mariadb": "EVENT, SET USER", "mysql": "SET_ANY_DEFINER"}[busy.scene.flavour]
