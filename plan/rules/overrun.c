@@ -137,6 +137,14 @@ static bool may_have_old_ones(const struct work *w, const struct view_facts *f)
     return w->in->state->salvages_n > 0 && are_read;
 }
 
+static bool began_as_head(const struct work *w)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (fsm_plan_moves_master(p) && p->epoch == w->cluster->epoch) return p->fence == FENCE_NOT_NEEDED;
+    }
+    return false;
+}
+
 /* A head writes its reign row only when its site becomes the primary, so the target of its promotion says nothing. The
  * proof of the open reign lies behind that row. */
 static bool has_skipped_opening(const struct work *w, const struct view_facts *f)
@@ -146,10 +154,19 @@ static bool has_skipped_opening(const struct work *w, const struct view_facts *f
     if (!fsm_site_is_in_set(c) || fsm_site_stays_closed(c) || fsm_is_opening(c)) return false;
     if (reign == NULL || reign->since[0] == '\0' || filter_has_reign(f, c->epoch)) return false;
     const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, c->master);
-    if (saved == NULL || !saved->is_undone) return false;
+    if (saved == NULL || !saved->is_undone || !began_as_head(w)) return false;
     if (!is_row_in_history(w, c->epoch) || !position_contains(c->flavour, f->executed, reign->since)) return false;
     MARK(overrun_skips_opening);
     return true;
+}
+
+/* False when the head that 'p' has replaced is back in service with all its data: then it had nothing that is lost. */
+static bool may_have_had_tail(const struct work *w, const struct fsm_plan *p)
+{
+    const struct fsm_server *head = &w->cluster->servers[p->from];
+    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, w->cluster, p->from);
+    if (saved != NULL && saved->id > p->token) return true;
+    return head->state != SERVER_MEMBER || (head->job.kind == JOB_REBUILD && head->job.id > p->token);
 }
 
 /* G5: it has been away since its head was replaced, with more than the next head. A later failover has lost that, and
@@ -163,10 +180,8 @@ static uint8_t find_head_beyond_fork(const struct work *w, uint8_t server)
     FOR_EACH_PLAN(w, p) {
         if (p->kind != PLAN_FAILOVER || p->fence != FENCE_NOT_NEEDED || p->state != PLAN_STATE_FINISHED) continue;
         if (p->token <= f->token || p->token > c->last_forked || p->from == p->to) continue;
-        const struct view_channel *ch = evidence_channel_from(c, f, p->from);
-        const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, p->from);
-        bool had_tail = saved != NULL && saved->id > p->token;
-        if (ch == NULL || (ch->io == VIEW_IO_YES && !had_tail)) continue; /* That server has sent newer ones since. */
+        if (p->from == FSM_SERVER_NONE || evidence_channel_from(c, f, p->from) == NULL) continue;
+        if (!may_have_had_tail(w, p)) continue;
         if (!TEXT_COPY(kept, c->last_fork) || !position_add(c->flavour, kept, p->target)) continue;
         if (position_lacks(c->flavour, kept, choose_received(w, server)) == 0) continue;
         MARK(overrun_is_beyond_fork);

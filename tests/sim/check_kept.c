@@ -114,6 +114,18 @@ void check_before_errant(struct check *check, const struct site *site, const str
     for (unsigned i = 0; i < site->servers_n; i++) cs->was_master[i] &= site->servers[i] != m;
 }
 
+/* S6: that quarantine costs a rebuild, and may leave the cluster without an acker. */
+static void judge_skipped(const struct check_site *cs, const struct fsm_cluster *c, unsigned server)
+{
+    const struct mysqld *m = cs->site->servers[server];
+    if (!phrase_has(c->servers[server].reason, PHRASE_has_skipped)) return;
+    for (uint64_t i = mysqld_trx_n(m); i-- > 0;) {
+        if (!mysqld_holds(cs->site->servers[c->master], mysqld_trx(m, i, NULL))) return;
+    }
+    world_break(cs->site->world, WORLD_SAFETY, "S6: %s is said to have undone transactions, and has none",
+                c->servers[server].name);
+}
+
 void check_kept_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
 {
     const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
@@ -128,6 +140,7 @@ void check_kept_follow(struct check_site *cs, const struct fsm_state *state, con
         bool was_out = cs->is_out[i] || cs->is_new[i]; /* Those of a site that is rebuilt wait for their copies. */
         cs->is_out[i] = i != c->master && c->servers[i].state == SERVER_QUARANTINED;
         cs->is_new[i] = i != c->master && c->servers[i].state == SERVER_NEW;
+        if (!was_out && cs->is_out[i]) judge_skipped(cs, c, i);
         cs->has_returned[i] |= !cs->is_out[i];
         if (!was_out || cs->is_out[i] || cs->is_new[i] || i == c->master || !cs->was_master[i]) continue;
         judge_demoted(cs, i);
