@@ -40,10 +40,9 @@ static void dial(struct agent *a)
     if (a->leader[0] != '\0') (void)TEXT_COPY(a->dialled, a->leader);
     else (void)TEXT_COPY(a->dialled, a->config->group[a->next_manager++ % a->config->group_n].address);
     a->leader[0] = '\0';
-    int rv = lookup_dial(&a->line, a->tls, a->dialled, FRAME_AGENT, &e);
     /* A slow name server is worth the wait, unless this loop has a virtual IP to renew. */
-    bool may_wait = rv == -EHOSTUNREACH && !(a->report.has_vip && vip_is_held(&a->vip));
-    if (may_wait) rv = line_dial(&a->line, a->tls, a->dialled, FRAME_AGENT, &e);
+    bool may_wait = !a->report.has_vip || !vip_is_held(&a->vip);
+    int rv = (may_wait ? line_dial : lookup_dial)(&a->line, a->tls, a->dialled, FRAME_AGENT, &e);
     if (rv != 0) hang_up(a, e.text);
     a->heard_at = clock_mono();
     a->has_news = true;
