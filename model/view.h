@@ -87,6 +87,7 @@ struct view_channel {
     uint32_t heartbeat_period_ms;
     uint64_t receive_mark; /* Changes whenever an event or a heartbeat arrived (built from counters and positions). */
     bool gtid;             /* Uses GTID slave_pos / auto position. */
+    bool picks_source;     /* MySQL: SOURCE_CONNECTION_AUTO_FAILOVER. In this manager's own observations only. */
     int64_t lag_ms;        /* -1 unknown. */
     uint32_t delay_s;      /* MASTER_DELAY of a delayed replica. */
     char doing[VIEW_STATE_SIZE]; /* State of its applier, in the server's words. */

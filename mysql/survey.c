@@ -74,6 +74,8 @@ static bool read_sets(const struct db_result *result, const struct view_facts *f
     survey->retries_n = db_read_u32(&retries, 0, "retries_n");
     struct db_reader admins = db_reader_of(result, "admin_client");
     (void)TEXT_COPY(survey->admin_client, db_text(&admins, 0, "admin_client"));
+    struct db_reader appliers = db_reader_of(result, "applier_account");
+    (void)TEXT_COPY(survey->applier_account, db_text(&appliers, 0, "applier_account"));
     read_replicas(result, survey);
     return true;
 }
@@ -81,9 +83,11 @@ static bool read_sets(const struct db_result *result, const struct view_facts *f
 bool survey_read(const struct db_result *result, const struct view_facts *facts, struct survey *survey,
                  struct text *error)
 {
-    bool lacks_only_replicas = result->code == DENIED && db_reader_of(result, "fed_host").set != NULL;
+    enum { TABLE_DENIED = 1142 };
+    bool is_denied = result->code == DENIED || result->code == TABLE_DENIED;
+    bool lacks_only_last = is_denied && db_reader_of(result, "fed_host").set != NULL;
 
-    if (result->status != DB_OK && !lacks_only_replicas) {
+    if (result->status != DB_OK && !lacks_only_last) {
         text_add(error, result->error);
         return false;
     }

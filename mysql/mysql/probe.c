@@ -62,7 +62,8 @@ static const char ask_status[] =
 
 static const char ask_heartbeats[] =
     "SELECT CHANNEL_NAME AS heartbeat_channel, COUNT_RECEIVED_HEARTBEATS AS heartbeats, HEARTBEAT_INTERVAL AS"
-    " heartbeat_period FROM performance_schema.replication_connection_status JOIN"
+    " heartbeat_period, " MY_SINCE(80022, "SOURCE_CONNECTION_AUTO_FAILOVER", "0") " AS picks_source"
+    " FROM performance_schema.replication_connection_status JOIN"
     " performance_schema.replication_connection_configuration USING (CHANNEL_NAME);\n";
 
 static const char ask_ring[] = "SELECT " MY_SINCE(80026, "@@GLOBAL.replica_exec_mode", "@@GLOBAL.slave_exec_mode")
@@ -263,6 +264,7 @@ static void read_heartbeats(const struct db_result *result, struct view_channel 
         channel->heartbeats = db_read_u64(&in, r, "heartbeats", 0);
         channel->receive_mark = facts_mark(channel->receive_mark, db_text(&in, r, "heartbeats"));
         channel->heartbeat_period_ms = (uint32_t)facts_ms(db_text(&in, r, "heartbeat_period"));
+        channel->picks_source = facts_is_on(db_text(&in, r, "picks_source"));
     }
 }
 

@@ -5,7 +5,7 @@
 #include "mysql/mysql/module.h"
 #include "mysql/survey_sql.h"
 
-/* The list of replicas comes last, since it needs REPLICATION SLAVE and an error ends the request. */
+/* The list of replicas comes late, since it needs REPLICATION SLAVE and an error ends the request. */
 void survey_mysql_write(const struct view_facts *facts, struct text *sql)
 {
     text_add(sql, SURVEY_ASK_CLOCK
@@ -24,6 +24,9 @@ void survey_mysql_write(const struct view_facts *facts, struct text *sql)
                   "SELECT IF(COUNT(*) = 1, MIN(CONNECTION_RETRY_COUNT), 0) AS retries_n FROM"
                   " performance_schema.replication_connection_configuration;\n" SURVEY_ASK_HOSTS);
     text_add(sql, words_for(facts, WORD_SHOW_REPLICAS));
+    /* Only an administrator may read this table. */
+    text_add(sql, ";\nSELECT MIN(PRIVILEGE_CHECKS_USER) AS applier_account FROM"
+                  " performance_schema.replication_applier_configuration");
 }
 
 const char survey_mysql_tables[] = SURVEY_ASK_TABLES("SELECT /*+ MAX_EXECUTION_TIME(3000) */");

@@ -185,6 +185,33 @@ static void judge_retries(const struct checked *c, uint8_t server)
     c->each(c->arg, &f);
 }
 
+static void judge_own_failover(const struct checked *c, uint8_t server)
+{
+    const struct view_facts *facts = findings_facts(c, server);
+    const struct view_channel *ch = &facts->channels[0];
+    if (facts->channels_n == 0 || !ch->picks_source) return;
+    struct check_finding f = {.server = server, .level = CHECK_YOU, .point = "SOURCE_CONNECTION_AUTO_FAILOVER",
+                              .is = "1", .should = "0", .hinders = true,
+                              .why = "it could return to a replaced master by itself, and acknowledge writes that the "
+                                     "new one lacks"};
+    /* The change discards the relay log, so the master must be there to send it again. */
+    bool is_safe = ch->io == VIEW_IO_YES && ch->applier;
+    if (is_safe) findings_change_channel(facts, ch, "SOURCE_CONNECTION_AUTO_FAILOVER = 0", &f);
+    c->each(c->arg, &f);
+}
+
+/* The grants of that account are hidden from Regent. After the enrolment a missing one shows as an error. */
+static void judge_applier_account(const struct checked *c, uint8_t server)
+{
+    struct check_finding f = {.server = server, .level = CHECK_YOU, .point = "PRIVILEGE_CHECKS_USER",
+                              .should = "with CREATE ON *.* and INSERT ON regent.*",
+                              .why = "its SQL thread runs as that account, and stops at `cluster add` unless that may "
+                                     "write the schema regent. Regent cannot see whether it may"};
+    if (c->surveys[server].applier_account[0] == '\0' || findings_facts(c, server)->identity[0] != '\0') return;
+    (void)TEXT_COPY(f.is, c->surveys[server].applier_account);
+    c->each(c->arg, &f);
+}
+
 static void judge_admin_client(const struct checked *c, uint8_t server)
 {
     struct check_finding f = {.server = server, .level = CHECK_YOU, .point = "client with SUPER or CONNECTION_ADMIN",
@@ -205,6 +232,8 @@ void recommend_for_mysql(const struct checked *c, uint8_t server)
     }
     judge_admins(c, server);
     judge_retries(c, server);
+    judge_own_failover(c, server);
+    judge_applier_account(c, server);
     judge_admin_client(c, server);
 }
 

@@ -430,6 +430,7 @@ static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
     const struct view_channel *ch = first_channel(f);
     /* An acker attaches only after it has executed all that it received. */
     if (ch != NULL && (ch->delay_s > 0 || passing_applier_problem(f, ch) != NULL)) return false;
+    if (ch != NULL && ch->picks_source) return false; /* F1: it could go back to the old master, and acknowledge. */
     if (evidence_lacks_plugin(w->cluster, f) || view_first_link(f) != NULL) return false; /* A6 */
     return f->supported && f->read_only && text_equal(f->identity, w->cluster->servers[server].identity);
 }

@@ -3,6 +3,7 @@ import json
 import re
 import shutil
 import subprocess
+import time
 from pathlib import Path
 
 import pymysql
@@ -121,3 +122,44 @@ def test_documented_file_and_printed_rebuild(scene):
     stage.group.regent("cluster", "confirm", "shop")
     stage.group.wait_ok("db1", 60)
     assert not replica.has_schema("errant")
+
+
+@pytest.mark.only_in_full
+@pytest.mark.mysql_in_full
+def test_a_replica_that_picks_its_own_source_does_not_acknowledge(scene):
+    if mysql.release() < (8, 0, 22):
+        pytest.skip("MySQL has that option from 8.0.22 on")
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    _, backup, replica = stage.cluster.servers
+    with stage.group.paused():
+        replica.sql("STOP SLAVE", "CHANGE MASTER TO SOURCE_CONNECTION_AUTO_FAILOVER = 1", "START SLAVE")
+    status = stage.group.wait_cluster(lambda c: "AUTO_FAILOVER" in c["servers"][2]["reason"], "status names it")
+    assert not status["failover"]["possible"]
+    backup.kill()
+    time.sleep(6)  # Another replica would have taken its place by then.
+    assert replica.value("@@rpl_semi_sync_slave_enabled") == 0
+    replica.type(*(f["sql"] for f in needs(stage.cluster.file()) if "AUTO_FAILOVER" in f["point"]))
+    stage.write(20)
+    assert replica.value("@@rpl_semi_sync_slave_enabled") == 1
+
+
+@pytest.mark.only_in_full
+@pytest.mark.mysql_in_full
+def test_the_account_of_an_applier_needs_the_schema(scene):
+    stage = Stage(scene, servers_n=2)
+    cluster = stage.cluster
+    cluster.start()
+    cluster.master.sql("CREATE USER dba IDENTIFIED BY 'x'", "GRANT ALL ON *.* TO dba", "CREATE USER applier",
+                       "GRANT CREATE, REPLICATION_APPLIER, SESSION_VARIABLES_ADMIN ON *.* TO applier",
+                       "GRANT ALL ON shop.* TO applier", "GRANT INSERT ON regent.* TO applier")
+    cluster.wait_caught_up(cluster.master, [cluster.backup])
+    cluster.backup.sql("STOP SLAVE", "CHANGE MASTER TO PRIVILEGE_CHECKS_USER = applier", "START SLAVE")
+    admin = cluster.file(defaults_file=cluster.write_defaults("admin.cnf", probe="dba", probe_password="x"))
+    assert [f["server"] for f in needs(admin) if f["point"] == "PRIVILEGE_CHECKS_USER"] == ["db2"]
+    stage.group.start()
+    stage.group.add_cluster(cluster.file())
+    stage.group.wait_ok("db1")
+    stage.write(20)
+    cluster.master.sql("INSERT INTO regent.reign (cluster, epoch, master, token, at) VALUES ('x', 0, 'x', 0, NOW())")
+    assert stage.finish_under(cluster.master) == []

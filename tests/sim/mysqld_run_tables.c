@@ -120,6 +120,7 @@ static const struct channel *nth_channel(const struct mysqld *m, uint32_t row)
 
 static struct value heartbeat_cell(const struct channel *c, enum column column)
 {
+    if (column == COLUMN_AUTO_FAILOVER) return text_value("0");
     if (column == COLUMN_PERIOD) return (struct value){VALUE_NUMBER, 6, c->heartbeat_us, NULL};
     return column == COLUMN_HEARTBEATS ? number((int64_t)c->heartbeats) : text_value(c->name);
 }
