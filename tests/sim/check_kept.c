@@ -117,10 +117,11 @@ void check_before_errant(struct check *check, const struct site *site, const str
 /* S6: that quarantine costs a rebuild, and may leave the cluster without an acker. */
 static void judge_skipped(const struct check_site *cs, const struct fsm_cluster *c, unsigned server)
 {
-    const struct mysqld *m = cs->site->servers[server];
+    const struct mysqld *m = cs->site->servers[server], *master = cs->site->servers[c->master];
     if (!phrase_has(c->servers[server].reason, PHRASE_has_skipped)) return;
     for (uint64_t i = mysqld_trx_n(m); i-- > 0;) {
-        if (!mysqld_holds(cs->site->servers[c->master], mysqld_trx(m, i, NULL))) return;
+        const struct mysqld_trx *trx = mysqld_trx(m, i, NULL);
+        if (!mysqld_holds(master, trx) || (trx->kind == MYSQLD_TRX_WRITE && !mysqld_has_write(master, trx->id))) return;
     }
     world_break(cs->site->world, WORLD_SAFETY, "S6: %s is said to have undone transactions, and has none",
                 c->servers[server].name);
