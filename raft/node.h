@@ -83,7 +83,7 @@ int raft_node_bootstrap(const struct raft_node_config *config, const struct raft
 struct raft_node_identity {
     char group_name[64];
     uint64_t group_id;   /* A hash of the first configuration; stays when members change. */
-    uint64_t generation; /* How often the group was recovered from this node's log (raft_node_recover()). */
+    uint64_t generation; /* That of its last raft_node_recover(); 0: it has had none. */
     bool recovering;     /* That was interrupted: raft/ may still be of the old group. */
     bool joining;        /* Made by a join, and nothing of the group's log is on disk yet. */
     uint64_t id;
@@ -103,11 +103,12 @@ int raft_node_join(const struct raft_node_config *config, const struct raft_node
 
 /* Makes a group of one voter from the log of this node, which does not run, when the majority of its old group is lost
  * for ever. The log stays, and all its entries count as committed; the group id becomes 'group_id' (another one, so
- * that the old members and the new group refuse each other) and the generation one more. A copy of all as it was lies
- * in DATA_DIR/before-recovery-GENERATION then ('backup', at least 900 bytes). After an interruption the directory is
- * unchanged, or raft_node_start() refuses it until this is called again. Returns 0; -EBUSY it runs; -EBADMSG its log is
- * damaged, so that it is no survivor; -ENOSPC. Runs a loop of its own. */
-int raft_node_recover(const char *data_dir, uint64_t group_id, char *backup, struct err *e) MUST_CHECK;
+ * that the old members and the new group refuse each other). 'generation' is one more than that of its state. A copy of
+ * all as it was lies in DATA_DIR/before-recovery-GENERATION then ('backup', at least 900 bytes). After an interruption
+ * the directory is unchanged, or raft_node_start() refuses it until this is called again. Returns 0; -EBUSY it runs;
+ * -EBADMSG its log is damaged, so that it is no survivor; -ENOSPC. Runs a loop of its own. */
+int raft_node_recover(const char *data_dir, uint64_t group_id, uint64_t generation, char *backup,
+                      struct err *e) MUST_CHECK;
 
 /* The node, which does not run, will listen at config->address from now on. Returns 0; -EBUSY it runs; -EPERM it is
  * another node. */

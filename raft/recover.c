@@ -100,7 +100,7 @@ static int check_log(const char *dir, const struct raft_node_identity *who, stru
     return preflight(dir, who->id, &sealed, e);
 }
 
-static void make_alone(struct raft_node_identity *who, uint64_t group_id)
+static void make_alone(struct raft_node_identity *who)
 {
     struct raft_node_member self = {.id = who->id};
     for (unsigned i = 0; i < who->members_n; i++) {
@@ -111,25 +111,25 @@ static void make_alone(struct raft_node_identity *who, uint64_t group_id)
     memset(who->members, 0, sizeof who->members);
     who->members[0] = self;
     who->members_n = 1;
-    if (who->recovering) return;
     who->recovering = true;
-    who->generation++;
-    who->group_id = group_id;
 }
 
-static int recover_locked(const char *dir, uint64_t group_id, char *backup, struct err *e)
+static int recover_locked(const char *dir, uint64_t group_id, uint64_t generation, char *backup, struct err *e)
 {
     char name[48];
     struct raft_node_identity who;
     int rc = raft_node_identity(dir, &who, e);
     if (rc == 0) rc = check_log(dir, &who, e);
     if (rc != 0) return rc;
-    bool is_new = !who.recovering;
-    (void)snprintf(name, sizeof name, "before-recovery-%" PRIu64, who.generation + (is_new ? 1 : 0));
+    /* Else an earlier call has not taken effect yet, and its copy is the one to keep. */
+    bool is_new = !who.recovering && who.generation < generation;
+    (void)snprintf(name, sizeof name, "before-recovery-%" PRIu64, generation);
     rc = storage_path(backup, dir, name, e);
     if (rc == 0 && is_new) rc = back_up(dir, backup, e);
     if (rc != 0) return rc;
-    make_alone(&who, group_id);
+    make_alone(&who);
+    who.generation = generation;
+    if (is_new) who.group_id = group_id;
     rc = storage_save(dir, &who, e);
     if (rc == 0) rc = append_configuration(dir, &who, e);
     if (rc != 0) return rc;
@@ -137,11 +137,11 @@ static int recover_locked(const char *dir, uint64_t group_id, char *backup, stru
     return storage_save(dir, &who, e);
 }
 
-int raft_node_recover(const char *data_dir, uint64_t group_id, char *backup, struct err *e)
+int raft_node_recover(const char *data_dir, uint64_t group_id, uint64_t generation, char *backup, struct err *e)
 {
     int fd = storage_lock(data_dir, e);
     if (fd < 0) return fd;
-    int rc = recover_locked(data_dir, group_id, backup, e);
+    int rc = recover_locked(data_dir, group_id, generation, backup, e);
     close(fd);
     return rc;
 }

@@ -3,7 +3,7 @@
  * Happy path: the survivor leads its group of one, its data directory is one generation ahead of the replicated state,
  * so it proposes the command; until that is applied it counts as not established, and does not act (no driver, no
  * client). Failure modes: the proposal is lost or not taken: it is proposed again under the same id. Members that join
- * later have the generation of the state. Loop thread only. */
+ * later have generation 0 in their directories. Loop thread only. */
 #ifndef REGENT_MANAGER_GROUP_RECOVERY_H
 #define REGENT_MANAGER_GROUP_RECOVERY_H
 

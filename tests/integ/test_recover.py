@@ -7,8 +7,8 @@ import time
 
 import pytest
 
-from jepsen.stage.managers import SANITIZERS
-from jepsen.nemesis.membership import members
+from jepsen.stage.managers import SANITIZERS, Group
+from jepsen.nemesis.membership import add_member, lead, members
 from jepsen.stage.scene import binary, wait_for
 
 
@@ -135,3 +135,23 @@ def test_export_and_import(stage):
     group.regent("state", "import", path)
     status = json.loads(group.regent("--json", "status")[1])
     assert sorted(c["name"] for c in status["clusters"]) == ["shop", "shop2"]
+
+
+@pytest.mark.only_in_full
+def test_recovery_is_repeated_and_then_made_from_a_later_manager(scene):
+    group = Group(scene)
+    group.start()
+    for generation in (1, 2):
+        survivor = group.managers[-1]
+        group.regent("note", "all have this")
+        lead(group, survivor)
+        for manager in group.managers:
+            manager.stop()
+        for _ in range(2):
+            assert recover(survivor, group_id(survivor) + "\n")[0] == 0
+        group.managers[:] = [survivor]
+        survivor.start()
+        group.wait_leader()
+        assert [e["kind"] for e in group.events()].count("group.recovered") == generation
+        add_member(group, f"m{3 + generation}")
+    group.stop()

@@ -28,7 +28,7 @@ static int teardown(void **state)
 static void recover(struct member *m, char *backup)
 {
     struct err e = {0};
-    if (raft_node_recover(m->dir, NEW_GROUP, backup, &e) != 0) fail_msg("recover: %s", e.text);
+    if (raft_node_recover(m->dir, NEW_GROUP, 1, backup, &e) != 0) fail_msg("recover: %s", e.text);
 }
 
 /* It leads alone, with all that it had. */
@@ -96,7 +96,7 @@ static void test_survivor(void **state)
     recover(&f->members[0], backup);
     expect_backup(f, backup);
     expect_new_group(f, 1);
-    recover(&f->members[0], backup);
+    assert_int_equal(raft_node_recover(f->members[0].dir, NEW_GROUP, 2, backup, &(struct err){0}), 0);
     assert_non_null(strstr(backup, "before-recovery-2"));
 }
 
@@ -166,7 +166,7 @@ static void test_who_never_joined_is_no_survivor(void **state)
     assert_int_equal(raft_node_identity(m->dir, &who, &e), 0);
     who.joining = true;
     assert_int_equal(storage_save(m->dir, &who, &e), 0);
-    assert_int_equal(raft_node_recover(m->dir, NEW_GROUP, backup, &e), -ENOENT);
+    assert_int_equal(raft_node_recover(m->dir, NEW_GROUP, 1, backup, &e), -ENOENT);
     assert_non_null(strstr(e.text, "never got the group's log"));
     assert_int_equal(raft_node_identity(m->dir, &after, &e), 0);
     assert_true(after.group_id == who.group_id && !after.recovering);

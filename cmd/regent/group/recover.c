@@ -14,6 +14,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "manager/group/replay.h"
 #include "raft/node.h"
 
 static struct log_configuration newest_configuration(const struct log_image *image)
@@ -57,13 +58,28 @@ static bool is_confirmed(FILE *out, const struct log_dir *d)
     return text_equal(line, id);
 }
 
-static enum client_code recover(const char *dir)
+/* From the state: the file 'node' of a manager that has joined after a recovery knows nothing of that. */
+static uint64_t find_next_generation(const struct log_dir *d)
+{
+    static struct fsm_state state;
+    const struct log_snapshot *snapshot = log_newest(d->image);
+    unsigned source = snapshot != NULL ? (unsigned)(snapshot - d->image->snapshots) : REPLAY_EMPTY;
+    uint64_t last = log_last_index(d->image);
+    struct err e = {.text = "entries of its log are missing"};
+    if (replay_can(d->image, source, last) && replay_to(d->image, source, last, &state, &e) == 0) {
+        return state.generation + 1;
+    }
+    complain("%s is no survivor: %s; nothing was changed", d->path, e.text);
+    return 0;
+}
+
+static enum client_code recover(const char *dir, uint64_t generation)
 {
     struct raft_node_identity now;
     struct err e = {0};
     char backup[STORAGE_PATH_MAX] = "";
     uint64_t group_id = clock_random() | 1;
-    int rc = raft_node_recover(dir, group_id, backup, &e);
+    int rc = raft_node_recover(dir, group_id, generation, backup, &e);
     if (rc == 0) rc = raft_node_identity(dir, &now, &e);
     if (rc != 0) return refuse(CLIENT_FAILED, "%s", e.text);
     printf("The new group has the id %016" PRIx64 " and one manager. The old data is saved in %s\n"
@@ -87,9 +103,11 @@ enum client_code run_recover(const struct cli *cli)
     if (is_good) print_plan(out, &d);
     else complain("%s is no survivor: %s; nothing was changed", d.path,
                   d.identity.id == 0 ? "its file 'node' can not be read" : d.image->problem);
+    uint64_t generation = is_good ? find_next_generation(&d) : 0;
+    is_good = generation != 0;
     bool is_wanted = is_good && is_confirmed(out, &d);
     log_dir_close(&d);
-    if (is_wanted) return recover(cli->data_dir);
+    if (is_wanted) return recover(cli->data_dir, generation);
     if (is_good) complain("that is not the id of the group: nothing was changed");
     return CLIENT_FAILED;
 }
