@@ -156,6 +156,9 @@ int transport_connect(struct raft_uv_transport *raft, struct raft_uv_connect *re
     }
     if (t->address_of != NULL) (void)t->address_of(t->arg, id, d->address);
     const struct transport_peer *peer = find_peer(t, id);
+    /* A mistyped move must not cost the quorum that its correction needs, so libraft's address is tried, too. */
+    bool may_be_wrong = peer != NULL && peer->failing && !text_equal(d->address, address);
+    if (may_be_wrong && clock_random() % 4 == 0) (void)TEXT_COPY(d->address, address);
     uint64_t wait_ms = peer != NULL && peer->failing ? clock_random() % TRANSPORT_JITTER_MS : 0;
     req->cb = cb;
     d->t = t;

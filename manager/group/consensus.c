@@ -37,6 +37,10 @@ struct consensus {
     uint64_t room_index;      /* The state of this index had enough room for events. */
     bool failed;              /* No entry is applied and no snapshot taken any more. */
     char data_dir[FSM_PATH_SIZE];
+    struct stored_move {
+        uint64_t id, index;
+        char address[FSM_ADDRESS_SIZE];
+    } moves[RAFT_NODE_MEMBERS_MAX]; /* The last one of each member in the log, as it was at the start. */
 };
 
 static void fail(struct consensus *c, const char *text)
@@ -72,12 +76,25 @@ static int say_beyond(uint64_t index, uint32_t version, struct err *e)
                    FSM_VERSION_MIN, FSM_VERSION_MAX, version);
 }
 
+/* In place of that member's earlier one, or else of the oldest. */
+static void note_move(struct consensus *c, uint64_t index, const struct fsm_cmd_member *move)
+{
+    struct stored_move *place = c->moves;
+    for (struct stored_move *m = c->moves; m < c->moves + ARRAY_LEN(c->moves) && place->id != move->id; m++) {
+        if (m->id == move->id || m->index < place->index) place = m;
+    }
+    *place = (struct stored_move){.id = move->id, .index = index};
+    (void)TEXT_COPY(place->address, move->address);
+}
+
 /* Called before the node is opened: refuses a log that contains a higher version, committed or not. */
 static int on_stored(void *arg, const struct raft_node_stored *stored, struct err *e)
 {
     struct consensus *c = arg;
     if (stored->is_snapshot) return proto_snapshot_check(stored->data, stored->size, e) == -ENOTSUP ? -ENOTSUP : 0;
     if (proto_command_decode(&c->command, stored->data, stored->size, NULL) != 0) return 0; /* Judged when applied. */
+    const struct fsm_cmd_member *member = &c->command.u.member;
+    if (c->command.kind == CMD_MEMBER && member->act == MEMBER_ACT_MOVE) note_move(c, stored->index, member);
     if (c->command.kind != CMD_VERSION || c->command.u.version.to <= FSM_VERSION_MAX) return 0;
     return say_beyond(stored->index, c->command.u.version.to, e);
 }
@@ -162,6 +179,12 @@ static bool on_address_of(void *arg, uint64_t id, char address[128])
 {
     const struct consensus *c = arg;
     const struct fsm_member *row = fsm_member_find(c->state, id);
+    /* After a start the log is applied only under a leader, whose election may need that very address. The move may
+     * also be one that is refused, so both are tried. */
+    for (const struct stored_move *m = c->moves; m < c->moves + ARRAY_LEN(c->moves); m++) {
+        bool is_ahead = m->id == id && m->index > c->state->index;
+        if (is_ahead && clock_random() % 4 != 0) return text_copy(address, 128, m->address);
+    }
     return row != NULL && text_copy(address, 128, row->address);
 }
 

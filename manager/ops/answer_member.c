@@ -88,6 +88,15 @@ static const uint8_t *stored_hash(const struct fsm_state *s, uint64_t id)
     return token != NULL ? token->hash : m != NULL ? m->hash : NULL;
 }
 
+static const struct fsm_member *find_moved_from(const struct answer_world *w, const char *address)
+{
+    for (const struct raft_node_peer *p = w->node->peers; p < w->node->peers + w->node->peers_n; p++) {
+        const struct fsm_member *m = fsm_member_find(w->state, p->id);
+        if (m != NULL && text_equal(p->address, address) && !text_equal(m->address, address)) return m;
+    }
+    return NULL;
+}
+
 /* The secret is checked here, in constant time, and goes no further. */
 enum answer_kind answer_member_join(const struct answer_world *w, const struct client_request *r,
                                     struct fsm_command *command, struct client_answer *a)
@@ -105,6 +114,11 @@ enum answer_kind answer_member_join(const struct answer_world *w, const struct c
     if (!known)
         return say(a, CLIENT_FAILED, "the join token of %s is not valid: it was replaced or revoked, has expired, or "
                    "its manager was removed; `regent token create %s` makes one", r->server, r->server);
+    const struct fsm_member *former = find_moved_from(w, r->member.address);
+    if (former != NULL && former->id != r->number) {
+        return say(a, CLIENT_FAILED, "%s has joined at %s, and Raft keeps that address for it though it has moved: "
+                   "give %s another port", former->name, r->member.address, r->server);
+    }
     command->kind = CMD_MEMBER;
     c->act = MEMBER_ACT_JOIN;
     c->id = r->number;

@@ -177,21 +177,58 @@ def test_join_after_a_crash(group3):
     membership.wait_role(group, "m4", "voter")
 
 
-def test_a_member_moves(group3):
-    group = group3
-    leader = group.wait_leader()
-    moved = next(m for m in group.managers if m is not leader)
-    moved.stop()
-    old, moved.port = moved.address, moved.scene.ports.take()
-    moved.address = f"127.0.0.1:{moved.port}"
-    with open(moved.config) as f:
+def listen_at(manager, address):
+    with open(manager.config) as f:
         text = f.read()
-    moved.scene.write(moved.name + ".yaml", text.replace(old, moved.address))
+    manager.scene.write(manager.name + ".yaml", text.replace(manager.address, address))
+    manager.address, manager.port = address, int(address.rpartition(":")[2])
+
+
+def move(group, moved):
+    moved.stop()
+    leader = group.wait_leader()
+    listen_at(moved, f"127.0.0.1:{moved.scene.ports.take()}")
     group.regent("member", "set-address", moved.name, moved.address, manager=leader)
     moved.start()
     wait_for("the moved manager is heard", 15, lambda: is_heard(group, moved), 0.1)
     membership.lead(group, moved)
-    assert group.wait_leader() is moved
+
+
+def test_a_member_moves(group3):
+    moved = next(m for m in group3.managers if m is not group3.wait_leader())
+    move(group3, moved)
+    assert group3.wait_leader() is moved
+
+
+@pytest.mark.only_in_full
+def test_moved_members_find_each_other_after_a_restart(group3):
+    group, former = group3, group3.managers[0].address
+    for manager in group.managers:
+        move(group, manager)
+    for manager in group.managers:
+        manager.stop()
+    for manager in group.managers:
+        manager.start()
+    group.wait_leader()
+
+    new = membership.new_manager(group, "m4")
+    listen_at(new, former)
+    membership.join(new, membership.create_token(group, "m4")[0])
+    assert new.process.wait(30) != 0 and "give m4 another port" in new.log()
+    group.managers.remove(new)
+
+
+@pytest.mark.only_in_full
+def test_a_mistyped_move_can_be_corrected_by_a_bare_majority(group3):
+    group = group3
+    leader = group.wait_leader()
+    moved, other = (m for m in group.managers if m is not leader)
+    group.regent("member", "set-address", moved.name, f"127.0.0.1:{group.scene.ports.take()}")
+    other.stop()
+    moved.stop()
+    moved.start()
+    wait_for("the correction is committed", 60,
+             lambda: group.regent("member", "set-address", moved.name, moved.address, check=False)[0] == 0)
 
 
 def witnesses(group):
