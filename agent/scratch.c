@@ -157,11 +157,26 @@ static int initialise(const struct scratch *s, struct err *e)
     return rv != 0 ? rv : tool_run(&t, 0, e);
 }
 
+/* A dump builds its FULLTEXT indexes here, and the host's server would search them with other rules. */
+static void add_fulltext_options(const struct site *site, struct tool *t)
+{
+    static const char *const keys[] = {"ft_min_word_len", "ft_max_word_len", "ft_stopword_file", "ngram_token_size",
+                                       "innodb_ft_min_token_size", "innodb_ft_max_token_size",
+                                       "innodb_ft_enable_stopword"};
+    for (unsigned i = 0; i < ARRAY_LEN(keys); i++) {
+        const char *value = site_option(site, keys[i]);
+        bool is_bare_switch = value != NULL && value[0] == '\0' && !text_equal(keys[i], "ft_stopword_file");
+        if (value == NULL || is_bare_switch || strlen(value) >= FSM_PATH_SIZE) continue;
+        tool_add(t, "--loose-%s=%s", keys[i], value);
+    }
+}
+
 int scratch_start_empty(struct scratch *s, const char *plugins, struct err *e)
 {
     tool_add(&s->mysqld, "%s", s->site->program);
     add_empty_options(s, &s->mysqld);
     add_server_options(s, &s->mysqld);
+    add_fulltext_options(s->site, &s->mysqld);
     if (plugins != NULL) tool_add(&s->mysqld, "--plugin-load=%s", plugins);
     int rv = initialise(s, e);
     return rv != 0 ? rv : start(s, mono_add_ms(clock_mono(), START_MS), e);

@@ -212,6 +212,20 @@ def test_backup_without_gtids_is_checked_when_the_server_starts_on_it(scene):
     finish(stage)
 
 
+@pytest.mark.both_in_full
+def test_dump_builds_fulltext_indexes_as_the_host_does(scene):
+    def lay_out(stage, _):
+        for server in stage.cluster.servers:
+            server.append_option("innodb_ft_min_token_size=2")
+
+    stage = set_up_with(scene, lay_out)
+    on_all(stage, "CREATE TABLE shop.goods (id INT PRIMARY KEY, name TEXT, FULLTEXT (name))",
+           "INSERT INTO shop.goods VALUES (1, 'big tv')")
+    regent(stage, *REBUILD, "--dump")
+    assert stage.cluster.servers[2].value("COUNT(*) FROM shop.goods WHERE MATCH (name) AGAINST ('tv' IN BOOLEAN MODE)")
+    finish(stage)
+
+
 # --- layouts
 
 def test_files_of_the_host_and_logs_elsewhere_are_handled(scene):
