@@ -88,6 +88,10 @@ static void stall_commits(const struct scene *s)
         struct view_facts *master = &s->scratch->view.managers[m].servers[s->w.cluster->master].facts;
         master->wait_sessions = 1;
         master->stalled_ms = master->acked_ms = s->since_ms;
+        /* All readings count as new here, so a replica that was read after its master would seem to be ahead. */
+        for (uint8_t i = 0; i < s->w.cluster->servers_n; i++) {
+            if (i != s->w.cluster->master) s->scratch->view.managers[m].servers[i].facts.unmoved_ms = 0;
+        }
     }
 }
 

@@ -294,6 +294,25 @@ static void check_answer(fsm_set lost)
     if (real == WRITES_CONTINUE) assert_int_equal(answer.ackers, ackers() & ~lost);
 }
 
+static void whatif_counts_a_replica_that_was_read_after_its_master(void **state)
+{
+    (void)state;
+    begin("abc");
+    char older[FSM_GTID_SIZE];
+    world_input(w, &input, outcomes);
+    (void)TEXT_COPY(older, w->view->managers[w->view->self].servers[DB1].facts.binlog);
+    world_write(&w->servers[DB1], 3);
+    world_run(w, 100);
+    world_input(w, &input, outcomes);
+    for (uint8_t m = 0; m < w->view->managers_n; m++) {
+        struct view_observation *servers = w->view->managers[m].servers;
+        (void)TEXT_COPY(servers[DB1].facts.binlog, older);
+        servers[DB1].age_ms = 200;
+        servers[DB3].facts.unmoved_ms = 100;
+    }
+    assert_int_equal(ask(&input, (struct whatif_loss){.servers = A2, .keeps_majority = true}).ackers, A3);
+}
+
 static void whatif_is_right_for_each_set_of_servers(void **state)
 {
     (void)state;
@@ -371,6 +390,7 @@ int main(void)
         TEST(an_undone_switchover_gives_the_kept_acker_back),
         TEST(rules_that_cannot_be_met_are_found),
         TEST(whatif_is_right_for_each_set_of_servers),
+        TEST(whatif_counts_a_replica_that_was_read_after_its_master),
         TEST(whatif_knows_majority_loss_and_lease),
         TEST(whatif_of_ndb),
     };
