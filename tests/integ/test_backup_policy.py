@@ -79,6 +79,9 @@ def test_backup_hinders_neither_commits_nor_a_promotion(scene: Scene, move: str)
     print("commits without a backup:", time_commits(master))
     is_mariadb = "MariaDB" in backup.value("@@version")
     if not is_mariadb:
+        # 8.0 copies a small server at once, whatever the limit.
+        backup.force("CREATE TABLE shop.ballast (id SERIAL, v LONGBLOB)",
+                     *["INSERT INTO shop.ballast (v) VALUES (REPEAT('x', 8000000))"] * 30, logged=False)
         backup.sql("SET GLOBAL clone_max_data_bandwidth = 1")
     command = scene.spawn("backup", [binary("regent"), "--connect", stage.group.wait_leader().address, "backup", "take",
                                      "shop"], env=stage.group.environment())

@@ -10,6 +10,7 @@ from jepsen.nemesis.faults import Stage
 from jepsen.stage import mysql
 from jepsen.stage.cluster import Cluster, Writer
 from jepsen.stage.scene import binary, wait_for
+from test_check_mysql import use_documented_appliers
 
 ASKS_FOR_RESTART = re.compile(r"restart (it|the server) after")
 
@@ -114,6 +115,8 @@ def test_a_managed_cluster_is_left_to_regent(scene):
     for server in stage.cluster.servers:
         server.append_option("binlog_expire_logs_seconds=3600")
         server.append_option("loose_slave_parallel_threads=8")
+        if scene.flavour == "mysql":
+            use_documented_appliers(server)
     stage.set_up()
     cluster, group = stage.cluster, stage.group
     group.switch_over("shop", "--to", "db2")

@@ -3,6 +3,7 @@ on the old one any more."""
 import pymysql
 import pytest
 from jepsen.nemesis.faults import Stage
+from jepsen.stage import mysql
 from jepsen.stage.scene import wait_for
 from sql import end_sessions
 
@@ -92,6 +93,8 @@ def test_an_event_keeps_a_role_as_its_definer(busy):
 def test_events_that_cannot_move_are_reported(busy):
     """An account of an older version may not alter them."""
     grants = {"mariadb": "EVENT, SET USER", "mysql": "SET_ANY_DEFINER"}[busy.scene.flavour]
+    if busy.scene.flavour == "mysql" and mysql.release() < (8, 2, 0):
+        grants = "SET_USER_ID"
     busy.cluster.master.sql(f"REVOKE {grants} ON *.* FROM 'regent-control'@'%'")
     busy.cluster.wait_caught_up(busy.cluster.master, [busy.cluster.backup])
     end_sessions(busy.cluster.backup.connect(), "user = 'regent-control'")  # A session keeps what it was granted.

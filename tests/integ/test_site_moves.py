@@ -199,6 +199,8 @@ def test_failover_fetches_from_the_standby_that_has_most(scene: Scene, loses_don
     wait_for("north has the rows", 60, lambda: sites.has("north", rows))
     sites.kill("east")
     wait_unseen(sites, "east")
+    wait_for("the managers have read north since", 30, lambda: "fetches from north" in "".join(
+        sites.regent(*FAIL_OVER, "west", "--primary-is-down", "--dry-run", check=False)[1:]))
     if loses_donor:
         for server in sites["north"].servers:
             server.force(f"ALTER USER '{sites['east'].secrets['replication']}'@'%' ACCOUNT LOCK", logged=False)

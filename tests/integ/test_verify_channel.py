@@ -144,6 +144,8 @@ def test_each_conflict_ends_as_the_manual_says_and_its_repair_works(scene: Scene
                  (3, change(3, 11), delete(3), {"east-west": 1032}, [None, None]))
     for key, in_east, in_west, errors, left in conflicts:
         at_once(ring, in_east, in_west)
+        wait_for(f"the errors are {errors}", 60, lambda: all(  # The last conflict's may still be shown.
+            f"error {number}" in (ring.status()[name].get("problem") or "") for name, number in errors.items()))
         status = ring.wait_states({name: "broken" if name in errors else "ok" for name in ("east-west", "west-east")})
         assert all(f"error {number}" in status[name]["problem"] for name, number in errors.items())
         wait_for(f"the row is {left}", 60, lambda: values(ring, key) == left)
