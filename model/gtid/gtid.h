@@ -77,6 +77,8 @@ int gtid_set_parse(struct gtid_set *set, const char *text) MUST_CHECK;
 bool gtid_set_print(const struct gtid_set *set, char *to, size_t size) MUST_CHECK;
 /* As gtid_pos_set(). */
 bool gtid_set_set(const struct gtid_set *set, char *field, size_t size) MUST_CHECK;
+/* Cheaper than an assignment: most sets use a small part of their room. */
+void gtid_set_copy(struct gtid_set *to, const struct gtid_set *from);
 /* True when 'a' contains all of 'b'. */
 bool gtid_set_contains(const struct gtid_set *a, const struct gtid_set *b);
 /* a := a union b; a := a minus b. -E2BIG (a unchanged) beyond the bounds. */

@@ -261,8 +261,7 @@ bool gtid_set_contains(const struct gtid_set *a, const struct gtid_set *b)
     return true;
 }
 
-/* Most sets use a small part of their room. */
-static void copy(struct gtid_set *to, const struct gtid_set *from)
+void gtid_set_copy(struct gtid_set *to, const struct gtid_set *from)
 {
     to->sids_n = from->sids_n;
     to->iv_n = from->iv_n;
@@ -273,7 +272,7 @@ static void copy(struct gtid_set *to, const struct gtid_set *from)
 int gtid_set_union(struct gtid_set *a, const struct gtid_set *b)
 {
     struct gtid_set sum;
-    copy(&sum, a);
+    gtid_set_copy(&sum, a);
     for (unsigned i = 0; i < b->sids_n; i++) {
         const struct gtid_sid *sid = &b->sids[i];
         for (unsigned k = sid->start; k < (unsigned)sid->start + sid->n; k++) {
@@ -281,7 +280,7 @@ int gtid_set_union(struct gtid_set *a, const struct gtid_set *b)
             if (rv != 0) return rv;
         }
     }
-    copy(a, &sum);
+    gtid_set_copy(a, &sum);
     return 0;
 }
 
@@ -315,7 +314,7 @@ int gtid_set_subtract(struct gtid_set *a, const struct gtid_set *b)
             if (rv != 0) return rv;
         }
     }
-    copy(a, &rest);
+    gtid_set_copy(a, &rest);
     return 0;
 }
 

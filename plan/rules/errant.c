@@ -110,10 +110,11 @@ static bool explain_by_replicas(const struct work *w, struct gtid_set *rest)
         for (uint8_t k = 0; k < i && facts_of(w, i)->set; k++) {
             if (!facts_of(w, k)->set) continue;
             has_two = true;
-            first = second = *rest;
+            gtid_set_copy(&first, rest);
+            gtid_set_copy(&second, rest);
             explain(&first, choose_received(w, i));
             explain(&second, choose_received(w, k));
-            if (gtid_set_union(&first, &second) == 0) *rest = first;
+            if (gtid_set_union(&first, &second) == 0) gtid_set_copy(rest, &first);
         }
     }
     return has_two;
@@ -217,7 +218,7 @@ bool errant_name(const struct work *w, uint8_t server, char gtids[FSM_GTID_SIZE]
 {
     struct gtid_set own, others;
     if (!find_any(w, facts_of(w, server)->executed, &own)) return false;
-    others = own;
+    gtid_set_copy(&others, &own);
     explain_by_server(&others, facts_of(w, server));
     bool has_own = gtid_set_subtract(&own, &others) == 0 && own.sids_n > 0;
     return gtid_set_set(has_own ? &own : &others, gtids, FSM_GTID_SIZE);
