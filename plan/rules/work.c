@@ -410,10 +410,10 @@ bool work_is_read_since(const struct work *w, uint8_t server)
 int64_t work_decided_ms(const struct work *w)
 {
     const struct fsm_plan *newest = NULL;
-    for (int kind = 1; kind < (int)fsm_plan_kind_count; kind++) {
-        if (!fsm_kind_find((enum fsm_plan_kind)kind)->moves_mode) continue;
-        const struct fsm_plan *p = work_newest_ended(w, (enum fsm_plan_kind)kind);
-        if (p != NULL && (newest == NULL || p->token > newest->token)) newest = p;
+    FOR_EACH_PLAN(w, p) {
+        const struct fsm_kind *kind = fsm_kind_find(p->kind);
+        if (p->state == PLAN_STATE_RUNNING || kind == NULL || !kind->moves_mode) continue;
+        if (newest == NULL || p->token > newest->token) newest = p;
     }
     return work_since_ms(w, newest);
 }
