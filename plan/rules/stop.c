@@ -74,9 +74,15 @@ bool stop_is_gone(const struct work *w)
     /* A paused cluster counts too: the pause keeps plans from beginning, not from continuing. */
     if (choose_row(w, w->cluster->master, w->cluster->epoch) != DIAGNOSIS_GONE) return false;
     bool is_reported = host != NULL && host->age_ms < REPORT_MS;
-    /* It shuts down, and by fence.suffice that is not enough. */
-    if (is_reported && host->report.is_running && !fsm_fence_suffices(w->cluster, FENCE_F1_ACKS_REVOKED)) {
+    /* A server that shuts down refuses connections, and still serves those that it has. */
+    bool must_have_ended = !fsm_fence_suffices(w->cluster, FENCE_F1_ACKS_REVOKED);
+    if (must_have_ended && is_reported && host->report.is_running) {
         MARK(stop_awaits_shutdown);
+        return false;
+    }
+    /* A cluster with a lease has agents, also while no lease is held, as after a maintenance. */
+    if (must_have_ended && !is_reported && w->cluster->fence.lease_ms != 0 && !stop_may_have_lease(w)) {
+        MARK(stop_awaits_agent);
         return false;
     }
     if (!stop_may_have_lease(w)) return !may_have_sessions(w);
