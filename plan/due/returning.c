@@ -18,10 +18,14 @@
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/rules/ahead.h"
+#include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
 #include "plan/rules/overrun.h"
 #include "plan/rules/proof.h"
 #include "plan/rules/ring.h"
+
+static const char AHEAD_IN_RING[] = "it has transactions of other clusters that the master has not received yet; if "
+                                    "they never come, save its data directory and rebuild it";
 
 bool returning_is_being_rebuilt(const struct fsm_server *server)
 {
@@ -222,11 +226,11 @@ static void find_base(const struct work *w, struct returning *r)
 }
 
 /* It could become the acker, and would acknowledge what it has never received from the master (A6). */
-static bool is_ahead_in_ring(const struct work *w, const struct returning *r)
+static bool is_ahead_in_ring(const struct work *w, const char *position)
 {
     ring_set others = ring_others(w->in->state, w->in->cluster);
     char theirs[FSM_GTID_SIZE], masters[FSM_GTID_SIZE];
-    if (ring_is_empty(others) || !ring_part(w->in->state, others, r->facts->binlog, theirs)) return false;
+    if (ring_is_empty(others) || !ring_part(w->in->state, others, position, theirs)) return false;
     ring_executed(w->cluster, facts_of(w, w->cluster->master), masters);
     return !position_contains(w->cluster->flavour, masters, theirs);
 }
@@ -267,9 +271,8 @@ static void judge_data(const struct work *w, struct returning *r)
         hinder(r, RETURNING_REBUILD, "it has transactions that were lost with its successor", "");
     } else if (has_undone_of_ring(w, r)) {
         hinder(r, RETURNING_REBUILD, "it has transactions that another cluster has undone since", "");
-    } else if (is_ahead_in_ring(w, r) || is_head_ahead(w, r)) {
-        hinder(r, RETURNING_SETTING, "it has transactions of other clusters that the master has not received yet; if "
-                                     "they never come, save its data directory and rebuild it", "");
+    } else if (is_ahead_in_ring(w, f->binlog) || is_head_ahead(w, r)) {
+        hinder(r, RETURNING_SETTING, AHEAD_IN_RING, "");
     } else if (!position_contains(flavour, r->base, position) && !MUTANT(rejoin_ahead)) {
         judge_tail(w, r);
     }
@@ -294,6 +297,13 @@ static bool has_received_a_tail(const struct work *w, const struct view_facts *f
     return position_has_others(f->channels[0].received, m->binlog, m);
 }
 
+/* That master has also passed on what it had of other clusters. The present one has all that it sends itself. */
+static bool has_received_more_of_ring(const struct work *w, const struct returning *r)
+{
+    if (evidence_channel_from(w->cluster, r->facts, w->cluster->master) != NULL) return false;
+    return is_ahead_in_ring(w, r->facts->binlog) || is_ahead_in_ring(w, choose_received(w, r->server));
+}
+
 /* A channel is that of an earlier attempt, or an operator's. */
 static void judge_channel(const struct work *w, struct returning *r)
 {
@@ -315,6 +325,9 @@ static void judge_channel(const struct work *w, struct returning *r)
     } else if (has_received_a_tail(w, f) && !MUTANT(rejoins_with_tail)) {
         MARK(rejoin_received_tail);
         hinder(r, RETURNING_REBUILD, "it has received transactions that were lost with its successor", "");
+    } else if (has_received_more_of_ring(w, r)) {
+        MARK(rejoin_received_more_of_ring);
+        hinder(r, RETURNING_SETTING, AHEAD_IN_RING, "");
     } else if (passing_source_refuses(f->channels[0].io_errno)) {
         hinder(r, RETURNING_COMMAND, "the master refuses it as a replica: it lacks the last transaction of this "
                                      "server, or has purged what came after it", "");

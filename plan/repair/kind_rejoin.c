@@ -129,7 +129,7 @@ static void repoint(struct work *w, const struct returning *r)
         MARK(rejoin_stops_old_source);
         bool is_stopped = perform(w, r, VERB_REVOKE, "stopping its IO thread");
         if (is_stopped && work_step_ms(w) >= GIVE_UP_MS) give_up(w, "its IO thread was started again");
-    } else if (is_to_judge && r->needs == RETURNING_REBUILD) {
+    } else if (is_to_judge && r->needs >= RETURNING_SETTING) {
         struct text reason = work_fail(w);
         returning_explain(w, r, &reason);
     } else {
