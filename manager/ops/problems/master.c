@@ -5,6 +5,7 @@
 #include "fsm/restore.h"
 #include "fsm/site_move.h"
 #include "fsm/words.h"
+#include "lib/base/mark.h"
 #include "manager/ops/problems/private.h"
 #include "plan/backups.h"
 #include "plan/broken.h"
@@ -54,6 +55,23 @@ static bool is_seen_closed(const struct report_cluster *c)
     enum diagnosis_row row = c->diagnosis->row;
     if (row == DIAGNOSIS_OK || row == DIAGNOSIS_BLOCKED || o == NULL) return false;
     return o->outcome == VIEW_OK && o->facts.set && !evidence_is_serving(c->cluster, &o->facts);
+}
+
+/* True when too few managers read the master for a verdict, and one of them sees that its commits wait. */
+static bool is_seen_stalled(const struct report_cluster *c)
+{
+    const struct view_facts *f = report_facts(c->view, c->cluster->master);
+    if (!observed_is(c, DIAGNOSIS_MINORITY) && !observed_is(c, DIAGNOSIS_RECEIVERS_ALIVE)) return false;
+    return f != NULL && f->source_enabled && f->wait_sessions > 0 && f->stalled_ms >= c->cluster->timeout_ms;
+}
+
+static void find_unaided_stall(const struct report_cluster *c, struct problem *p, struct text *detail)
+{
+    MARK(status_stall_seen_by_few);
+    text_addf(detail, "commits on %s wait for an acknowledgement, and too few managers reach it", p->subject);
+    problem_is(p, PROBLEM_STALLED, "Commits on %s wait for an acknowledgement.", p->subject);
+    problem_doing(p, "Regent cannot help them until a majority of the managers reaches it.");
+    problem_refer(p, "See which managers and replicas reach it, and check the network.", c->cluster);
 }
 
 static void add_silent(const struct report_cluster *c, struct text *text)
@@ -399,6 +417,10 @@ static enum report_state find_state(const struct report_cluster *c, struct probl
     if (problem_of_new_primary(c, p)) return REPORT_NO_MASTER;
     if (observed_is(c, DIAGNOSIS_BLOCKED)) {
         problem_of_stall(c, p, detail);
+        return REPORT_STALLED;
+    }
+    if (is_seen_stalled(c)) {
+        find_unaided_stall(c, p, detail);
         return REPORT_STALLED;
     }
     if (!observed_is(c, DIAGNOSIS_UNUSABLE)) return REPORT_OK;
