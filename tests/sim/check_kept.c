@@ -4,6 +4,7 @@
  * that no other server has; and a replaced master with transactions that the present master lacks is quarantined, so
  * that an operator is informed. */
 #include "fsm/salvage.h"
+#include "lib/base/mark.h"
 #include "tests/sim/check_private.h"
 #include "tests/sim/site.h"
 #include "tests/sim/topology.h"
@@ -34,6 +35,17 @@ static bool is_in_old_data(const struct check *check, const struct mysqld_trx *t
     return false;
 }
 
+/* on_undo() has found it saved, and not acknowledged. */
+static bool was_undone(const struct check_site *cs, const struct mysqld_trx *trx)
+{
+    for (const struct mysqld_trx *u = cs->undone; u < cs->undone + cs->undone_n; u++) {
+        if (u->domain != trx->domain || u->server != trx->server || u->seq != trx->seq || u->id != trx->id) continue;
+        MARK(sim_drops_undone);
+        return true;
+    }
+    return false;
+}
+
 static void on_drop(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
 {
     struct check_site *cs = arg;
@@ -42,6 +54,7 @@ static void on_drop(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
         for (unsigned i = 0; i < site->servers_n; i++)
             if (site->servers[i] != m && mysqld_holds(site->servers[i], trx)) return;
     if (topology_is_linked(w) && (is_saved_at_origin(cs->check, trx) || is_in_old_data(cs->check, trx))) return;
+    if (was_undone(cs, trx)) return;
     world_break(w, WORLD_SAFETY, "S5: %s discarded the only copy of %u-%u-%llu with its relay log",
                 sim_node_name(w->sim, mysqld_node(m)), trx->domain, trx->server, (unsigned long long)trx->seq);
 }
@@ -179,6 +192,7 @@ static void on_undo(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
     if (!is_saved(cs, server, trx))
         world_break(cs->site->world, WORLD_SAFETY, "S5: %u-%u-%llu was undone on %s before it was saved", trx->domain,
                     trx->server, (unsigned long long)trx->seq, name_of(cs, server));
+    if (cs->undone_n < ARRAY_LEN(cs->undone)) cs->undone[cs->undone_n++] = *trx;
     if (trx->kind != MYSQLD_TRX_WRITE || !check_was_answered(cs, trx->id) || check_is_given_up(cs, trx->id)) return;
     if (check_is_lost_by_next_primary(cs, trx->id)) return;
     /* A returning server may go back further than it must: its master sends again what it had only replicated. */

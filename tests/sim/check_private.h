@@ -4,7 +4,7 @@
 
 #include "tests/sim/check.h"
 
-enum { CHECK_TERMS_MAX = 4096, CHECK_SNAPSHOT_EVERY = 64 };
+enum { CHECK_TERMS_MAX = 4096, CHECK_SNAPSHOT_EVERY = 64, CHECK_UNDONE_MAX = 1024 };
 
 /* A row that a server answered with OK. */
 struct row {
@@ -86,6 +86,8 @@ struct check_site {
     struct gtid_pos applied[CLUSTER_SERVERS_MAX];
     bool was_master[CLUSTER_SERVERS_MAX]; /* By a commit, and no replica since. */
     char saved[CLUSTER_SERVERS_MAX][FSM_GTID_SIZE]; /* The end of its newest whole salvage, by a commit. */
+    struct mysqld_trx undone[CHECK_UNDONE_MAX];     /* The first that its servers have undone. */
+    unsigned undone_n;
     struct gtid_pos old_data[CLUSTER_SERVERS_MAX];  /* The end of the binary log that its last rebuild has kept. */
     fsm_set needed_old_data;                        /* There it has the last copy of a write. */
     bool is_out[CLUSTER_SERVERS_MAX];     /* Quarantined, by a commit. */
