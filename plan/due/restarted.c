@@ -104,6 +104,19 @@ static bool is_taken_over(const struct work *w)
     return last != NULL && last->epoch > w->cluster->epoch && !fsm_is_in_place(w->cluster);
 }
 
+/* Replicas are repaired only beside a writable master, so waiting for that would not help. */
+static const char *find_lack_of_ackers(const struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (fsm_site_stays_closed(c)) return NULL; /* It needs its ackers only to open. */
+    if (c->acks_n > 1 && ackers_are_too_few(w, c->master, 0)) {
+        return "too few replicas can acknowledge, and the cluster is lossless: bring one back, or lower `ackers`";
+    }
+    if (fsm_durability_now(c) != DURABILITY_LOSSLESS || find_acker(w) != FSM_SERVER_NONE) return NULL;
+    return "no replica can acknowledge for it, and the cluster is lossless: bring one back, or apply "
+           "prefer-lossless until one is repaired";
+}
+
 /* Why the master must not be opened in its epoch: a static text, or NULL. */
 const char *restarted_obstacle(const struct work *w)
 {
@@ -124,12 +137,7 @@ const char *restarted_obstacle(const struct work *w)
         MARK(restarted_behind);
         return "a replica has transactions that it lacks, so do not make it writable by hand";
     }
-    if (fsm_site_stays_closed(c)) return NULL; /* It needs its ackers only to open. */
-    if (c->acks_n > 1 && ackers_are_too_few(w, c->master, 0)) {
-        return "too few replicas can acknowledge, and the cluster is lossless: bring one back, or lower `ackers`";
-    }
-    bool is_alone = fsm_durability_now(c) == DURABILITY_LOSSLESS && find_acker(w) == FSM_SERVER_NONE;
-    return is_alone ? "no replica can acknowledge for it, and the cluster is lossless: bring one back" : NULL;
+    return find_lack_of_ackers(w);
 }
 
 bool restarted_too_often(const struct work *w)
@@ -295,8 +303,10 @@ void restarted_report(const struct fsm_state *state, uint8_t cluster, const stru
     const struct work w = {.in = &in, .cluster = &state->clusters[cluster]};
     if (state->version < 2 || view == NULL || fsm_site_stays_closed(w.cluster)) return;
     const char *obstacle = restarted_obstacle(&w);
+    const char *lack = find_lack_of_ackers(&w);
     if (obstacle != NULL) text_addf(t, "; it is not made writable again in its epoch: %s", obstacle);
     else text_add(t, "; Regent makes it writable again, or replaces it if that fails or it keeps restarting");
+    if (lack != NULL && lack != obstacle) text_addf(t, "; and %s", lack); /* It holds up a new epoch too. */
     if (obstacle != NULL) stopped_add_needed(&w, t);
 }
 

@@ -41,6 +41,23 @@ def test_opened_twice_then_replaced(scene):
 
 
 @pytest.mark.only_in_full
+def test_lossless_master_without_a_fit_replica_opens_as_status_advises(scene):
+    stage = Stage(scene, servers_n=2)
+    stage.set_up(durability="lossless")
+    master, backup = stage.cluster.servers
+    backup.sql(f"SET GLOBAL {backup.dialect.CLOSED}=0", "SET GLOBAL read_only=1", "CREATE TABLE shop.own (id INT)")
+    stage.write(30)
+    stage.group.wait_cluster(lambda c: "quarantined" in c["servers"][1].values(), "the backup is quarantined")
+    restart(stage, [master])
+    stage.group.wait_cluster(lambda c: "apply prefer-lossless" in c["text"], "status names the way out")
+    assert not master.is_writable()
+    stage.group.regent("cluster", "apply", stage.cluster.file(durability="prefer-lossless"))
+    stage.write(30)
+    backup.stop()
+    assert stage.finish_under(master) == []
+
+
+@pytest.mark.only_in_full
 def test_master_on_an_old_copy_of_its_disk_is_replaced(scene):
     stage = Stage(scene, servers_n=3)
     stage.set_up()
