@@ -126,7 +126,9 @@ static bool still_replicate(struct work *w, fsm_set needed)
 /* They may be newer than the probe that chose it, and the next acker would get them as it attaches. */
 static bool refuse_new_errant(struct work *w)
 {
-    if (!choose_is_errant(w, facts_of(w, w->plan->to)->executed)) return false;
+    const struct view_facts *f = facts_of(w, w->plan->to);
+    /* On MariaDB only the binary log shows a write after the last replicated one. */
+    if (!choose_is_errant(w, f->executed) && !choose_is_errant(w, f->binlog)) return false;
     struct text reason = switchover_give_up(w);
     MARK(switchover_finds_errant_early);
     WORK_SAY(w, &reason, candidate_errant, work_name(w, w->plan->to));
