@@ -311,6 +311,7 @@ static bool is_of_listed_master(const struct check_site *cs, const struct fsm_cl
     for (uint8_t r = 0; r < c->reigns_n; r++) {
         struct mysqld *master = cs->site->servers[c->reigns[r].master];
         if (c->reigns[r].loss_accepted) continue;
+        if (c->reigns[r].is_prepared) continue; /* The candidate of a switchover was never opened. */
         if (mysqld_file(master)->server_id == d->server || mysqld_holds(master, &trx)) return true;
     }
     return false;
@@ -373,7 +374,7 @@ static bool could_go_on(const struct check_site *cs, const struct fsm_cluster *c
         const struct mysqld *m = cs->site->servers[i];
         bool is_replica = i != c->master && c->servers[i].state == SERVER_MEMBER && is_up(cs, i) && !mysqld_is_open(m);
         bool counts = is_replica && !fsm_set_has(fsm_given_up_ackers(c, NULL, 0), i);
-        if (counts && mysqld_can_follow(m, cs->site->servers[c->master])) ackers_n++;
+        if (counts && mysqld_can_follow(m, cs->site->servers[c->master]) && !is_errant(cs, c, i)) ackers_n++;
     }
     return c->durability != DURABILITY_LOSSLESS || ackers_n >= cs->site->acks_n;
 }
