@@ -151,6 +151,12 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
         MARK(stopped_within_target);
         return true;
     }
+    /* MariaDB names the last writer. More than the target, but not by the new master, is the old master's tail. */
+    bool has_row = traits_of(c)->has_gtid_domains && p->fence != FENCE_NOT_NEEDED && !fsm_site_stays_closed(c);
+    if (has_row && !position_is_own(c->flavour, received, p->target, c->servers[p->to].server_id)) {
+        MARK(stopped_with_old_tail);
+        return true;
+    }
     /* It may have more than the target: an errant transaction of the candidate, which the promotion made valid. */
     int64_t row_age_ms = (w->in->wall.us - p->step_at[STEP_ESTABLISH].us) / 1000; /* That step writes the row. */
     if (row_age_ms <= 0) return false; /* The clock does not tell, or this is a report, which has none. */
