@@ -76,8 +76,8 @@ static int check_store_is_free(struct run *x, struct err *e)
         (void)usleep(POLL_US);
         if (archive_refresh(x->archive, e) != 0 || archive_find_end(x->archive, &end, e) != 0) return e->code;
         if (end.until.us == first.us) continue;
-        return task_refuse(x->task, e, "another cluster of this name still writes to the store: stop its agents, or "
-                                       "restore from a copy of the store");
+        return task_refuse(x->task, e, "another cluster of this name still writes to the store, and would lose its "
+                                       "archive: restore from a copy of the store");
     }
     return 0;
 }

@@ -174,7 +174,9 @@ def test_a_cluster_that_was_created_again_names_its_earlier_archive(scene: Scene
         order(set_up(lost, "prefer-lossless"), 2)
         stage.start(prove="0s")
         code, out, err = stage.group.regent("restore", "shop", "--yes", check=False, seconds=PATIENCE_S)
-        assert code != 0 and "still writes to the store" in " ".join((out + err).split())
+        said = " ".join((out + err).split())
+        assert code != 0 and "still writes to the store" in said and "a copy of the store" in said
+        assert "stop its agents" not in said  # They are those of production.
     stage.wait_archived()
     said = stage.run("restore", "shop", "--dry-run")
     advice = re.search("WARNING: .*earlier cluster of this name.*--to-time '(.*?)'", said)
