@@ -90,6 +90,12 @@ static void old_master_powered_off(void)
     PHRASE_ADD(&t, h->state.version, device_off, "m1", "db4", "bmc-4");
 }
 
+static void old_master_powered_off_and_successor_not_open(void)
+{
+    old_master_powered_off();
+    HANDMADE_FACTS(h, DB1, f->read_only = true);
+}
+
 static void old_master_with_agent(void)
 {
     old_master();
@@ -467,7 +473,7 @@ static void situations(void **unused)
         ROW(errant_undone), ROW(failover_has_stopped_io_threads), ROW(stalled_while_replica_is_reconnected),
         ROW(disk_full_under_one_commit), ROW(advice), ROW(advice_and_manager_down), ROW(advice_and_rare_finding),
         ROW(semi_sync_replica_down), ROW(lossless_with_one_replica), ROW(rotation_unfinished),
-        ROW(old_master_powered_off),
+        ROW(old_master_powered_off), ROW(old_master_powered_off_and_successor_not_open),
     };
     char *text;
     size_t size;
@@ -477,6 +483,26 @@ static void situations(void **unused)
     fclose(out);
     assert_true(golden_equal("tests/golden/problems.txt", text));
     free(text);
+}
+
+static void old_site_stays_off_until_the_new_one_opens(void **unused)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct seen seen;
+    (void)unused;
+    set_up();
+    old_master_powered_off();
+    seen_fill(&h->world, shop, &seen);
+    struct fsm_cluster *west = &h->state.clusters[1];
+    *west = (struct fsm_cluster){.used = true, .name = "west", .site = {.primary = "west"}};
+    TEXT_COPY(shop->site.primary, "west");
+    for (int is_open = 0; is_open < 2; is_open++) {
+        struct text detail = TEXT_ON(buffer);
+        west->site.stage = is_open ? fsm_site_stage_none : SITE_CATCHING_UP;
+        (void)report_server_health(&seen.report, DB4, &detail);
+        assert_non_null(strstr(buffer, is_open ? "Power the host of db4 on" : "Leave the host of db4 off"));
+    }
+    free(h);
 }
 
 static void older_managers_send_only_reasons(void **unused)
@@ -514,6 +540,7 @@ static void cut_text_is_marked(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(situations), cmocka_unit_test(older_managers_send_only_reasons),
+                                       cmocka_unit_test(old_site_stays_off_until_the_new_one_opens),
                                        cmocka_unit_test(cut_text_is_marked)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

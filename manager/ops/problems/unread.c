@@ -1,6 +1,7 @@
 /* Problems of a server whose last probe brought no facts: private.h. PURE. */
 #include <inttypes.h>
 
+#include "fsm/site.h"
 #include "manager/ops/problems/private.h"
 #include "model/traits.h"
 #include "plan/jobs.h"
@@ -30,6 +31,14 @@ static void advise_start_by_agent(const struct report_cluster *c, uint8_t server
     problem_next(p, "Read the error log of mysqld on %s, and correct the cause.", s->name);
 }
 
+/* F4: a move that has failed may be finished by another plan, so it is over only when the new master is open. */
+static bool may_rest_on_fence(const struct report_cluster *c)
+{
+    if (!fsm_site_is_standby(c->cluster)) return !observed_master_is_writable(c);
+    const struct fsm_cluster *primary = fsm_site_primary(c->state, c->cluster);
+    return primary != NULL && primary->site.stage == SITE_CATCHING_UP;
+}
+
 void problem_advise_start(const struct report_cluster *c, uint8_t server, const char *then, struct problem *p)
 {
     const struct view_observation *o = observed_best(c->view, server);
@@ -42,8 +51,10 @@ void problem_advise_start(const struct report_cluster *c, uint8_t server, const 
     }
     problem_doing(p, "Once it answers%s, Regent %s.", c->cluster->paused ? " and the cluster is resumed" : "", then);
     const struct fsm_event *off = has_ended ? NULL : observed_since_failure(c, server, "device.off", "server", name);
-    if (off != NULL) {
-        problem_next(p, "Power the host of %s on: Regent has told its device %s to power it off.", name,
+    if (off != NULL && may_rest_on_fence(c)) {
+        problem_next(p, "Leave the host of %s off until a master takes writes: a failover may rely on that.", name);
+    } else if (off != NULL) {
+        problem_next(p, "Power the host of %s on: Regent has used the device %s to power it off.", name,
                      EVENT_FIELD(off, "device"));
     } else if (!has_ended || (has_agent && c->input->hosts[server]->report.is_running)) {
         problem_next(p, "Check the host of %s, its mysqld and the network to it.", name);
