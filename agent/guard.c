@@ -12,6 +12,9 @@
 
 enum { SCRIPT_SIZE = 4096, LISTING_SIZE = 8192, RESET_S = 10 };
 
+#define TABLE_PREFIX "regent_lease_"
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+
 /* Each script begins with them, because a reload of the firewall may have removed all. */
 static void add_parts(const struct guard *g, struct text *t)
 {
@@ -58,16 +61,22 @@ static int find_table(struct guard *g, const char *table, bool *is_open, struct 
     return rv != 0 || g->token != 0 ? rv : guard_remove(g, e);
 }
 
+/* The name becomes part of a script, and a table without the rules of a lease is deleted. */
+static bool is_table_of_lease(const char *name)
+{
+    return strncmp(name, TABLE_PREFIX, strlen(TABLE_PREFIX)) == 0 && name[strspn(name, NAME_CHARACTERS)] == '\0';
+}
+
 /* A file names the table in use: after a rename of the server, the rules of the old one would block it for ever. */
 int guard_find(struct guard *g, const struct agent_config *config, bool *is_open, struct err *e)
 {
-    const char *table = PATH("regent_lease_%s_%s", config->cluster, config->server);
+    const char *table = PATH(TABLE_PREFIX "%s_%s", config->cluster, config->server);
     const char *path = PATH("%s/lease-table", config->state_dir);
     char *last;
     size_t size;
     if (file_read(path, sizeof g->table, &last, &size, NULL) == 0) {
         bool is_same = text_equal(last, table);
-        int rv = find_table(g, last, is_open, e);
+        int rv = is_table_of_lease(last) ? find_table(g, last, is_open, e) : -EINVAL;
         free(last);
         if (is_same || (rv == 0 && g->token != 0)) return rv;
     }
