@@ -41,9 +41,8 @@ static void dial(struct agent *a)
     else (void)TEXT_COPY(a->dialled, a->config->group[a->next_manager++ % a->config->group_n].address);
     a->leader[0] = '\0';
     /* A slow name server is worth the wait, unless this loop has a virtual IP to renew. */
-    bool may_wait = !a->report.has_vip || !vip_is_held(&a->vip);
-    int rv = (may_wait ? line_dial : lookup_dial)(&a->line, a->tls, a->dialled, FRAME_AGENT, &e);
-    if (rv != 0) hang_up(a, e.text);
+    if (!a->report.has_vip || !vip_is_held(&a->vip)) lookup_refresh(a->dialled);
+    if (lookup_dial(&a->line, a->tls, a->dialled, FRAME_AGENT, &e) != 0) hang_up(a, e.text);
     a->heard_at = clock_mono();
     a->has_news = true;
 }

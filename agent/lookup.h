@@ -5,7 +5,9 @@
 
 #include "agent/line.h"
 
-/* As line_dial(). A look-up takes at most the patience of the line, and is rare for a name that is known. */
+/* Looks the name up again, and waits up to 30 s for the answer. */
+void lookup_refresh(const char *address);
+/* As line_dial(). It waits for a look-up at most the patience of the line, and rarely for a name that is known. */
 int lookup_dial(struct line *line, struct tls *tls, const char *address, enum frame_protocol protocol,
                 struct err *e) MUST_CHECK;
 
