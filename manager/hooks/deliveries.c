@@ -57,7 +57,8 @@ struct deliveries {
     unsigned all_n, running_n;
     bool had_leader, is_alone; /* 'is_alone': the alarm no_leader is open. */
     struct mono leader_at;     /* When 'had_leader' changed. */
-    char alone_path[PATH_MAX]; /* An empty file, which exists while the hooks know that alarm as open. */
+    char alone_path[PATH_MAX]; /* An empty file, which exists until a hook has taken the end of that alarm. */
+    bool owes_end;             /* An earlier run has left that file. The alarm may be closed all the same. */
 };
 
 struct deliveries *deliveries_new(const struct config *config, struct consensus *consensus,
@@ -70,7 +71,7 @@ struct deliveries *deliveries_new(const struct config *config, struct consensus 
     d->consensus = consensus;
     d->leader_at = clock_mono();
     TEXT_FORMAT(d->alone_path, "%s/alarm-no-leader", config->data_dir);
-    d->is_alone = access(d->alone_path, F_OK) == 0;
+    d->owes_end = access(d->alone_path, F_OK) == 0;
     return d;
 }
 
@@ -238,8 +239,10 @@ static void watch_leader(struct deliveries *d, bool has_leader)
     struct mono now = clock_mono();
     if (has_leader != d->had_leader) d->leader_at = now;
     d->had_leader = has_leader;
-    if (d->is_alone != has_leader || mono_since_ms(now, d->leader_at) < d->config->alarm_after_ms) return;
+    bool has_news = has_leader ? d->is_alone || d->owes_end : !d->is_alone;
+    if (!has_news || mono_since_ms(now, d->leader_at) < d->config->alarm_after_ms) return;
     d->is_alone = !has_leader;
+    d->owes_end = false;
     struct answer_world w = {0};
     d->serve.world(d->serve.arg, &w);
     if (d->is_alone || d->alone.time.us == 0) alarm_of_no_leader(&w, &d->alone);

@@ -227,6 +227,31 @@ def test_no_leader_is_resolved_after_a_restart_and_a_failed_alarm_shows(scene):
 
 @pytest.mark.only_in_full
 @pytest.mark.mariadb
+def test_no_leader_is_raised_again_after_its_end_was_not_sent(scene):
+    group = Group(scene)
+    hooks, (first, second, last) = Hooks(group), group.managers
+    hooks.add("pager", "alarm")
+    hooks.configure(alarms="{after: 3s}")
+    group.start()
+
+    def newest():
+        return [run["state"] for run in hooks.runs("pager") if run["id"] == "no_leader m3"][-1:]
+
+    first.stop()
+    second.stop()
+    wait_for("the alarm is sent", 40, lambda: newest() == ["raised"] and "event=hook.done" in last.log())
+    hooks.let("pager", "exit 1")
+    first.start()
+    wait_for("the hook fails for its end", 40, lambda: newest() == ["resolved"] and "event=hook.failed" in last.log())
+    last.stop()
+    first.stop()
+    last.start()
+    wait_for("the alarm is sent again", 40, lambda: newest() == ["raised"])
+    last.stop()
+
+
+@pytest.mark.only_in_full
+@pytest.mark.mariadb
 def test_full_queue_is_logged_and_the_manager_keeps_working(scene):
     group = Group(scene, managers_n=1)
     hooks = Hooks(group)
