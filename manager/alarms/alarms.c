@@ -183,6 +183,16 @@ static bool has_budget_alarm(const struct alarms *a, const struct fsm_cluster *c
     return i < a->all_n && a->all[i]->is_open;
 }
 
+/* Only agents report that a cluster has a virtual IP, so a new leader that hears none cannot tell that it is back. */
+static bool awaits_agent(const struct alarm *alarm, const struct plan_input *input)
+{
+    if (alarm->problem != PROBLEM_NO_VIP) return false;
+    for (uint8_t i = 0; input != NULL && i < FSM_SERVERS_MAX; i++) {
+        if (input->hosts[i] != NULL) return false;
+    }
+    return true;
+}
+
 /* The search of the group also ends the alarms of clusters that were removed. */
 static void search(struct alarms *a, unsigned slot)
 {
@@ -206,7 +216,8 @@ static void search(struct alarms *a, unsigned slot)
         const char *name = e->alarm.cluster;
         if (cluster != NULL && !text_equal(cluster->name, name)) continue; /* Spares the search of all clusters. */
         if (fsm_cluster_find(w.state, name) != cluster) continue;
-        update(a, e, e->is_found || (!is_complete && e->is_open), &w);
+        bool is_unknown = !is_complete || (cluster != NULL && awaits_agent(&e->alarm, seen.report.input));
+        update(a, e, e->is_found || (is_unknown && e->is_open), &w);
         e->is_found = false;
         if (!e->is_present && !e->is_open && !e->is_recorded && !a->is_recording) drop(a, i);
     }
