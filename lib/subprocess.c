@@ -18,7 +18,7 @@
 
 #include "lib/clock.h"
 
-enum { POLL_MS = 2, REAP_US = 500, FDS_N = SUBPROCESS_EXTRA_FD + 1 };
+enum { POLL_MS = 2, REAP_US = 500, EXEC_MS = 1000, FDS_N = SUBPROCESS_EXTRA_FD + 1 };
 
 /* --- starting --- */
 
@@ -125,7 +125,9 @@ static pid_t spawn_announced(const struct subprocess_options *o)
     if (pid == 0) announce_and_become(o, failures[1]);
     if (pid < 0) cause = errno;
     (void)close(failures[1]);
-    (void)!TEMP_FAILURE_RETRY(read(failures[0], &cause, sizeof cause)); /* Nothing comes when the program runs. */
+    /* Nothing comes when the program runs. A child that takes longer counts as started, and has its limit. */
+    if (TEMP_FAILURE_RETRY(poll(&(struct pollfd){.fd = failures[0], .events = POLLIN}, 1, EXEC_MS)) == 1)
+        (void)!read(failures[0], &cause, sizeof cause);
     (void)close(failures[0]);
     if (pid > 0 && cause != 0) subprocess_cancel(pid);
     return cause == 0 ? pid : -cause;
@@ -201,7 +203,9 @@ static void read_pipe(struct subprocess *p, unsigned i)
 
 void subprocess_kill(const struct subprocess *p)
 {
-    if (p->pid != 0) (void)kill(p->has_own_group ? -p->pid : p->pid, SIGKILL);
+    if (p->pid == 0) return;
+    (void)kill(p->pid, SIGKILL); /* First, since it may not have its group yet. */
+    if (p->has_own_group) (void)kill(-p->pid, SIGKILL);
 }
 
 bool subprocess_poll(struct subprocess *p)

@@ -23,6 +23,15 @@ static _Noreturn void watch(int socket)
     _exit(0);
 }
 
+/* Returns 0 or errno. It waits so briefly that no other guard takes the manager for frozen. */
+static int await_ready(int socket)
+{
+    char ready;
+    if (TEMP_FAILURE_RETRY(poll(&(struct pollfd){.fd = socket, .events = POLLIN}, 1, GUARD_MS / 2)) != 1)
+        return ETIMEDOUT;
+    return read(socket, &ready, 1) == 1 ? 0 : EPIPE;
+}
+
 bool guard_start(struct guard *g)
 {
     int ends[2];
@@ -30,14 +39,17 @@ bool guard_start(struct guard *g)
     pid_t pid = subprocess_fork(SUBPROCESS_DETACHED); /* It runs on when the manager's group is frozen. */
     if (pid == 0) watch(ends[0]);
     int cause = errno;
-    char ready;
     close(ends[0]);
     /* Until it has a group of its own, a signal to that of the manager would hit it too. */
-    (void)!TEMP_FAILURE_RETRY(read(ends[1], &ready, 1));
-    if (pid > 0) *g = (struct guard){pid, ends[1]};
-    else close(ends[1]);
+    if (pid > 0) cause = await_ready(ends[1]);
+    if (cause == 0) {
+        *g = (struct guard){pid, ends[1]};
+        return true;
+    }
+    subprocess_cancel(pid);
+    close(ends[1]);
     errno = cause;
-    return pid > 0;
+    return false;
 }
 
 void guard_renew(const struct guard *g, pid_t group)

@@ -1,6 +1,7 @@
-/* lib/subprocess.c with real processes. */
+/* lib/subprocess.c and the guard of a hook, with real processes. */
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -15,6 +16,7 @@
 
 #include "lib/base/text.h"
 #include "lib/subprocess.h"
+#include "manager/hooks/guard.h"
 
 enum { PATIENCE_MS = 30000 };
 
@@ -170,6 +172,53 @@ static void test_pid_is_sent_before_the_program_runs(void **state)
     close(ends[1]);
 }
 
+static bool stops_children;
+
+static void stop_child(void)
+{
+    if (stops_children) (void)raise(SIGSTOP);
+}
+
+/* As a signal for the manager's group may do. The alarm ends a test that would wait for ever. */
+static int stop_children(void **state)
+{
+    (void)state;
+    stops_children = true;
+    (void)alarm(PATIENCE_MS / 1000);
+    return pthread_atfork(NULL, NULL, stop_child);
+}
+
+static int let_children_run(void **state)
+{
+    (void)state;
+    stops_children = false;
+    (void)alarm(0);
+    return 0;
+}
+
+static void test_child_that_hangs_before_its_program_is_ended_at_its_limit(void **state)
+{
+    int ends[2];
+    (void)state;
+    assert_int_equal(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends), 0);
+    assert_int_equal(RUN(SH("true"), .pid_socket = ends[1], .has_own_group = true, .closes_other_fds = true,
+                         .limit_ms = 50), -ETIMEDOUT);
+    close(ends[0]);
+    close(ends[1]);
+}
+
+static void test_guard_that_hangs_does_not_count_as_started(void **state)
+{
+    struct guard guard = {0};
+    (void)state;
+    assert_false(guard_start(&guard));
+    assert_int_equal(errno, ETIMEDOUT);
+    assert_int_equal(guard.pid, 0);
+    stops_children = false;
+    assert_true(guard_start(&guard));
+    guard_stop(&guard);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -181,6 +230,10 @@ int main(void)
         cmocka_unit_test(test_group_ends_with_its_program),
         cmocka_unit_test(test_children_end_with_their_parent),
         cmocka_unit_test(test_detached_copy_becomes_a_program_that_gets_signals),
+        cmocka_unit_test_setup_teardown(test_child_that_hangs_before_its_program_is_ended_at_its_limit, stop_children,
+                                        let_children_run),
+        cmocka_unit_test_setup_teardown(test_guard_that_hangs_does_not_count_as_started, stop_children,
+                                        let_children_run),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
