@@ -82,7 +82,7 @@ int agent_check(const struct agent_config *config, FILE *out, struct err *e)
 int agent_stop_replica(const struct agent_config *config, struct err *e)
 {
     static struct site site;
-    int rv = site_read(&site, config, e);
+    int rv = site_read_or_recall(&site, config, e);
     if (rv == 0) rv = mysqld_stop_if_closed(&site, e);
     return rv == 0 ? 0 : err_wrap(e, rv, "mysqld gets no clean shutdown");
 }
@@ -93,7 +93,8 @@ static int start(struct agent *a, struct err *e)
     char host[FSM_ADDRESS_SIZE];
     uint16_t port;
     a->tls = open_tls(c, e);
-    if (a->tls == NULL || site_read(&a->site, c, e) != 0 || file_make_dirs(c->state_dir, 0700, e) != 0) return e->code;
+    if (a->tls == NULL || site_read_or_recall(&a->site, c, e) != 0) return e->code;
+    if (file_make_dirs(c->state_dir, 0700, e) != 0) return e->code;
     lock = file_lock(PATH("%s/lock", c->state_dir), e);
     if (lock < 0 || orders_load(a, e) != 0 || lease_load(a, e) != 0) return e->code;
     a->shared = mmap(NULL, sizeof(*a->shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -15,6 +15,7 @@
 enum { SQL_S = 120, OPTION_FILE_MAX = 1 << 20 };
 
 #define OWN_FILE "zz-regent.cnf"
+#define PLACES_PATH(site) PATH("%s/mysqld-places", (site)->config->state_dir)
 
 bool site_has_new_words(const struct site *site)
 {
@@ -243,24 +244,66 @@ static int find_directories(struct site *s, struct err *e)
     return 0;
 }
 
-int site_read(struct site *site, const struct agent_config *config, struct err *e)
+static int find_login(struct site *site, struct err *e)
 {
-    site->config = config;
-    int rv = find_server(site, e);
-    if (rv == 0) rv = find_option_file(site, e);
-    if (rv == 0) rv = read_options(site, e);
-    if (rv == 0) rv = find_directories(site, e);
-    if (rv != 0) return rv;
+    const struct agent_config *config = site->config;
     const char *socket = site_option(site, "socket");
     site->login = (struct db_endpoint){.user = "root"};
     (void)TEXT_COPY(site->login.host, socket != NULL ? socket : site->built_in.socket);
     if (config->login[0] == '\0') return 0;
     struct db_endpoint given = {0}; /* Its keys for TLS are not for a socket. */
-    rv = db_endpoint_read_client(&given, config->login, e);
+    int rv = db_endpoint_read_client(&given, config->login, e);
     (void)TEXT_COPY(site->login.user, given.user);
     (void)TEXT_COPY(site->login.password, given.password);
     explicit_bzero(&given, sizeof given);
     return rv;
+}
+
+/* The file has the form of mysqld's --print-defaults. */
+void site_note_places(const struct site *site)
+{
+    char buffer[3 * PATH_SIZE], *old = NULL;
+    struct text t = TEXT_ON(buffer);
+    const char *user = site_option(site, "user");
+    size_t size;
+    text_addf(&t, "\n--datadir=%s --socket=%s", site->datadir, site->login.host);
+    if (user != NULL) text_addf(&t, " --user=%s", user);
+    bool is_same = file_read(PLACES_PATH(site), sizeof buffer, &old, &size, NULL) == 0 && text_equal(old, buffer);
+    free(old);
+    if (!is_same) (void)!file_write_atomic(PLACES_PATH(site), buffer, t.len, 0600, NULL); /* Or by the next call. */
+}
+
+static bool recall_places(struct site *s)
+{
+    char *noted;
+    size_t size;
+    if (file_read(PLACES_PATH(s), sizeof(s->options) - 2, &noted, &size, NULL) != 0) return false;
+    (void)TEXT_COPY(s->options, noted);
+    free(noted);
+    (void)split_options(s->options);
+    return site_option(s, "datadir") != NULL && find_directories(s, &(struct err){0}) == 0;
+}
+
+static int read_all(struct site *site, const struct agent_config *config, bool may_recall, struct err *e)
+{
+    site->config = config;
+    int rv = find_server(site, e);
+    if (rv == 0) rv = find_option_file(site, e);
+    if (rv != 0) return rv;
+    rv = read_options(site, e);
+    if (rv == 0) rv = find_directories(site, e);
+    if (rv != 0 && may_recall && recall_places(site)) rv = 0;
+    return rv != 0 ? rv : find_login(site, e);
+}
+
+int site_read(struct site *site, const struct agent_config *config, struct err *e)
+{
+    return read_all(site, config, false, e);
+}
+
+int site_read_or_recall(struct site *site, const struct agent_config *config, struct err *e)
+{
+    return read_all(site, config, true, e);
 }
 
 void site_add_program(const struct site *site, struct tool *t, const char *name)

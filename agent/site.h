@@ -39,6 +39,11 @@ struct site {
 const char *site_find_program(const struct site *site);
 /* Finds the server and reads its options. 'site' begins as zeros; call it again to see changes. */
 int site_read(struct site *site, const struct agent_config *config, struct err *e) MUST_CHECK;
+/* Stores the data directory, the socket and the user, after site_read() has succeeded. */
+void site_note_places(const struct site *site);
+/* As site_read(), but with those when the option files are broken. That suffices for a mysqld that runs, and for no
+ * job. */
+int site_read_or_recall(struct site *site, const struct agent_config *config, struct err *e) MUST_CHECK;
 
 /* The value that counts; "" for an option without a value; NULL: no file has it. 'key' has underscores. */
 const char *site_option(const struct site *site, const char *key);

@@ -58,6 +58,7 @@ static void read_site(struct agent *a)
     struct err e = {0};
     uint64_t id = 0;
     bool is_read = site_read(&a->site, a->config, &e) == 0;
+    if (is_read) site_note_places(&a->site);
     const char *given = site_option(&a->site, "server_id");
     g->server_id = given != NULL && text_to_u64(given, &id) && id <= UINT32_MAX ? (uint32_t)id : 0;
     (void)TEXT_COPY(a->report.version, a->site.version);

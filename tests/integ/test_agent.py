@@ -561,3 +561,23 @@ def test_agent_restarts_without_a_cost_and_keeps_its_token(scene):
     refused = subprocess.run([binary("regent-agent"), "--config", agent.config], capture_output=True, text=True)
     assert refused.returncode == 1 and f"is not the certificate of the agent of {master.name}" in refused.stderr
     assert stage.finish_undisturbed() == []
+
+
+@pytest.mark.mariadb_in_full
+def test_agent_starts_although_the_option_files_are_broken(scene):
+    stage = set_up(scene)
+    master = stage.cluster.master
+    agent, pid = stage.agents[master.name], master.pid
+    agent.stop()
+    with open(master.config) as f:
+        good = f.read()
+    master.append_option("[mysqld")
+    agent.start()
+    wait_for(lambda: f"status names the fault\n{agent.log()}", 20,
+             lambda: "cannot read the option files" in " ".join(regent(stage, "status").split()))
+    assert stage.agents.listed()[master.name]["agent"]["mysqld_runs"] and master.pid == pid
+    checked = subprocess.run([binary("regent-agent"), "--config", agent.config, "--check"], capture_output=True)
+    assert checked.returncode == 1
+    scene.write(master.config, good)
+    wait_for("status is clean again", 60, lambda: "option files" not in " ".join(regent(stage, "status").split()), 0.5)
+    assert stage.finish_undisturbed() == []
