@@ -34,7 +34,7 @@ static void hold(struct agent *a)
         complain(a, &e);
         return;
     }
-    a->vip_until = mono_add_ms(clock_mono(), VIP_LIFETIME_S * 1000);
+    a->vip_until = mono_add_ms(clock_mono(), HOST_VIP_LIFETIME_S * 1000);
     a->vip_error = (struct err){0};
     a->has_news |= is_new;
     if (is_new) log_info("agent.vip", "text=\"%s is on %s now\"", a->vip.text, a->vip.interface);

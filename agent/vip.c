@@ -81,7 +81,7 @@ bool vip_may_be_foreign(const struct vip *vip)
 
 int vip_renew(const struct vip *vip, struct err *e)
 {
-    const char *lifetime = PATH("%d", VIP_LIFETIME_S);
+    const char *lifetime = PATH("%d", HOST_VIP_LIFETIME_S);
     struct tool *t = TOOL("ip", "address", "replace", PATH("%s/32", vip->text), "dev", vip->interface,
                           "valid_lft", lifetime, "preferred_lft", lifetime);
     return tool_run(t, IP_S, e);

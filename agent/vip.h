@@ -1,5 +1,5 @@
-/* The virtual IP of a cluster on this host. The kernel removes it VIP_LIFETIME_S after its last renewal, so it ends
- * with an agent that is dead or frozen. It guides clients; it fences nothing. */
+/* The virtual IP of a cluster on this host. The kernel removes it HOST_VIP_LIFETIME_S after its last renewal, so it
+ * ends with an agent that is dead or frozen. It guides clients; it fences nothing. */
 #ifndef REGENT_AGENT_VIP_H
 #define REGENT_AGENT_VIP_H
 
@@ -7,8 +7,7 @@
 #include <netinet/in.h>
 
 #include "config/agent.h"
-
-enum { VIP_LIFETIME_S = 5 };
+#include "plan/host_times.h"
 
 struct vip {
     const char *text; /* Borrowed from the configuration. */

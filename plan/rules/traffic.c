@@ -7,6 +7,7 @@
 #include "model/traits.h"
 #include "plan/doubt.h"
 #include "plan/evidence.h"
+#include "plan/host_times.h"
 
 static struct traffic_verdict verdict(enum traffic_answer answer, const char *why)
 {
@@ -271,10 +272,10 @@ struct traffic_verdict traffic_judge_holding(const struct traffic_question *q)
 
 bool traffic_lacks_vip(const struct plan_input *input, uint8_t server)
 {
-    enum { LIFETIME_MS = 5000, SEARCH_MS = 15000 }; /* Of the address; of an agent's search for a new leader. */
     const struct host_view *host = input->hosts[server];
     bool is_used = false;
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) is_used |= input->hosts[i] != NULL && input->hosts[i]->report.has_vip;
     if (!is_used || fsm_site_stays_closed(&input->state->clusters[input->cluster])) return false;
-    return host != NULL ? !host->report.has_vip || host->age_ms > LIFETIME_MS : input->led_ms > SEARCH_MS;
+    if (host == NULL) return input->led_ms > HOST_SEARCH_MS;
+    return !host->report.has_vip || host->age_ms > HOST_VIP_LIFETIME_S * INT64_C(1000);
 }

@@ -3,11 +3,11 @@
 #include "fsm/verify.h"
 #include "manager/ops/problems/private.h"
 #include "plan/foresee.h"
+#include "plan/host_times.h"
 #include "plan/options.h"
 #include "plan/traffic.h"
 
 enum { DISK_FREE_PERCENT = 10, HOOK_S = 3600 };
-enum { AGENTS_MS = 15000 }; /* Until all have found a new leader. */
 
 void problems_of_lag(const struct problem_search *s, const struct report_cluster *c, uint8_t server)
 {
@@ -47,7 +47,7 @@ void problems_of_options(const struct problem_search *s, const struct report_clu
     if (c->cluster->server_options[0] == '\0' && c->cluster->options_change.step != OPTIONS_UNDONE) return;
     const struct host_options *found = options_found(c->input, server);
     const struct host_view *host = c->input->hosts[server];
-    bool lacks_agent = host != NULL ? !host->report.can_set_options : c->input->led_ms > AGENTS_MS;
+    bool lacks_agent = host != NULL ? !host->report.can_set_options : c->input->led_ms > HOST_SEARCH_MS;
     problem_clear(&p, c->cluster->servers[server].name);
     if (found != NULL && found->text[0] != '\0') {
         problem_is(&p, PROBLEM_OPTIONS, "%s does not have the declared options: %s.", p.subject, found->text);
