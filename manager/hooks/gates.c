@@ -115,37 +115,35 @@ static void record(struct gates *g, const struct gate *gate, enum phrase what, c
     (void)record_event(g->consensus, &event, NULL, NULL);
 }
 
-static void veto(struct gates *g, struct gate *gate, const struct config_hook *hook)
+/* An operator's command may override it; then it is only recorded. */
+static void take_veto(struct gates *g, struct gate *gate, const struct config_hook *hook)
 {
+    bool is_overridden = hook->veto == VETO_AUTOMATIC && gate->by_operator;
     struct mono *recorded_at = &g->vetoed_at[gate->cluster];
     struct text t = TEXT_ON(gate->why);
     PHRASE_ADD(&t, PHRASE_AS_SHOWN, hook_vetoes, config_point_name(hook->point), hook->name);
     const char *detail = gate->why + t.len;
     text_addf(&t, "(%s)", gate->process.result);
     if (!gate->by_operator) text_addf(&t, "; it is asked again every %d s", GATES_VETO_MS / 1000);
-    if (hook->veto == VETO_AUTOMATIC) text_add(&t, "; regent failover overrides it");
+    if (is_overridden) text_add(&t, ", and an operator's command overrides it");
+    else if (hook->veto == VETO_AUTOMATIC) text_add(&t, "; regent failover overrides it");
     if (gate->by_operator || !mono_is_set(*recorded_at) || mono_since_ms(clock_mono(), *recorded_at) > REMIND_MS) {
         record(g, gate, PHRASE_hook_vetoes, detail);
-        *recorded_at = clock_mono();
+        if (!is_overridden) *recorded_at = clock_mono();
     }
-    decide(g, gate, GATE_VETOED);
+    if (is_overridden) start_hook(g, gate, gate->hook + 1);
+    else decide(g, gate, GATE_VETOED);
 }
 
 static void take_end(struct gates *g, struct gate *gate)
 {
     const struct config_hook *hook = &g->config->hooks[gate->hook];
-    bool may_veto = hook->veto == VETO_ALWAYS || (hook->veto == VETO_AUTOMATIC && !gate->by_operator);
+    bool may_veto = hook->veto == VETO_ALWAYS || hook->veto == VETO_AUTOMATIC;
     if (gate->process.child.exit_code == PROCESS_EXIT_VETO && may_veto) {
-        veto(g, gate, hook);
+        take_veto(g, gate, hook);
         return;
     }
-    if (gate->process.child.exit_code == PROCESS_EXIT_VETO && hook->veto == VETO_AUTOMATIC) {
-        struct text why = TEXT_ON(gate->why);
-        PHRASE_ADD(&why, PHRASE_AS_SHOWN, hook_vetoes, config_point_name(hook->point), hook->name);
-        const char *detail = gate->why + why.len;
-        text_addf(&why, "(%s), and an operator's command overrides it", gate->process.result);
-        record(g, gate, PHRASE_hook_vetoes, detail);
-    } else if (gate->process.child.exit_code != 0) {
+    if (gate->process.child.exit_code != 0) {
         struct text why = TEXT_ON(gate->why);
         PHRASE_ADD(&why, PHRASE_AS_SHOWN, no_veto, config_point_name(hook->point), hook->name);
         text_add(&why, gate->process.result);

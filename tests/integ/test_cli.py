@@ -445,7 +445,7 @@ def test_forgotten_request_is_unknown(manager):
 
 
 def test_slow_but_fresh_request_is_made_anew(manager):
-    """The first attempt is told to be too old (the index came from a manager that lags): it was certainly not done."""
+    """The first attempt is refused as too old (the index came from a manager that lags): it was certainly not done."""
     answers = [answer(OK, "aborted"), answer(EXPIRED, "forgotten", index=9000)]
     m = manager(lambda r: answers.pop())
     assert regent("--connect", m.address, "plan", "abort", "7").returncode == OK

@@ -220,7 +220,7 @@ def test_no_leader_is_resolved_after_a_restart_and_a_failed_alarm_shows(scene):
     first.stop()
     hooks.wait_event("hook.failed", "no route")
     first.start()
-    wait_for("monitoring is told", 40,
+    wait_for("status --check reports it", 40,
              lambda: "WARNING - managers: An alarm hook" in group.regent("status", "--check", check=False)[1])
     group.stop()
 
