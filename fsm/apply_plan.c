@@ -139,6 +139,7 @@ enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a)
     plan->cluster = fsm_cluster_index(a->state, cluster);
     plan->accept_loss = c->accept_loss;
     plan->by_operator = c->by_operator;
+    plan->is_early = c->is_early;
     plan->kill_after_s = c->kill_after_s;
     FSM_TEXT_SET(plan->link.channel, c->link.channel);
     FSM_TEXT_SET(plan->link.source.cluster, c->link.source.cluster);

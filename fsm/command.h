@@ -348,6 +348,7 @@ struct fsm_cmd_plan_begin {
     uint8_t k;
     bool accept_loss;
     bool by_operator;
+    bool is_early;         /* As in struct fsm_plan. Since version 3. */
     uint32_t kill_after_s; /* SWITCHOVER. Since version 2. */
     struct fsm_link link;  /* LINK, ROUTE. Since version 2. */
     char site[FSM_NAME_SIZE]; /* As in struct fsm_plan. Since version 3. */

@@ -337,6 +337,7 @@ struct fsm_plan {
     enum fsm_fence fence;
     bool accept_loss;   /* By an operator's request: promotion without proof is allowed and reported. */
     bool by_operator;
+    bool is_early;           /* FAILOVER: it began before its verdict, and changes nothing without. Since version 3. */
     uint32_t kill_after_s;   /* SWITCHOVER: sessions in its way are ended after so long; 0: never. Since version 2. */
     uint64_t from_started_s; /* SWITCHOVER: the incarnation of the old master. Since version 2. */
     fsm_set revoked;    /* Ackers whose receivers are confirmed stopped. */

@@ -42,6 +42,7 @@ enum {
     FSM_VERSION_WATCH = 3,      /* fsm/watch.c */
     FSM_VERSION_BY = 3,         /* fsm_command.by */
     FSM_VERSION_COORDINATES = 3, /* fsm_plan.coordinates */
+    FSM_VERSION_EARLY = 3,      /* fsm_plan.is_early */
     FSM_VERSION_BACKUPS = 3,    /* The store, its jobs, and a backup on a semi-sync replica. */
     FSM_VERSION_OUTDATED_COPY = 3, /* fsm_fork_outdate_copies() */
 };

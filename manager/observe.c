@@ -338,6 +338,12 @@ static enum view_outcome read_answer(const struct observe_server *s, const struc
     return VIEW_UNSUPPORTED;
 }
 
+/* True while probes may have to bring the verdict: before a failover, and in the first step of an early one. */
+static bool is_before_verdict(const struct fsm_plan *plan)
+{
+    return plan == NULL || (plan->is_early && plan->step == STEP_REVOKE);
+}
+
 /* The probe period of a server. When many masters fail at once, as in a rack, fast probes of all their clusters would
  * take the time that the failovers need. The probes that decide do not wait for it: hurry_verdict(). */
 static int64_t period_ms(const struct observe_server *s, struct mono now)
@@ -348,7 +354,7 @@ static int64_t period_ms(const struct observe_server *s, struct mono now)
     int64_t own = mono_before(now, cl->fast_until) ? OBSERVE_FAST_MS : slow;
     int64_t shared = (int64_t)s->owner->suspicious_n * OBSERVE_SHARE_MS;
     const struct ports *ports = s->owner->ports;
-    bool has_plan = ports->consensus.state(ports->ctx)->clusters[s->cluster].plan != 0;
+    bool has_plan = !is_before_verdict(fsm_plan_running(ports->consensus.state(ports->ctx), s->cluster));
     if (has_plan && shared > OBSERVE_IN_PLAN_MS) return cl->probe_ms; /* Its verbs read the servers themselves. */
     if (shared > cl->probe_ms) shared = cl->probe_ms;
     return own > shared ? own : shared;
@@ -385,7 +391,7 @@ static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcom
     if (outcome != VIEW_OK) return ms;
     if (ms < spare_busy_ms(s, plan)) ms = spare_busy_ms(s, plan);
     bool is_awaited = plan != NULL && plan->kind == PLAN_ATTACH && (s->server == plan->to || s->server == plan->acker);
-    bool slows_plan = declared->flavour == FLAVOUR_MYSQL && plan != NULL && !is_awaited;
+    bool slows_plan = declared->flavour == FLAVOUR_MYSQL && !is_before_verdict(plan) && !is_awaited;
     bool is_costly = declared->flavour == FLAVOUR_NDB || slows_plan ||
                      is_left_to_leader(o->clusters[s->cluster], s->server);
     return is_costly && ms < OBSERVE_IN_PLAN_MS ? OBSERVE_IN_PLAN_MS : ms;
@@ -682,7 +688,7 @@ static void hurry_verdict(const struct observe *o, struct observe_cluster *cl, s
  * takes longer is in trouble, and is observed again. */
 static fsm_set hold_probes(struct observe_cluster *cl, const struct fsm_plan *plan, struct mono now)
 {
-    if (plan == NULL) return 0;
+    if (is_before_verdict(plan)) return 0;
     bool is_replacing = plan->kind == PLAN_FAILOVER && plan->step != STEP_REPOINT &&
                         cl->view.managers[cl->view.self].servers[plan->from].outcome == VIEW_REFUSED;
     if (!is_replacing && !fsm_plan_holds_writes(plan) && !text_equal(plan->verdict, FSM_SITE_PRIMARY)) return 0;
@@ -706,7 +712,7 @@ static void cluster_run(struct observe *o, struct observe_cluster *cl, const str
     struct observe_rest *rest = &o->rests[cl->cluster];
     rest->until = mono_add_ms(now, OBSERVE_REST_MS);
     update_suspicion(cl, now);
-    if (plan == NULL) hurry_verdict(o, cl, now);
+    if (is_before_verdict(plan)) hurry_verdict(o, cl, now);
     fsm_set held = hold_probes(cl, plan, now);
     struct mono next = held != 0 ? cl->held_until : MONO_NEVER;
     for (uint8_t i = 0; i < cl->servers_n; i++) {
@@ -716,7 +722,7 @@ static void cluster_run(struct observe *o, struct observe_cluster *cl, const str
         if (!s->running) next = mono_earlier(next, probe_due_at(cl, i));
     }
     if (held == 0) next = mono_earlier(next, observe_ping(cl, now));
-    if (plan == NULL) next = mono_earlier(next, observe_knock(cl, now));
+    if (is_before_verdict(plan)) next = mono_earlier(next, observe_knock(cl, now));
     rest->wake_at = next;
     rest->is_suspicious = cl->suspicious || cl->suspected_by_leader;
     observe_push(o, cl, now);

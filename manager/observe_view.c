@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fsm/site.h"
+#include "lib/net/round_trip.h"
 #include "manager/sparse.h"
 #include "plan/outside.h"
 
@@ -98,6 +99,7 @@ static void give_entry(struct observe_cluster *cl, uint8_t m, const struct port_
     v->id = manager->id;
     TEXT_COPY(v->name, manager->name);
     v->transit_ms = 0;
+    v->far_ms = 0;
     cl->arrived[m] = MONO_NEVER;
 }
 
@@ -305,6 +307,7 @@ void observe_receive(struct observe *observe, const struct proto_observation *re
     if (m == cl->view.managers_n || m == cl->view.self) return;
     bool is_far = report->round_trip_ms > OBSERVE_REPORT_MS; /* One direction may take nearly all of it. */
     cl->view.managers[m].transit_ms = is_far ? report->round_trip_ms : OBSERVE_REPORT_MS;
+    cl->view.managers[m].far_ms = round_trip_allowance_ms(report->round_trip_ms);
     for (uint8_t i = 0; i < cl->servers_n; i++) take_observation(cl, m, i, &report->servers[i]);
     for (uint8_t i = 0; i < cl->servers_n; i++) take_channels(observe, cl, m, i);
     cl->arrived[m] = mono_add_ms(now, -report->late_ms);

@@ -431,6 +431,7 @@ struct view_manager {
     uint64_t id;
     char name[FSM_NAME_SIZE];
     int64_t transit_ms; /* The part of each took_ms that is allowed for the way of its report. */
+    uint32_t far_ms;    /* Round trip to this manager when it is in another region, else 0. */
     struct view_observation servers[FSM_SERVERS_MAX];
 };
 

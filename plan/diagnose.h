@@ -56,6 +56,9 @@ void diagnose(const struct fsm_cluster *cluster, const struct view *view, struct
  * texts. */
 void diagnose_verdict(const struct fsm_cluster *cluster, const struct view *view, struct diagnosis *out);
 void diagnose_describe(const struct fsm_cluster *cluster, const struct view *view, struct diagnosis *out);
+/* True when "gone" lacks only the refusals of far managers, whose sessions have just ended too. That is no verdict: a
+ * failover may be committed meanwhile, and must not change anything. */
+bool diagnose_expects_gone(const struct fsm_cluster *cluster, const struct view *view);
 /* Begins the evidence of an event about the master, in 'evidence', with the phrase "probed". */
 struct text diagnose_begin_evidence(const struct fsm_state *state, const struct fsm_cluster *cluster,
                                     const struct view *view, char evidence[FSM_EVIDENCE_SIZE]);

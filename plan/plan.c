@@ -142,7 +142,7 @@ static void begin(struct work *w)
     } else if (d->acts || choose_unfinished_successor(w) != FSM_SERVER_NONE) {
         if (!work_backs_off(w, PLAN_FAILOVER)) failover_begin(w);
         if (d->acts && !w->update->propose) neutralise_retry(w);
-    } else if (!plan_kind_begin(w)) {
+    } else if (!failover_begin_early(w) && !plan_kind_begin(w)) {
         WORK_WHY(w, "no action");
         sick_say_next(w);
     }

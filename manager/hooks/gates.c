@@ -179,6 +179,10 @@ enum gate_answer gates_ask(struct gates *g, const struct fsm_command *command, s
                                is_failover ? POINT_PRE_FAILOVER : POINT_PRE_SWITCHOVER, b->by_operator ? b->to : 0,
                                fsm_cluster_index(state, site != NULL ? site : c)};
     if (find_hook(g->config, q.point, 0) == g->config->hooks_n) return GATE_OPEN;
+    if (b->is_early) { /* A hook may fence the master, or move its clients (S6). */
+        text_add(why, "the hooks before a failover wait until it is certain that the master is down");
+        return GATE_WAITING;
+    }
     uint8_t slot = fsm_cluster_index(state, c);
     unsigned i = 2u * slot + b->by_operator;
     if (g->all[i] != NULL && g->all[i]->answer != GATE_WAITING && !is_same(&g->all[i]->question, &q)) drop(g, i);

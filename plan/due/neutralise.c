@@ -322,6 +322,14 @@ bool neutralise_precedes_failover(struct work *w)
     return true;
 }
 
+bool neutralise_may_precede_failover(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_server_is_errant(&w->cluster->servers[i])) return true;
+    }
+    return awaits_readings(w) || find_next(w, false) != FSM_SERVER_NONE;
+}
+
 void neutralise_retry(struct work *w)
 {
     uint8_t next = find_next(w, true);

@@ -26,6 +26,8 @@ bool neutralise_leaves_stopped(const struct fsm_plan *p, uint8_t server);
 bool neutralise_helps_failover(const struct work *w, uint8_t server);
 /* True when it proposed, or the failover has to wait for the next probes. */
 bool neutralise_precedes_failover(struct work *w);
+/* False when that would do nothing. It changes nothing itself. */
+bool neutralise_may_precede_failover(const struct work *w);
 /* While no failover can begin: may propose another attempt. */
 void neutralise_retry(struct work *w);
 /* MySQL: the GTIDs of 'server' that such a plan has found to change no row; may be empty. */

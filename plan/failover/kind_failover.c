@@ -3,9 +3,11 @@
  * Happy path: REVOKE (plan/failover/revoke.c), APPLY and CATCH_UP (failover_fetch.c), PROMOTE and ESTABLISH
  * (failover_establish.c), OPEN (failover_open.c), REPOINT (failover_repoint.c), DONE. Failure mode of all: the
  * candidate is lost; the plan fails, and the next plan has to account for this server too. */
+#include "fsm/version.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/due/brake.h"
+#include "plan/due/neutralise.h"
 #include "plan/failover/failover.h"
 #include "plan/gate.h"
 #include "plan/rules/ackers.h"
@@ -24,18 +26,27 @@ static struct text say_premise(struct work *w)
     return why;
 }
 
-void failover_propose(struct work *w, uint8_t to, uint8_t acker)
+static struct fsm_cmd_plan_begin *propose(struct work *w, uint8_t to, uint8_t acker, const char *verdict,
+                                          const char *remark)
 {
     MUST(to < w->cluster->servers_n);
     MUST(acker != to); /* An acknowledgement is a copy on another server. */
     struct diagnosis *d = &w->update->diagnosis;
-    const char *verdict = d->acts ? diagnosis_name(d->row) : GATE_OPEN_SUCCESSOR;
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FAILOVER, w->cluster->master, to, verdict);
     b->acker = acker;
     diagnose_describe(w->cluster, w->in->view, d);
     struct text evidence = diagnose_begin_evidence(w->in->state, w->cluster, w->in->view, b->evidence);
     stopped_add_ackers(w, &evidence);
+    text_add(&evidence, remark);
     text_add(&evidence, d->evidence);
+    return b;
+}
+
+void failover_propose(struct work *w, uint8_t to, uint8_t acker)
+{
+    const struct diagnosis *d = &w->update->diagnosis;
+    const struct fsm_cmd_plan_begin *b =
+        propose(w, to, acker, d->acts ? diagnosis_name(d->row) : GATE_OPEN_SUCCESSOR, "");
     if (to == b->from) {
         WORK_WHY(w, "%s: %s continues as master", diagnosis_text(d->row), work_name(w, to));
     } else if (d->acts) {
@@ -119,6 +130,35 @@ void failover_begin(struct work *w)
     }
     if (reopen_is_due(w) && reopen_begin(w)) return;
     if (!replace_master(w)) (void)reopen_begin(w);
+}
+
+/* True when nothing but the verdict is between the master and its failover. */
+static bool is_plain(const struct work *w)
+{
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
+    if (fsm_brake_find(w->cluster) != BRAKE_NONE) return false; /* S7 */
+    if (w->cluster->reigns_n != 1) return false;                /* An earlier candidate may be open. */
+    if (last != NULL && last->state != PLAN_STATE_FINISHED) return false; /* It may have been a false alarm. */
+    return !neutralise_may_precede_failover(w);
+}
+
+/* A far manager reports the end of its session one round trip before its refusals. The plan is committed in that time,
+ * and failover_reconsider() lets it wait for the verdict (S6). */
+bool failover_begin_early(struct work *w)
+{
+    if (w->in->state->version < FSM_VERSION_EARLY) return false; /* An older leader might not wait. */
+    if (w->update->diagnosis.row != DIAGNOSIS_WAITING) return false;
+    if (!diagnose_expects_gone(w->cluster, w->in->view) || !is_plain(w)) return false;
+    char missing[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(missing);
+    uint8_t to = choose_candidate(w, w->cluster->backup, choose_reached(w));
+    if (to == FSM_SERVER_NONE || !choose_is_provable(w, to, false, &t) || ackers_are_too_few(w, to, 0)) return false;
+    MARK(failover_begins_early);
+    const char *remark = "begun early: nothing is changed before a majority of the managers was refused\n";
+    propose(w, to, choose_acker(w, to, 0), diagnosis_name(DIAGNOSIS_GONE), remark)->is_early = true;
+    WORK_WHY(w, "the master's process seems to be gone: %s replaces %s when that is certain", work_name(w, to),
+             work_name(w, w->cluster->master));
+    return true;
 }
 
 /* --- its steps --- */

@@ -6,7 +6,10 @@
  * Happy path: the verdict still acts, and the plan continues at once. Failure modes: the master works again (the plan
  * ends itself); this leader cannot know yet (it waits for the next probes, WAIT_MS at most; while no server is seen
  * that could prove anything, until the plan fails); a verb of this plan may have had an effect, under an earlier leader
- * too (the plan continues: only a new reign repairs what was revoked). */
+ * too (the plan continues: only a new reign repairs what was revoked).
+ *
+ * An early failover was proposed without a verdict, so no doubt lets it continue: it ends, and a receiver that it may
+ * have stopped unseen is repaired as after any failed plan. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "plan/evidence.h"
@@ -165,7 +168,8 @@ static enum diagnosis_row verdict(const struct work *w)
 static bool is_wanted(const struct work *w)
 {
     enum diagnosis_row row = verdict(w);
-    if (row == DIAGNOSIS_RESTARTED || row == DIAGNOSIS_CLOSED || has_other_server(w)) return true;
+    if (row == DIAGNOSIS_RESTARTED) return true;
+    if (!w->plan->is_early && (row == DIAGNOSIS_CLOSED || has_other_server(w))) return true; /* Neither begins one. */
     if (choose_unfinished_successor(w) != FSM_SERVER_NONE) return true;
     if (sick_is_due(w->cluster, w->in->view, row)) return young_sight(w, w->cluster->master) != NULL;
     return (row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT) && choose_reads_ackers(w);
@@ -198,10 +202,14 @@ bool failover_reconsider(struct work *w)
     if (readers(w) >= evidence_majority(w->in->view) && fsm_set_count(receiving_ackers(w)) >= k) {
         MARK(reconsider_master_works);
         end_unneeded(w);
+    } else if (work_step_ms(w) < WAIT_MS && w->plan->is_early) {
+        MARK(reconsider_awaits_verdict);
+        WORK_WHY(w, "it is not certain yet that %s is down (%s): nothing is changed before",
+                 work_name(w, w->cluster->master), diagnosis_name(verdict(w)));
     } else if (work_step_ms(w) < WAIT_MS) {
         WORK_WHY(w, "%s may work again (%s): probing it before anything is changed",
                  work_name(w, w->cluster->master), diagnosis_name(verdict(w)));
-    } else if (fsm_set_count(untouched_ackers(w)) >= k || is_serving(w)) {
+    } else if (w->plan->is_early || fsm_set_count(untouched_ackers(w)) >= k || is_serving(w)) {
         end_undecided(w);
     } else if (!is_provable(w) && work_step_ms(w) < WORK_GIVE_UP_MS) {
         MARK(reconsider_sees_nobody);

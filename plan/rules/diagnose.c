@@ -289,6 +289,46 @@ static bool is_gone(const struct fsm_cluster *cluster, const struct view *view, 
     return all_lost(w);
 }
 
+/* A report has no time of failing when it was sent in the same millisecond. */
+static int64_t lost_ms(const struct view_observation *o)
+{
+    return o->failing_ms > o->age_ms ? o->failing_ms : o->age_ms;
+}
+
+/* True when a far manager has lost the master in the same way as this one, and at the same moment: its session was
+ * ended, or it was refused. A firewall that has rejected one of the two for long says nothing about the other. */
+static bool is_lost_alike(const struct fsm_cluster *cluster, const struct view *view, uint8_t m)
+{
+    const struct view_observation *o = &view->managers[m].servers[cluster->master];
+    int64_t apart_ms = lost_ms(evidence_self(view, cluster->master)) - lost_ms(o);
+    int64_t most_ms = 2 * (int64_t)view->managers[m].far_ms + DIAGNOSE_REFUSED_MS;
+    if (!evidence_fails(cluster, o) || (o->outcome != VIEW_LOST && o->outcome != VIEW_REFUSED)) return false;
+    return apart_ms <= most_ms && -apart_ms <= most_ms;
+}
+
+bool diagnose_expects_gone(const struct fsm_cluster *cluster, const struct view *view)
+{
+    const struct view_observation *own = evidence_self(view, cluster->master);
+    if (!is_refused(cluster, own, DIAGNOSE_REFUSED_MS)) return false; /* KILL and wait_timeout end sessions too. */
+    if (diagnose_refused_ms(cluster, view) != 0) return false;        /* A proxy that restarts looks the same. */
+    int64_t lost[VIEW_MANAGERS_MAX];
+    unsigned near_n = 0, n = 0;
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        const struct view_observation *o = &view->managers[m].servers[cluster->master];
+        bool is_near = m == view->self || view->managers[m].far_ms == 0;
+        if (!evidence_heard(view, m)) continue;
+        near_n += is_near;
+        if (is_near ? is_refused(cluster, o, DIAGNOSE_REFUSED_MS) : is_lost_alike(cluster, view, m))
+            lost[n++] = lost_ms(o);
+    }
+    struct tally t;
+    tally_master(&t, cluster, view);
+    if (near_n >= t.majority) return false; /* The verdict comes as soon. */
+    if (n < t.majority) return false;       /* A firewall may reject one region. */
+    if (t.newest_alive_ms <= nth_oldest(lost, n, t.majority)) return false; /* It has answered a manager since. */
+    return all_lost(ask_followers(cluster, view, witness_of_death, own->age_ms + own->refused_span_ms));
+}
+
 static bool is_silent(const struct fsm_cluster *cluster, const struct view *view, const struct tally *t)
 {
     if (t->silent < needed(t)) return false;

@@ -161,6 +161,8 @@ enum fsm_code operator_check_cluster(const struct work *w, struct text *dry);
 /* --- one a kind of plan --- */
 void enrol_begin(struct work *w);
 void failover_begin(struct work *w);
+/* Proposes a failover while the verdict is on its way from far managers. False: it did nothing. */
+bool failover_begin_early(struct work *w);
 /* Proposes a failover to 'to', for which 'acker' is to acknowledge (FSM_SERVER_NONE: none). */
 void failover_propose(struct work *w, uint8_t to, uint8_t acker);
 bool reopen_is_due(const struct work *w); /* A restarted master is to continue itself; other servers come later. */

@@ -56,6 +56,8 @@ static void judge(struct round *r)
     struct fsm_opinion o;
     if (open != NULL && open->choice >= CHOICE_REOPEN) return; /* Under Regent the rest would not have happened. */
     plan_step(r->model.in, r->model.update);
+    const struct fsm_command *would = &r->model.update->command;
+    if (would->kind == CMD_PLAN_BEGIN && would->u.plan_begin.is_early) return; /* An opinion needs the verdict. */
     watch_form_opinion(&r->real, &r->model, &o);
     int64_t held_ms = note_spell(r, &r->memory->choice, o.choice);
     if (open != NULL && o.choice <= open->choice) return;

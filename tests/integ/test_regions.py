@@ -45,3 +45,22 @@ def test_the_group_fits_itself_to_its_regions(scene):
     assert stage.region_of(stage.group.wait_leader()) == "C"
     assert stage.finish()[2] == []
     stage.group.stop()
+
+
+@pytest.mark.parametrize("has_hook", [False, True])
+def test_a_failover_begins_early_unless_a_hook_precedes_it(scene, has_hook):
+    if why := three_regions.missing():
+        pytest.skip(why)
+    stage = three_regions.RegionStage(scene, "A", (150, 150, 150), servers_n=3)
+    for manager in stage.group.managers if has_hook else ():
+        manager.write_config(hooks="[{name: fence, at: pre-failover, run: /bin/true}]")
+    stage.set_up()
+    wait_measured(stage, "A")
+    wait_for("all managers read the master", 30, lambda: str(stage.verdict()[3]).count("db1: answered") == 3)
+    stage.write(20)
+    stage.fault("kill")
+    stage.write(20)
+    stage.wait_replaced(60)
+    assert ("begun early" in str(stage.group.events())) != has_hook
+    assert stage.finish()[2] == []
+    stage.group.stop()

@@ -766,6 +766,68 @@ static void test_refusals_of_a_proxy_need_the_timeout(void **state)
     assert_row(GONE);
 }
 
+/* --- before the verdict --- */
+
+/* m1 is beside the servers; m2, 40 ms away, has just told that its session has ended; m3 has not noticed yet. */
+static void killed_between_regions(void)
+{
+    refuse(M1, 3, 38);
+    *seen(M2, DB1) = (struct view_observation){.outcome = VIEW_LOST, .age_ms = 1, .ok_age_ms = 300};
+    seen(M3, DB1)->age_ms = 20; /* Read before the kill, and long under way. */
+    receivers(VIEW_IO_CONNECTING, 30, 3);
+    w->view->managers[M2].far_ms = 40;
+    w->view->managers[M3].far_ms = 80;
+    w->view->readers = (struct view_readers){.server = DB1};
+}
+
+static bool expects_gone(void)
+{
+    return diagnose_expects_gone(world_cluster(w), w->view);
+}
+
+/* One change of that scene ends the expectation. */
+#define assert_not_expected_after(change)                                                                             \
+    do {                                                                                                              \
+        killed_between_regions();                                                                                     \
+        assert_true(expects_gone());                                                                                  \
+        change;                                                                                                       \
+        assert_false(expects_gone());                                                                                 \
+    } while (0)
+
+static void test_gone_is_expected_while_far_refusals_travel(void **state)
+{
+    (void)state;
+    killed_between_regions();
+    assert_true(expects_gone());
+    assert_row(WAITING);
+    assert_false(d.acts);
+    refuse(M2, 1, 0);
+    assert_true(expects_gone());
+    assert_not_expected_after(w->view->managers[M2].far_ms = 0); /* A near majority. */
+}
+
+static void test_ended_sessions_raise_no_expectation(void **state)
+{
+    (void)state;
+    assert_not_expected_after(seen(M1, DB1)->outcome = VIEW_LOST);
+    assert_not_expected_after(refuse(M1, 1, 0));
+    assert_not_expected_after(refuse(M1, 2, 19));
+    assert_not_expected_after(receiver(DB3, VIEW_IO_YES, 30, 3));
+    assert_not_expected_after(receiver(DB3, VIEW_IO_CONNECTING, 30, 43)); /* Read before the refusals. */
+    assert_not_expected_after(seen(M3, DB1)->age_ms = 0);
+}
+
+static void test_firewalls_and_proxies_raise_no_expectation(void **state)
+{
+    (void)state;
+    assert_not_expected_after(*seen(M2, DB1) = *seen(M3, DB1));
+    assert_not_expected_after(seen(M2, DB1)->outcome = VIEW_TIMED_OUT);
+    assert_not_expected_after(refuse(M1, 30, 600));
+    assert_not_expected_after(refuse(M2, 30, 600); seen(M3, DB1)->age_ms = 90);
+    assert_not_expected_after(w->view->readers.has_proxy = true);
+    assert_not_expected_after(world_cluster(w)->refused_ms = 500);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -789,6 +851,8 @@ int main(void)
         T(test_unknown_idleness_is_no_silence), T(test_missed_heartbeats_are_suspicious), T(test_one_manager_cut_off),
         T(test_receivers_lost_but_master_read), T(test_one_reading_of_read_only_does_not_act),
         T(test_appliers_never_matter), T(test_servers), T(test_texts_are_bounded), T(test_names),
+        T(test_gone_is_expected_while_far_refusals_travel), T(test_ended_sessions_raise_no_expectation),
+        T(test_firewalls_and_proxies_raise_no_expectation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

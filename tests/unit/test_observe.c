@@ -137,6 +137,22 @@ static void replicas_are_not_probed_while_a_dead_master_is_replaced(void **state
     assert_failover_holds_probes(100);
 }
 
+static void an_early_failover_leaves_the_probes_to_its_verdict(void **state)
+{
+    (void)state;
+    observe_run(o);
+    fake_fail(f, 0, PORT_PROBE, FAKE_REFUSED);
+    fake_fail(f, 1, PORT_PROBE, FAKE_FULL);
+    observe_suspect(o, 0, true);
+    f->state->plans[0] = (struct fsm_plan){
+        .token = 11, .kind = PLAN_FAILOVER, .state = PLAN_STATE_RUNNING, .step = STEP_REVOKE, .is_early = true};
+    f->state->clusters[0].plan = f->state->index = 11;
+    observe_run(o);
+    fake_pass(f, 20);
+    observe_run(o);
+    assert_int_equal(fake_open(f, 1, PORT_PROBE), 1);
+}
+
 static void a_failover_of_mysql_holds_the_probes_longer(void **state)
 {
     (void)state;
@@ -300,9 +316,11 @@ static void a_far_manager_s_report_may_have_taken_a_round_trip(void **state)
     t->servers[1].took_ms = 7;
     observe_receive(o, t);
     assert_int_equal(observe_view(o, 0)->managers[1].servers[1].took_ms, 107);
+    assert_int_equal(observe_view(o, 0)->managers[1].far_ms, 0);
     t->round_trip_ms = 300;
     observe_receive(o, t);
     assert_int_equal(observe_view(o, 0)->managers[1].servers[1].took_ms, 307);
+    assert_int_equal(observe_view(o, 0)->managers[1].far_ms, 300);
 }
 
 static void answer_replica_probe(uint8_t server)
@@ -773,6 +791,7 @@ int main(void)
         T(a_dying_master_that_still_accepts_is_probed_again_soon),
         T(replicas_are_not_probed_while_a_dead_master_is_replaced),
         T(a_failover_of_mysql_holds_the_probes_longer),
+        T(an_early_failover_leaves_the_probes_to_its_verdict),
         T(the_leader_probes_mariadb_replicas_first),
         T(the_leader_probes_mysql_replicas_first),
         T(a_large_group_probes_on_a_beat_and_never_late),

@@ -310,6 +310,78 @@ static void nobody_is_revoked_while_nobody_is_seen_who_could_prove_it(void **sta
     assert_int_equal(decide(), GOES_ON);
 }
 
+/* --- a failover that begins before its verdict --- */
+
+static void an_early_failover_needs_a_verdict_that_acts(void **state)
+{
+    (void)state;
+    plan->is_early = true;
+    assert_int_equal(decide(), ENDS_UNNEEDED);
+    handmade_fails(h, DB1, VIEW_TIMED_OUT);
+    row = DIAGNOSIS_WAITING;
+    assert_int_equal(decide(), WAITS);
+    row = DIAGNOSIS_CLOSED;
+    assert_int_equal(decide(), WAITS);
+    row = DIAGNOSIS_GONE;
+    assert_int_equal(decide(), GOES_ON);
+    row = DIAGNOSIS_WAITING;
+    handmade_fails(h, DB2, VIEW_TIMED_OUT);
+    step_ms = WORK_GIVE_UP_MS; /* Any other failover goes on now. */
+    assert_int_equal(decide(), ENDS_UNDECIDED);
+    read_by(2, DB4)->facts.token = 117; /* An earlier leader has had the verdict. */
+    assert_int_equal(decide(), GOES_ON);
+}
+
+/* The leader is refused, and a far manager has lost its session. No plan has run. */
+static void kill_between_regions(void)
+{
+    h->state.version = 3;
+    cluster->plan = plan->token = 0;
+    *read_by(0, DB1) = (struct view_observation){.outcome = VIEW_REFUSED, .refused_n = 3, .refused_span_ms = 40,
+                                                 .failing_ms = 41, .facts = read_by(0, DB1)->facts};
+    read_by(1, DB1)->outcome = VIEW_LOST;
+    read_by(1, DB1)->age_ms = 1;
+    h->view.managers[1].far_ms = h->view.managers[2].far_ms = 40;
+    for (uint8_t i = DB2; i <= DB4; i++) HANDMADE_FACTS(h, i, f->channels[0].io = VIEW_IO_CONNECTING);
+}
+
+static bool begins_early(void)
+{
+    struct plan_input in = {.state = &h->state, .view = &h->view, .outcomes = h->outcomes, .led_ms = 60000,
+                            .may_act = true, .wall = {HANDMADE_TIME + 60000000}};
+    struct work w = {.in = &in, .cluster = cluster, .update = &update};
+    memset(&update, 0, sizeof(update));
+    diagnose_verdict(cluster, &h->view, &update.diagnosis);
+    bool begins = failover_begin_early(&w);
+    assert_int_equal(update.propose, begins);
+    assert_int_equal(update.command.u.plan_begin.is_early, begins);
+    assert_null(update.about_why.brake); /* That would be an event. */
+    return begins;
+}
+
+static void only_a_plain_failover_begins_early(void **state)
+{
+    (void)state;
+    kill_between_regions();
+    assert_true(begins_early());
+    assert_string_equal(update.command.u.plan_begin.verdict, "gone");
+    h->state.version = 2;
+    assert_false(begins_early());
+    h->state.version = 3;
+    cluster->paused = true;
+    assert_false(begins_early());
+    cluster->paused = false;
+    cluster->is_braked = true;
+    assert_false(begins_early());
+    cluster->is_braked = false;
+    cluster->reigns[0].lossless = false; /* Only the verdict would fence the master. */
+    assert_false(begins_early());
+    cluster->reigns[0].lossless = true;
+    assert_true(begins_early());
+    (void)handmade_plan(h, PLAN_STATE_FAILED, STEP_REVOKE);
+    assert_false(begins_early());
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -327,6 +399,8 @@ int main(void)
         TEST(a_master_that_serves_its_clients_stays),
         TEST(a_busy_master_stays_when_commits_flow),
         TEST(nobody_is_revoked_while_nobody_is_seen_who_could_prove_it),
+        TEST(an_early_failover_needs_a_verdict_that_acts),
+        TEST(only_a_plain_failover_begins_early),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
