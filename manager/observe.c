@@ -707,6 +707,18 @@ static struct mono probe_due_at(const struct observe_cluster *cl, uint8_t server
     return mono_before(due_at, left_until) ? left_until : due_at;
 }
 
+static bool has_lost_far_master(const struct observe_cluster *cl, struct mono now)
+{
+    if (cl->master >= cl->servers_n || cl->view.managers[cl->view.self].servers[cl->master].far_ms == 0) return false;
+    struct mono since = cl->servers[cl->master].failing_since;
+    return mono_is_set(since) && mono_since_ms(now, since) < OBSERVE_FAST_FOR_MS;
+}
+
+bool observe_has_lost_far_master(const struct observe *observe)
+{
+    return observe->has_lost_far_master;
+}
+
 static void cluster_run(struct observe *o, struct observe_cluster *cl, const struct fsm_plan *plan, struct mono now)
 {
     struct observe_rest *rest = &o->rests[cl->cluster];
@@ -725,6 +737,7 @@ static void cluster_run(struct observe *o, struct observe_cluster *cl, const str
     if (is_before_verdict(plan)) next = mono_earlier(next, observe_knock(cl, now));
     rest->wake_at = next;
     rest->is_suspicious = cl->suspicious || cl->suspected_by_leader;
+    rest->has_lost_far_master = has_lost_far_master(cl, now);
     observe_push(o, cl, now);
     if (cl->pushable) next = mono_earlier(next, observe_due_at(o, cl->pushed_at, cl->probe_ms));
     if (mono_is_set(rest->until)) rest->until = mono_earlier(rest->until, next);
@@ -780,11 +793,13 @@ void observe_run(struct observe *observe)
     struct mono now = now_of(observe), next = MONO_NEVER;
     bool has_changed = follow_group(observe, state);
     unsigned suspicious_n = 0;
+    observe->has_lost_far_master = false;
     for (uint8_t c = 0; c < observe->places_end; c++) {
         const struct observe_rest *rest = &observe->rests[c];
         if (has_changed || !mono_before(now, rest->until)) look_at(observe, state, c, now);
         next = mono_earlier(next, rest->wake_at);
         suspicious_n += rest->is_suspicious;
+        observe->has_lost_far_master |= rest->has_lost_far_master;
     }
     observe->suspicious_n = suspicious_n;
     if (mono_is_set(next)) observe->ports->clock.wake_at(observe->ports->ctx, next);

@@ -67,6 +67,9 @@ struct view_writers *observe_writers(struct observe *observe, uint8_t cluster);
 /* Probes fast while the leader's diagnosis finds the cluster suspicious. */
 void observe_suspect(struct observe *observe, uint8_t cluster, bool suspicious);
 
+/* True for some seconds after a master in another region was lost: a far leader hands over then (plan/nearest.h). */
+bool observe_has_lost_far_master(const struct observe *observe);
+
 /* All managers' observations of a cluster with ages as of now; borrowed until the next call of this module. NULL when
  * the cluster is not observed yet under its current declaration: older observations may be of other servers. */
 const struct view *observe_view(struct observe *observe, uint8_t cluster);

@@ -102,7 +102,7 @@ struct observe_cluster {
 struct observe_rest {
     struct mono until;   /* MONO_NEVER: the next round looks at the cluster. */
     struct mono wake_at; /* When a round is needed for it; MONO_NEVER: an answer brings one. */
-    bool is_suspicious;
+    bool is_suspicious, has_lost_far_master;
 };
 
 struct observe {
@@ -113,6 +113,7 @@ struct observe {
     unsigned places_end; /* No later cluster was ever observed. */
     struct observe_rest rests[FSM_CLUSTERS_MAX];
     unsigned suspicious_n;
+    bool has_lost_far_master;
     uint64_t index;                /* Of the state, */
     struct observe_managers group; /* and the managers, on which these rest. */
     struct view_facts scratch;

@@ -96,6 +96,7 @@ static void shell_round(struct shell *s)
     shell_status(s, &status);
     note_leader(s, &status);
     peers_run(s->peers, &status);
+    peers_expect_change(s->peers, &status, observe_has_lost_far_master(s->observe));
     compare_states(s);
     bool has_applied = s->applied;
     s->applied = false;

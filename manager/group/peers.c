@@ -12,6 +12,13 @@
 #include "lib/net/stream.h"
 #include "manager/group/report_delay.h"
 
+/* A connection to a voter that may be the next leader. Without 'out' and 'dialling' the entry is unused. */
+struct spare {
+    uint64_t id;
+    struct stream *out;
+    struct conn *dialling;
+};
+
 struct peers {
     struct conn_net *net;
     struct peers_hooks hooks;
@@ -24,6 +31,8 @@ struct peers {
     struct conn *dialling; /* A connection under way; NULL: none. */
     unsigned failures_n; /* In a row. */
     uv_timer_t retry;
+    bool expects_change; /* Of the leader. */
+    struct spare spares[RAFT_NODE_MEMBERS_MAX];
     unsigned refs;       /* Handles, connections and streams that still point here. */
     bool stopping;
     struct stream *incoming[PEERS_INCOMING_MAX];
@@ -85,12 +94,23 @@ static void out_closed(void *arg, struct stream *stream, const char *why)
         p->out = NULL;
         retry_later(p);
     }
+    for (unsigned i = 0; i < RAFT_NODE_MEMBERS_MAX; i++)
+        if (p->spares[i].out == stream) p->spares[i].out = NULL;
     peers_unref(p);
+}
+
+static struct spare *find_spare(struct peers *p, const struct conn *dialling)
+{
+    for (unsigned i = 0; i < RAFT_NODE_MEMBERS_MAX; i++)
+        if (p->spares[i].dialling == dialling) return &p->spares[i];
+    return NULL;
 }
 
 static void dial_closed(void *arg, struct conn *conn, const char *why)
 {
     struct peers *p = arg;
+    struct spare *spare = find_spare(p, conn);
+    if (spare != NULL) spare->dialling = NULL;
     if (p->dialling == conn) {
         p->dialling = NULL;
         p->failures_n++;
@@ -100,15 +120,15 @@ static void dial_closed(void *arg, struct conn *conn, const char *why)
     peers_unref(p);
 }
 
-/* True when the other side is the leader, as far as it can be known. */
-static bool is_leader(const struct peers *p, struct conn *conn)
+/* True when the other side is that member, as far as it can be known. */
+static bool is_member(const struct peers *p, struct conn *conn, uint64_t id)
 {
-    return p->net->tls == NULL || conn_identity(conn)->id == p->leader_id;
+    return p->net->tls == NULL || conn_identity(conn)->id == id;
 }
 
 /* Sent first, so that the leader knows which versions this manager speaks while it is connected, and from when on it
  * could have sent a report. */
-static void say_hello(struct peers *p)
+static void say_hello(struct peers *p, struct stream *out)
 {
     struct hello hello = hello_own(p->id);
     hello.sent = clock_mono();
@@ -119,7 +139,7 @@ static void say_hello(struct peers *p)
     size_t size = 0;
     int rc = hello_encode(&hello, &data, &size);
     header.body_size = (uint32_t)size;
-    if (rc == 0) rc = stream_send(p->out, &header, data);
+    if (rc == 0) rc = stream_send(out, &header, data);
     if (rc != 0) log_limited(LOG_LEVEL_WARN, "peers.send", "errno=%d text=\"no hello was sent\"", -rc);
     free(data);
 }
@@ -130,35 +150,83 @@ void peers_set_users_error(struct peers *peers, const char *error)
     (void)TEXT_COPY(cut, error);
     if (text_equal(peers->users_error, cut)) return;
     (void)TEXT_COPY(peers->users_error, cut);
-    if (peers->out != NULL) say_hello(peers);
+    if (peers->out != NULL) say_hello(peers, peers->out);
 }
 
 static void dial_ready(void *arg, struct conn *conn)
 {
     struct peers *p = arg;
-    if (!is_leader(p, conn)) {
+    struct spare *spare = find_spare(p, conn);
+    uint64_t id = spare != NULL ? spare->id : p->leader_id;
+    if (!is_member(p, conn, id)) {
         char why[CONN_TEXT_SIZE + 64];
         TEXT_FORMAT(why, "%s answers, member %llu is wanted: check the addresses of the group", conn_name(conn),
-                    (unsigned long long)p->leader_id);
+                    (unsigned long long)id);
         conn_close(conn, why);
         return;
     }
     struct stream *out = stream_take(conn, out_frame, out_closed, p);
     if (!out) return; /* dial_closed() follows. */
+    say_hello(p, out);
+    if (spare != NULL) {
+        *spare = (struct spare){.id = id, .out = out};
+        return;
+    }
     p->dialling = NULL;
     p->failures_n = 0;
     p->out = out;
-    say_hello(p);
     p->hooks.connected(p->hooks.arg);
+}
+
+static struct conn *dial_address(struct peers *p, const char *address)
+{
+    const struct conn_hooks hooks = {.arg = p, .ready = dial_ready, .closed = dial_closed};
+    struct conn *conn = conn_dial(p->net, address, FRAME_PEER, &hooks);
+    if (conn) p->refs++;
+    return conn;
 }
 
 static void dial(struct peers *p)
 {
-    const struct conn_hooks hooks = {.arg = p, .ready = dial_ready, .closed = dial_closed};
     if (p->stopping || p->leader_id == 0 || p->out || p->dialling) return;
-    p->dialling = conn_dial(p->net, p->leader_address, FRAME_PEER, &hooks);
-    if (p->dialling) p->refs++;
-    else retry_later(p);
+    p->dialling = dial_address(p, p->leader_address);
+    if (!p->dialling) retry_later(p);
+}
+
+static void close_spares(struct peers *p)
+{
+    for (unsigned i = 0; i < RAFT_NODE_MEMBERS_MAX; i++) {
+        struct spare was = p->spares[i];
+        p->spares[i] = (struct spare){0};
+        if (was.out) stream_close(was.out);
+        if (was.dialling) conn_close(was.dialling, "no other leader is expected");
+    }
+}
+
+/* Makes the spare connection to the leader, if there is one, the one in use. */
+static void take_spare(struct peers *p)
+{
+    for (unsigned i = 0; i < RAFT_NODE_MEMBERS_MAX && p->leader_id != 0; i++) {
+        if (p->spares[i].id != p->leader_id) continue;
+        p->out = p->spares[i].out;
+        p->dialling = p->spares[i].dialling;
+        p->spares[i] = (struct spare){0};
+    }
+    if (!p->out) return;
+    say_hello(p, p->out); /* It may have changed. */
+    p->hooks.connected(p->hooks.arg);
+}
+
+void peers_expect_change(struct peers *peers, const struct raft_node_status *status, bool is_expected)
+{
+    if (peers->stopping || is_expected == peers->expects_change) return;
+    peers->expects_change = is_expected;
+    close_spares(peers);
+    for (unsigned i = 0; is_expected && i < status->members_n; i++) {
+        const struct raft_node_member *m = &status->members[i];
+        if (m->id == status->id || m->id == peers->leader_id) continue;
+        peers->spares[i] = (struct spare){.id = m->id, .dialling = dial_address(peers, m->address)};
+    }
 }
 
 static void hang_up(struct peers *p)
@@ -187,6 +255,7 @@ void peers_run(struct peers *peers, const struct raft_node_status *status)
     peers->failures_n = 0;
     peers->leader_id = wanted;
     TEXT_COPY(peers->leader_address, status->leader_address);
+    take_spare(peers);
     dial(peers);
 }
 
@@ -361,6 +430,7 @@ void peers_stop(struct peers *peers)
 {
     peers->stopping = true;
     hang_up(peers);
+    close_spares(peers);
     for (unsigned i = 0; i < PEERS_INCOMING_MAX; i++)
         if (peers->incoming[i]) stream_close(peers->incoming[i]);
     uv_close((uv_handle_t *)&peers->retry, retry_closed);

@@ -42,6 +42,9 @@ struct peers_hooks {
 struct peers *peers_new(struct conn_net *net, const char *self_name, const char *zone, const struct peers_hooks *hooks);
 /* Follows the leader: connects to it, or drops the connection to another one. Called once a round. */
 void peers_run(struct peers *peers, const struct raft_node_status *status);
+/* After peers_run(). When a change of the leader comes to be expected, connects once to the other voters: between
+ * regions that takes round trips, for which a failover would wait. */
+void peers_expect_change(struct peers *peers, const struct raft_node_status *status, bool is_expected);
 /* Sends this manager's observations of a cluster; nothing happens without a leader or when this one leads. */
 void peers_push(struct peers *peers, const struct fsm_cluster *cluster, const struct view_manager *mine,
                 struct mono as_of);
@@ -52,7 +55,7 @@ bool peers_digest_decode(const uint8_t *body, size_t size, uint64_t *id, struct 
 /* Sets that part of this manager's hello; a change is sent at once. */
 void peers_set_users_error(struct peers *peers, const char *error);
 
-/* The hellos of the managers that are connected now; at most 'max'. Returns how many. Only a leader has any. */
+/* The hellos of the managers that are connected now; at most 'max'. Returns how many. Only a leader has all. */
 unsigned peers_hellos(const struct peers *peers, struct hello *out, unsigned max);
 /* Takes an accepted connection that speaks FRAME_PEER. */
 void peers_accept(struct peers *peers, struct conn *conn);

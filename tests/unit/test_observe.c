@@ -734,6 +734,29 @@ static void a_far_master_refuses_twice_in_little_more_than_a_round_trip(void **s
     assert_int_equal(mine(0)->age_ms, 0);
 }
 
+static void only_the_recent_loss_of_a_far_master_lets_another_leader_be_expected(void **state)
+{
+    struct answer_server a = answer_replica();
+    struct db_result result;
+    (void)state;
+    answer_make(&a, &result);
+    result.far_ms = 80;
+    observe_run(o);
+    assert_true(fake_fail(f, 0, PORT_PROBE, result));
+    run_after(1);
+    assert_false(observe_has_lost_far_master(o));
+    observe_hangup(o, 0, 0);
+    run_after(0);
+    assert_true(observe_has_lost_far_master(o));
+    run_after(10000);
+    assert_false(observe_has_lost_far_master(o));
+    result.far_ms = 0;
+    assert_true(fake_fail(f, 0, PORT_PROBE, result));
+    observe_hangup(o, 0, 0);
+    run_after(0);
+    assert_false(observe_has_lost_far_master(o));
+}
+
 static void a_second_connection_that_gets_in_is_ended(void **state)
 {
     (void)state;
@@ -786,6 +809,7 @@ int main(void)
         T(silence_counts_from_the_ping_without_an_answer),
         T(a_distant_master_is_not_always_late),
         T(a_far_master_refuses_twice_in_little_more_than_a_round_trip),
+        T(only_the_recent_loss_of_a_far_master_lets_another_leader_be_expected),
         T(a_second_connection_that_gets_in_is_ended),
         T(a_second_connection_alone_is_no_evidence),
         T(a_dying_master_that_still_accepts_is_probed_again_soon),
