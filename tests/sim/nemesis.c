@@ -93,6 +93,7 @@ static const struct {
     {"fault isolate", nemesis_isolate},
     {"fault cut-pair", nemesis_cut_pair},
     {"fault bad-network", nemesis_bad_network},
+    {"fault regions", nemesis_regions},
     {"fault kill-server", nemesis_kill_server},
     {"fault power-server", nemesis_power_server},
     {"fault pause-server", nemesis_pause_server},

@@ -225,3 +225,17 @@ void nemesis_bad_network(struct nemesis *n)
     }
     sim_after(n->sim, SIM_WORLD, nemesis_time(n, "for", 500 * SIM_MS, 20 * SIM_S), calm_network, n);
 }
+
+void nemesis_regions(struct nemesis *n)
+{
+    struct manager *near = some_manager(n);
+    for (struct manager *m = n->world->managers; m < n->world->managers + n->world->managers_n; m++) {
+        if (m == near) continue;
+        uint32_t latency_us = (uint32_t)draw_log_number(n->fault, m->name, 10 * SIM_MS, 50 * SIM_MS);
+        SIM_TRACE(n->sim, m->node, "FAULT in another region: latency %u us", latency_us);
+        for (sim_node other = 1; other < sim_nodes_n(n->sim); other++) {
+            if (other == m->node) continue;
+            sim_link(n->sim, m->node, other)->latency_us = sim_link(n->sim, other, m->node)->latency_us = latency_us;
+        }
+    }
+}

@@ -92,7 +92,7 @@ struct rng nemesis_rng(const struct site *site, const char *kind);
 
 fault_fn nemesis_kill_manager, nemesis_power_manager, nemesis_pause_manager, nemesis_crash_at_write,
     nemesis_manager_disk, nemesis_manager_clock, nemesis_partition, nemesis_isolate, nemesis_cut_pair,
-    nemesis_bad_network;
+    nemesis_bad_network, nemesis_regions;
 
 /* Cuts the links from each node of 'from' to each of 'to' (bits of nodes), for a while. */
 void nemesis_cut(struct nemesis *n, uint64_t from, uint64_t to, int64_t for_us);

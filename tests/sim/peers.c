@@ -109,5 +109,8 @@ void peers_take(struct incoming *incoming, struct sim_blob *blob)
     if (m->is_dying) return;
     MUST(proto_observation_decode(&scratch, w->data, w->size, &e) == 0);
     scratch.late_ms = report_delay_late_ms(&incoming->transit, scratch.sent, clock_mono());
+    sim_node sender = world_manager_node(m->world, scratch.manager_id);
+    uint32_t there_us = sim_link(m->sim, m->node, sender)->latency_us;
+    scratch.round_trip_ms = (there_us + sim_link(m->sim, sender, m->node)->latency_us) / SIM_MS;
     observe_receive(m->observe, &scratch);
 }
