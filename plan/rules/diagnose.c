@@ -233,6 +233,22 @@ static enum witness silence_by(const struct fsm_cluster *cluster, uint8_t server
     return ch->idle_ms < 0 ? WITNESS_LOST : WITNESS_STALE;
 }
 
+/* True when an answer within the timeout shows that the master was heard within it. A probe that has failed since, as
+ * on a network that loses packets, does not undo that. */
+static bool has_heard_lately(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
+{
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        const struct view_observation *o = &view->managers[m].servers[server];
+        if (!evidence_heard(view, m) || !o->facts.set) continue;
+        if (o->ok_age_ms < 0 || o->ok_age_ms >= cluster->timeout_ms) continue;
+        const struct view_channel *ch = evidence_channel_from(cluster, &o->facts, cluster->master);
+        if (ch == NULL || ch->io != VIEW_IO_YES || ch->idle_ms < 0 || ch->idle_ms >= cluster->timeout_ms) continue;
+        MARK(witness_has_heard_lately);
+        return true;
+    }
+    return false;
+}
+
 /* The master is silent for a follower when nothing arrived for the timeout, whatever the state of the connection. The
  * time is counted up to the request, so that a slow answer counts too: otherwise a follower that is always slow would
  * veto for ever. But a manager that was paused reports answers from before its pause as the newest ones, so the answer
@@ -241,6 +257,7 @@ static enum witness witness_of_silence(const struct fsm_cluster *cluster, const 
                                        int64_t within_ms)
 {
     const struct view_observation *o = evidence_best(cluster, view, server);
+    if ((o == NULL || o->age_ms > within_ms) && has_heard_lately(cluster, view, server)) return WITNESS_STALE;
     if (o == NULL) return unread_witness(view, server);
     if (o->age_ms > within_ms) return late_witness(cluster, view, server, within_ms);
     enum witness newest = silence_by(cluster, server, o);
