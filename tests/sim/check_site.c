@@ -240,7 +240,20 @@ static bool is_hidden(const struct check_site *cs, unsigned server)
     if (cs->site->fence.lease_ms == 0 || cs->site->durability != DURABILITY_ASYNC) return false;
     const struct manager *leader = world_leader(cs->site->world);
     sim_node node = mysqld_node(cs->site->servers[server]);
-    return leader && (sim_link(sim_of(cs), node, leader->node)->cut || sim_link(sim_of(cs), leader->node, node)->cut);
+    if (!leader) return false;
+    const struct sim_link *from = sim_link(sim_of(cs), node, leader->node);
+    if (from->cut || sim_link(sim_of(cs), leader->node, node)->cut) return true;
+    /* So does one behind links that lose packets, while no answer of it shows a manager that it hears. */
+    const struct view *view = from->loss_ppm != 0 ? observe_view(leader->observe, cs->cluster) : NULL;
+    if (view == NULL) return false;
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        const struct view_observation *o = &view->managers[m].servers[server];
+        int64_t idle_ms = o->facts.channels[0].idle_ms, timeout_ms = cs->site->timeout_ms;
+        bool is_recent = view->managers[m].heard && o->ok_age_ms >= 0 && o->ok_age_ms < timeout_ms;
+        if (is_recent && idle_ms >= 0 && idle_ms < timeout_ms) return false;
+    }
+    MARK(sim_follower_is_unread);
+    return true;
 }
 
 /* No follower has heard anything of the master for the timeout, whatever kept it from that: it is silent (S6). */
