@@ -447,7 +447,15 @@ static uint8_t find_other_holder(const struct work *w, struct revoke *r, uint8_t
         r->found[i].set = true;
         return i;
     }
-    return r->is_closed && completes_candidate(w, r, from, to) ? from : FSM_SERVER_NONE;
+    if (r->is_closed && completes_candidate(w, r, from, to)) return from;
+    /* The reverse: the master has continued with the candidate as acker, and an acker of that failover has its row. */
+    for (uint8_t i = 0; traits_of(w->cluster)->has_gtid_sets && i < w->cluster->servers_n; i++) {
+        if (i == to || !fsm_set_has(r->done & r->ackers & ~r->given_up, i)) continue;
+        if (!completes_candidate(w, r, i, to)) continue;
+        MARK(revoke_acker_completes);
+        return i;
+    }
+    return FSM_SERVER_NONE;
 }
 
 /* The server from which the candidate can fetch the target: best a server that has already executed all of it. */
