@@ -4,7 +4,8 @@ A script that is connected already waits until the killed master's socket closes
 attaches an acker, on both servers at once. It proves nothing, and records nothing.
 
 The safe floor has the least that a safe failover adds: the order of its steps, the time between two refusals, a token
-on both servers, the first row of the epoch, and a local sync for each of three decisions. It checks nothing either.
+on both servers, the first row of the epoch once the acker is there, and a local sync for each of three decisions. It
+checks nothing else.
 """
 import contextlib
 import os
@@ -101,6 +102,12 @@ def _prepare_fastest(cluster, attach):
     return lambda: _at_once(attach, promote_and_open)
 
 
+def _await_acker(run):
+    """A row that is written before the acker has attached may never be acknowledged."""
+    wait_for("the acker is attached", 10,
+             lambda: run("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%_clients'")["Value"] == "1", 0.001)
+
+
 def _prepare_safe(cluster, attach, log):
     at_backup, at_acker = _runner(cluster.backup), _runner(cluster.servers[2])
     cluster.master.sql("CREATE TABLE shop.floor (id INT PRIMARY KEY)")
@@ -120,6 +127,7 @@ def _prepare_safe(cluster, attach, log):
         decide()
         _promote(at_backup, cluster.backup.dialect)
         attach()
+        _await_acker(at_backup)
         at_backup("SET sql_log_bin=1", "INSERT INTO shop.floor VALUES (2)")
         decide()
         at_backup("SET GLOBAL read_only=0")
