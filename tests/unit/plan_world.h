@@ -250,6 +250,7 @@ static inline void world_fail(struct view_observation *o, enum view_outcome outc
     o->outcome = outcome;
     o->age_ms = age;
     o->failing_ms = since;
+    if (o->ok_age_ms >= 0 && o->ok_age_ms < since) o->ok_age_ms = since;
     o->refused_n = outcome == VIEW_REFUSED ? (uint32_t)(since / 20 + 1) : 0;
     o->refused_span_ms = outcome == VIEW_REFUSED ? since / 20 * 20 : 0;
 }
