@@ -1,8 +1,8 @@
 /* FAILOVER, steps APPLY and CATCH_UP: the candidate gets all that was acknowledged. PURE. A4.
  *
  * It executes what it received, then fetches the rest from the server that holds it. Failure modes: it executes nothing
- * (another candidate that has executed it is tried, or the old master if it is back); the holder is lost (the plan
- * continues without it when the candidate proves everything by itself). */
+ * (another candidate that has executed it is tried, or the old master if it is back); it is slow (that master too);
+ * the holder is lost (the plan continues without it when the candidate proves everything by itself). */
 #include "fsm/filters.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
@@ -69,6 +69,25 @@ static bool fail_idle(struct work *w, enum verb_kind kind)
     return true;
 }
 
+/* The candidate still needs long, and the old master is back and could continue at once. The candidate can then be its
+ * acker without having executed its relay log. */
+static bool fail_slow(struct work *w, enum verb_kind kind)
+{
+    const struct fsm_plan *p = w->plan;
+    const struct view_facts *master = facts_of(w, p->from), *candidate = facts_of(w, p->to);
+    if (p->by_operator || work_step_ms(w) < IDLE_MS || candidate->backlog.least_ms < IDLE_MS) return false;
+    if (text_equal(p->verdict, diagnosis_name(DIAGNOSIS_RESTARTED))) return false; /* It was passed over already. */
+    if (!is_master_back(w) || !master->read_only) return false;
+    if (!master->durable || !position_contains(w->cluster->flavour, master->binlog, p->target)) return false; /* A4 */
+    if (evidence_channel_from(w->cluster, candidate, p->from) == NULL) return false; /* A new source has to wait. */
+    char why[FSM_TEXT_SIZE];
+    TEXT_FORMAT(why, "it needs at least %lld s more, and the old master %s is back",
+                (long long)(candidate->backlog.least_ms / 1000), work_name(w, p->from));
+    MARK(slow_candidate_yields_to_master);
+    WORK_FAIL(w, verb_fails, verb_name(kind), work_name(w, p->to), why);
+    return true;
+}
+
 /* Reports how far the candidate has applied and, when it does not progress, what the verb found out. */
 static void describe_applying(struct work *w)
 {
@@ -90,9 +109,10 @@ void failover_apply(struct work *w)
     work_target(work_ask(w, to, VERB_APPLY), w->plan->found[to].received);
     if (work_is_done(w, to, VERB_APPLY)) {
         (void)work_advance(w, w->plan->holder != FSM_SERVER_NONE ? STEP_CATCH_UP : STEP_PROMOTE);
-    } else if (!failover_fail_if_stuck(w, VERB_APPLY) && !fail_idle(w, VERB_APPLY) && !advise_other(w, VERB_APPLY)) {
-        describe_applying(w);
+        return;
     }
+    if (failover_fail_if_stuck(w, VERB_APPLY) || fail_idle(w, VERB_APPLY) || fail_slow(w, VERB_APPLY)) return;
+    if (!advise_other(w, VERB_APPLY)) describe_applying(w);
 }
 
 /* --- CATCH_UP --- */
@@ -213,7 +233,7 @@ void failover_catch_up(struct work *w)
         leave_holder(w);
         return;
     }
-    if (fail_idle(w, VERB_CATCH_UP)) return;
+    if (fail_idle(w, VERB_CATCH_UP) || fail_slow(w, VERB_CATCH_UP)) return;
     ask_to_fetch(w);
     if (advise_other(w, VERB_CATCH_UP)) return;
     if (work_is_lost(w, to, FAILOVER_LOST_MS)) (void)failover_fail_if_stuck(w, VERB_CATCH_UP);

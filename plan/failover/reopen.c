@@ -51,6 +51,7 @@ bool reopen_is_due(const struct work *w)
     if (is_of_now && last->state == PLAN_STATE_FAILED) return last->from != last->to;
     bool is_of_master = last != NULL && last->state == PLAN_STATE_FAILED && last->epoch > w->cluster->epoch;
     if (is_of_master && phrase_has(last->reason, PHRASE_none_attaches)) return true;
+    if (is_of_master && (last->step == STEP_APPLY || last->step == STEP_CATCH_UP)) return true; /* No backlog. */
     if (!can_anybody(w)) return true;
     /* A busy master has more after each crash, and would never be replaced. */
     return !restarted_too_often(w) && has_more(w);
