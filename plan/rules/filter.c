@@ -95,8 +95,11 @@ static bool has_all_until_successors(const struct work *w, const struct fsm_plan
     if (!traits_of(w->cluster)->has_gtid_sets || f->identity[0] != '\0' || m == NULL) return false;
     FOR_EACH_PLAN(w, p) {
         if (p->token <= own->token || !fsm_plan_moves_master(p)) continue;
-        if (p->target[0] == '\0' || !position_contains(w->cluster->flavour, m->facts.binlog, p->target)) continue;
-        if (!position_contains(w->cluster->flavour, f->executed, p->target)) return false;
+        char kept[FSM_GTID_SIZE]; /* A part may have been lost or undone since. */
+        if (p->target[0] == '\0' || !TEXT_COPY(kept, p->target)) continue;
+        if (!position_intersect(w->cluster->flavour, kept, m->facts.binlog)) continue;
+        if (!position_contains(w->cluster->flavour, f->executed, kept)) return false;
+        if (!position_contains(w->cluster->flavour, kept, p->target)) MARK(copy_lacks_only_undone);
         has_any = true;
     }
     return has_any;
