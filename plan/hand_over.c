@@ -95,8 +95,14 @@ static uint8_t better_placed(const struct fsm_cluster *cluster, const struct vie
     return HAND_OVER_NONE;
 }
 
-/* True when the other manager, as leader, would replace or open the master by what it sees. 'scratch' is a copy
- * of the view. */
+/* Commits wait on a master that this manager has lost, so it can begin no plan that helps them. */
+static bool is_blind_to_stall(const struct fsm_cluster *c, const struct view *view, const struct diagnosis *d)
+{
+    return d->row == DIAGNOSIS_BLOCKED && is_lost(c, evidence_self(view, c->master));
+}
+
+/* True when the other manager, as leader, would replace or open the master, or help commits that wait, by what it sees.
+ * 'scratch' is a copy of the view. */
 static bool would_begin(const struct plan_input *in, uint8_t manager, struct view *scratch, struct plan_update *update)
 {
     struct plan_input as = *in;
@@ -104,6 +110,10 @@ static bool would_begin(const struct plan_input *in, uint8_t manager, struct vie
     as.view = scratch;
     plan_step(&as, update);
     if (!update->propose || update->command.kind != CMD_PLAN_BEGIN) return false;
+    if (is_blind_to_stall(&in->state->clusters[in->cluster], in->view, &update->diagnosis)) {
+        MARK(hand_over_for_waiting_commits);
+        return true;
+    }
     return update->command.u.plan_begin.kind == PLAN_FAILOVER || update->command.u.plan_begin.kind == PLAN_REOPEN;
 }
 
@@ -112,7 +122,9 @@ uint8_t plan_hand_over_to_begin(const struct plan_input *in, struct view *scratc
     const struct fsm_cluster *c = &in->state->clusters[in->cluster];
     if (c->paused || c->epoch == 0 || c->plan != 0 || !has_lost(c, in->view, ~(fsm_set)0)) return HAND_OVER_NONE;
     plan_step(in, update);
-    if (update->propose || (!update->diagnosis.acts && !fsm_reign_is_superseded(c))) return HAND_OVER_NONE;
+    const struct diagnosis *d = &update->diagnosis;
+    bool is_due = d->acts || fsm_reign_is_superseded(c) || is_blind_to_stall(c, in->view, d);
+    if (update->propose || !is_due) return HAND_OVER_NONE;
     *scratch = *in->view;
     scratch->managers[scratch->self].heard = true;
     for (uint8_t m = 0; m < in->view->managers_n; m++) {
