@@ -336,10 +336,10 @@ enum fsm_code fsm_apply_plan_end(struct fsm_apply *a)
     if (code != FSM_OK) return code;
     code = check_end(a, s.plan);
     if (code != FSM_OK) return code;
+    FSM_TEXT_SET(s.plan->reason, c->reason);
     if (fsm_kind_of(s.plan)->undo != NULL) fsm_kind_of(s.plan)->undo(s.cluster, s.plan);
     s.plan->state = c->state;
     s.plan->ended = a->command->time;
-    FSM_TEXT_SET(s.plan->reason, c->reason);
     s.cluster->plan = 0;
     const char *kind = fsm_plan_kind_name(s.plan->kind), *step = fsm_step_name(s.plan->step);
     if (is_failed) FSM_RECORD(a, s.cluster, plan_failed, kind, PHRASE_NUMBER(c->token), step);

@@ -435,7 +435,7 @@ struct fsm_cluster {
     uint8_t backup; /* Promoted first; FSM_SERVER_NONE if there is none. */
     uint64_t epoch; /* Of the current reign; 0 before enrolment. Never falls. */
     uint64_t epoch_used; /* Highest epoch ever given to a plan, also to a failed one; the next plan gets one more. */
-    uint64_t epoch_undone; /* Of the last switchover that ended with its old master open. Since version 2. */
+    uint64_t epoch_undone; /* Of the last switchover or early failover that left the master open. Since version 2. */
     uint8_t reigns_n;
     struct fsm_reign reigns[FSM_REIGNS_MAX];
     uint64_t removals; /* Servers ever deleted; each time the places change (fsm/renumber.c). Since version 2. */

@@ -394,6 +394,9 @@ static bool holds_reigns(const struct fsm_plan *plan)
 static void undo(struct fsm_cluster *cluster, struct fsm_plan *plan)
 {
     if (plan->step < STEP_REPOINT) fsm_reigns_restore(cluster, plan);
+    /* Its verdict has not come, so a master that is read-only later was not closed by it. */
+    bool is_unneeded = phrase_has(plan->reason, PHRASE_works_again) || phrase_has(plan->reason, PHRASE_evidence_gone);
+    if (plan->is_early && is_unneeded) cluster->epoch_undone = plan->epoch;
 }
 
 /* The candidate may have an acker, or be open. */

@@ -101,6 +101,7 @@ static bool is_taken_over(const struct work *w)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
     if (w->cluster->reigns_n != 1) return true;
+    if (last != NULL && last->epoch == w->cluster->epoch_undone) return false; /* It began early, and did nothing. */
     return last != NULL && last->epoch > w->cluster->epoch && !fsm_is_in_place(w->cluster);
 }
 

@@ -138,6 +138,7 @@ static bool is_plain(const struct work *w)
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
     if (fsm_brake_find(w->cluster) != BRAKE_NONE) return false; /* S7 */
     if (w->cluster->reigns_n != 1) return false;                /* An earlier candidate may be open. */
+    if (fsm_has_unfinished_move(w->cluster)) return false;      /* A false beginning would hide that. */
     if (last != NULL && last->state != PLAN_STATE_FINISHED) return false; /* It may have been a false alarm. */
     return !neutralise_may_precede_failover(w);
 }

@@ -165,10 +165,18 @@ static enum diagnosis_row verdict(const struct work *w)
     return d.row;
 }
 
+/* While a failover runs, the verdict says that also of a master that was made read-only by hand. */
+static bool is_restarted(const struct work *w)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    const struct view_observation *o = evidence_best(w->cluster, w->in->view, w->cluster->master);
+    return reign == NULL || (o != NULL && o->facts.started_s != reign->started_s[w->cluster->master]);
+}
+
 static bool is_wanted(const struct work *w)
 {
     enum diagnosis_row row = verdict(w);
-    if (row == DIAGNOSIS_RESTARTED) return true;
+    if (row == DIAGNOSIS_RESTARTED) return !w->plan->is_early || is_restarted(w);
     if (!w->plan->is_early && (row == DIAGNOSIS_CLOSED || has_other_server(w))) return true; /* Neither begins one. */
     if (choose_unfinished_successor(w) != FSM_SERVER_NONE) return true;
     if (sick_is_due(w->cluster, w->in->view, row)) return young_sight(w, w->cluster->master) != NULL;

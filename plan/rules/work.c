@@ -429,6 +429,7 @@ bool work_backs_off(struct work *w, enum fsm_plan_kind kind)
     const struct fsm_plan *newest = work_newest_ended(w, kind);
     int64_t ms = work_since_ms(w, newest);
     if (ms < 0 || newest->state == PLAN_STATE_FINISHED) return false;
+    if (newest->is_early && newest->epoch == w->cluster->epoch_undone) return false; /* It has tried nothing. */
     if (ms >= WORK_BACKOFF_MS && !(MUTANT(never_again) && kind == PLAN_FAILOVER)) return false;
     MARK(work_backs_off);
     const char *brake = fsm_plan_moves_master(newest) ? "brake back-off: " : "";

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "fsm/kind.h"
 #include "plan/failover/failover.h"
 #include "tests/unit/handmade.h"
 
@@ -322,6 +323,8 @@ static void an_early_failover_needs_a_verdict_that_acts(void **state)
     assert_int_equal(decide(), WAITS);
     row = DIAGNOSIS_CLOSED;
     assert_int_equal(decide(), WAITS);
+    row = DIAGNOSIS_RESTARTED; /* No manager has read another incarnation. */
+    assert_int_equal(decide(), WAITS);
     row = DIAGNOSIS_GONE;
     assert_int_equal(decide(), GOES_ON);
     row = DIAGNOSIS_WAITING;
@@ -330,6 +333,21 @@ static void an_early_failover_needs_a_verdict_that_acts(void **state)
     assert_int_equal(decide(), ENDS_UNDECIDED);
     read_by(2, DB4)->facts.token = 117; /* An earlier leader has had the verdict. */
     assert_int_equal(decide(), GOES_ON);
+}
+
+/* Else a master that an operator makes read-only weeks later would be replaced. */
+static void a_false_beginning_leaves_no_unfinished_move(void **state)
+{
+    (void)state;
+    h->state.version = 3;
+    cluster->epoch_used = plan->epoch = cluster->epoch + 1;
+    assert_int_equal(decide(), ENDS_UNNEEDED);
+    (void)TEXT_COPY(plan->reason, update.command.u.plan_end.reason);
+    fsm_kind_of(plan)->undo(cluster, plan);
+    assert_true(fsm_has_unfinished_move(cluster));
+    plan->is_early = true;
+    fsm_kind_of(plan)->undo(cluster, plan);
+    assert_false(fsm_has_unfinished_move(cluster));
 }
 
 /* The leader is refused, and a far manager has lost its session. No plan has run. */
@@ -400,6 +418,7 @@ int main(void)
         TEST(a_busy_master_stays_when_commits_flow),
         TEST(nobody_is_revoked_while_nobody_is_seen_who_could_prove_it),
         TEST(an_early_failover_needs_a_verdict_that_acts),
+        TEST(a_false_beginning_leaves_no_unfinished_move),
         TEST(only_a_plain_failover_begins_early),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
