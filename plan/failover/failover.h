@@ -52,6 +52,7 @@ void failover_ask_open(struct work *w);
 enum verb_kind failover_proving_verb(const struct work *w);
 
 /* --- a restarted master that continues (reopen.c) --- */
+bool reopen_is_fit(const struct work *w, uint8_t master); /* By its own state, whatever its reign needs. */
 bool reopen_is_possible(const struct work *w, enum diagnosis_row row);
 
 #endif

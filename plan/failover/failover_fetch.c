@@ -77,7 +77,8 @@ static bool fail_slow(struct work *w, enum verb_kind kind)
     const struct view_facts *master = facts_of(w, p->from), *candidate = facts_of(w, p->to);
     if (p->by_operator || work_step_ms(w) < IDLE_MS || candidate->backlog.least_ms < IDLE_MS) return false;
     if (text_equal(p->verdict, diagnosis_name(DIAGNOSIS_RESTARTED))) return false; /* It was passed over already. */
-    if (!is_master_back(w) || !master->read_only) return false;
+    if (w->cluster->paused) return false; /* No further plan would begin. */
+    if (!is_master_back(w) || !reopen_is_fit(w, p->from)) return false;
     if (!master->durable || !position_contains(w->cluster->flavour, master->binlog, p->target)) return false; /* A4 */
     if (evidence_channel_from(w->cluster, candidate, p->from) == NULL) return false; /* A new source has to wait. */
     char why[FSM_TEXT_SIZE];

@@ -66,15 +66,13 @@ static bool replicates(const struct view_facts *f)
     return false;
 }
 
-static bool is_fit(const struct work *w, uint8_t master)
+bool reopen_is_fit(const struct work *w, uint8_t master)
 {
     const struct view_facts *f = facts_of(w, master);
     const struct fsm_server *s = &w->cluster->servers[master];
-    const struct fsm_reign *own = fsm_reign_current(w->cluster);
     if (!evidence_reached(w->cluster, w->in->view, master)) return false;
     if (!text_equal(f->identity, s->identity)) return false; /* It has other data now. */
     if (s->maintenance) return false; /* S7: an operator works on it. */
-    if (own == NULL || !choose_master_proves(w, own)) return false; /* It may lack what it has acknowledged. */
     if (!doubt_has_all_commits(w, master)) return false; /* S9: its crash may have taken rows. */
     if (!f->read_only || replicates(f)) return false; /* Its position may still move. */
     return f->supported && f->binlog_on && f->log_replica_updates;
@@ -87,7 +85,10 @@ bool reopen_is_possible(const struct work *w, enum diagnosis_row row)
     struct text t = TEXT_ON(missing);
     if (row != DIAGNOSIS_RESTARTED) return false;
     if (choose_unfinished_successor(w) != FSM_SERVER_NONE) return false;
-    if (!is_fit(w, master) || !choose_is_provable(w, master, true, &t)) return false;
+    const struct fsm_reign *own = fsm_reign_current(w->cluster);
+    if (!reopen_is_fit(w, master)) return false;
+    if (own == NULL || !choose_master_proves(w, own)) return false; /* It may lack what it has acknowledged. */
+    if (!choose_is_provable(w, master, true, &t)) return false;
     return !ackers_are_too_few(w, master, choose_given_up(w));
 }
 
