@@ -92,7 +92,9 @@ bool stop_is_gone(const struct work *w)
 
 void stop_add_advice(const struct fsm_cluster *cluster, struct text *t)
 {
+    /* Its report that mysqld has ended would be the fence. */
+    const char *first = cluster->fence.lease_ms != 0 ? "start its agent, or " : "";
     text_addf(t, "%s may still run, and by fence.suffice stopping semi-sync is not enough; neither a "
-                 "lease nor a device can stop it: stop its host, then regent failover %s --accept-loss",
-              cluster->servers[cluster->master].name, cluster->name);
+                 "lease nor a device can stop it: %sstop its host, then regent failover %s --accept-loss",
+              cluster->servers[cluster->master].name, first, cluster->name);
 }
