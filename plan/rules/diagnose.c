@@ -33,7 +33,8 @@ struct tally {
     unsigned restarted; /* The same, and in another incarnation than the one that the reign rests on. */
     unsigned fails;     /* Got no answer. */
     unsigned refused;   /* Refused twice, far enough apart: refused_span_ms(). */
-    unsigned silent;    /* No answer for the timeout. */
+    unsigned silent;    /* No answer for the timeout, */
+    unsigned long_silent; /* and for twice as long. */
     int64_t refused_since_ms;   /* How long ago a majority had been refused for the first time. */
     int64_t newest_alive_ms;    /* Age of the newest answer, which it may have given till then; INT64_MAX: none. */
     const struct view_facts *facts; /* Of the newest successful probe, or NULL. */
@@ -107,6 +108,7 @@ static void count(struct tally *t, const struct fsm_cluster *cluster, const stru
     if (evidence_fails(cluster, o)) {
         t->fails++;
         if (o->failing_ms >= cluster->timeout_ms) t->silent++;
+        if (o->failing_ms >= 2 * (int64_t)cluster->timeout_ms) t->long_silent++;
         return;
     }
     if (o->age_ms < 0 || o->age_ms > evidence_fresh_ms(cluster) || !view_outcome_is_alive(o->outcome)) return;
@@ -350,6 +352,11 @@ bool diagnose_expects_gone(const struct fsm_cluster *cluster, const struct view 
 static bool is_silent(const struct fsm_cluster *cluster, const struct view *view, const struct tally *t)
 {
     if (t->silent < needed(t)) return false;
+    /* It answers another manager. The network may have healed just now, and TCP repeats lost packets only later. */
+    if (t->newest_alive_ms < cluster->timeout_ms / 2 && t->long_silent < needed(t) && !MUTANT(one_view)) {
+        MARK(silent_veto_answer);
+        return false;
+    }
     /* Testimony of followers must be recent compared with the timeout. */
     struct witnesses w = ask_followers(cluster, view, witness_of_silence, (int64_t)cluster->timeout_ms / 4);
     if (w.hears > 0) MARK(silent_veto_receiver);

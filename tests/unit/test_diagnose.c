@@ -540,6 +540,18 @@ static void test_failed_probe_ends_no_veto(void **state)
     assert_row(SILENT);
 }
 
+static void test_one_answer_doubles_the_timeout(void **state)
+{
+    (void)state;
+    struct view_observation answer = *seen(M3, DB1);
+    frozen();
+    *seen(M3, DB1) = answer;
+    assert_false(row() == DIAGNOSIS_SILENT);
+    time_out(M1, 2000);
+    time_out(M2, 2000);
+    assert_row(SILENT);
+}
+
 static void test_silent_with_lost_connections(void **state)
 {
     (void)state;
@@ -858,7 +870,7 @@ int main(void)
         T(test_follower_read_before_the_refusals_is_no_proof), T(test_unreadable_follower_does_not_veto),
         T(test_untried_follower_vetoes),
         T(test_newer_answer_contradicts), T(test_old_attempts_count_for_nothing), T(test_silent_needs_the_timeout),
-        T(test_failed_probe_ends_no_veto),
+        T(test_failed_probe_ends_no_veto), T(test_one_answer_doubles_the_timeout),
         T(test_heartbeat_vetoes), T(test_silence_must_be_seen_now), T(test_silent_with_lost_connections),
         T(test_answer_from_before_a_pause_hides_no_follower),
         T(test_unknown_idleness_is_no_silence), T(test_missed_heartbeats_are_suspicious), T(test_one_manager_cut_off),
