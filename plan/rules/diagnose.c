@@ -239,7 +239,7 @@ static enum witness silence_by(const struct fsm_cluster *cluster, uint8_t server
  * on a network that loses packets, does not undo that. */
 static bool has_heard_lately(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
 {
-    if (MUTANT(acker_unread)) return false;
+    if (MUTANT(one_view) || MUTANT(acker_unread)) return false;
     for (uint8_t m = 0; m < view->managers_n; m++) {
         const struct view_observation *o = &view->managers[m].servers[server];
         if (!evidence_heard(view, m) || !o->facts.set) continue;
