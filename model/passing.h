@@ -4,6 +4,8 @@
 
 #include "model/view.h"
 
+enum { PASSING_TOO_MANY_CONNECTIONS = 1040 }; /* The server's error number. */
+
 /* True when the receiver's 'error' says that its source was away, full, or refused the login. */
 bool passing_receiver_error(uint32_t error);
 

@@ -19,6 +19,7 @@
  * receives nothing more (its disk is full): the plan fails and says so, and the next one begins after a pause. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "model/passing.h"
 #include "model/position.h"
 #include "model/words.h"
 #include "plan/errant.h"
@@ -281,9 +282,8 @@ static bool describe_late(const struct work *w, uint8_t server, struct text *t)
 /* Each commit that waits keeps its connection, also when its client has left. */
 static bool finds_master_full(const struct work *w, uint8_t server)
 {
-    enum { TOO_MANY_CONNECTIONS = 1040 };
     const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, server), w->cluster->master);
-    return work_reads(w, server) && ch != NULL && ch->io_errno == TOO_MANY_CONNECTIONS;
+    return work_reads(w, server) && ch != NULL && ch->io_errno == PASSING_TOO_MANY_CONNECTIONS;
 }
 
 bool plan_report_stalled(const struct fsm_state *state, uint8_t cluster, const struct view *view, struct text *t)

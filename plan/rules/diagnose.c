@@ -8,6 +8,7 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/advice.h"
+#include "model/passing.h"
 #include "model/traits.h"
 #include "plan/due/admit.h"
 #include "plan/evidence.h"
@@ -223,10 +224,21 @@ static bool reports_silence(const struct fsm_cluster *cluster, const struct view
     return ch->heartbeat_period_ms > 0 && ch->heartbeat_period_ms <= cluster->timeout_ms / 4;
 }
 
+/* Only a master that runs sends that error. When it stops, the next attempt ends with another one within seconds. */
+static bool finds_master_full(const struct fsm_cluster *cluster, const struct view_channel *ch)
+{
+    if (ch->io != VIEW_IO_CONNECTING || ch->io_errno != PASSING_TOO_MANY_CONNECTIONS) return false;
+    if (!reports_silence(cluster, ch)) return false; /* Regent has not set its timeouts. */
+    if (fsm_reign_awaited(cluster, fsm_reign_current(cluster)) != 0) return false; /* It cannot commit alone. */
+    MARK(witness_finds_master_full);
+    return true;
+}
+
 static enum witness silence_by(const struct fsm_cluster *cluster, uint8_t server, const struct view_observation *o)
 {
     const struct view_channel *ch = evidence_channel_from(cluster, &o->facts, cluster->master);
     if (ch == NULL) return apart_witness(cluster, server, &o->facts);
+    if (finds_master_full(cluster, ch)) return WITNESS_HEARS;
     if (idle_when_probed_ms(o, ch) >= cluster->timeout_ms) {
         if (ch->io != VIEW_IO_YES || reports_silence(cluster, ch)) return WITNESS_LOST;
         return ch->delay_s > 0 ? WITNESS_NONE : WITNESS_STALE; /* A delayed replica is enrolled without heartbeats. */
