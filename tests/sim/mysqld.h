@@ -148,6 +148,7 @@ void mysqld_remove_channel(struct mysqld *m);
 void mysqld_open(struct mysqld *m);
 void mysqld_allow_more_connections(struct mysqld *m); /* Half as many again as its option file has. */
 void mysqld_start_applier(struct mysqld *m, bool with_receiver); /* START REPLICA [SQL_THREAD] */
+void mysqld_start_link_appliers(struct mysqld *m); /* The same for the named channels that have met a duplicate key. */
 
 /* --- by its agent (mysqld_copy.c) ------------------------------------------------------------------------------- */
 

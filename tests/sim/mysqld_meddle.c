@@ -67,6 +67,22 @@ void mysqld_start_applier(struct mysqld *m, bool with_receiver)
     (void)sim_after(m->sim, m->node, 10 * SIM_MS, with_receiver ? on_start_both : on_start_applier, m);
 }
 
+static void on_start_link_appliers(void *arg)
+{
+    struct mysqld *m = arg;
+    for (struct channel *c = &m->channels[DEFAULT + 1]; c < m->channels + CHANNELS_MAX; c++) {
+        if (c->exists && !c->sql && c->sql_errno == 1062) (void)replica_start_threads(c, c->io == IO_NO, true);
+    }
+}
+
+void mysqld_start_link_appliers(struct mysqld *m)
+{
+    for (const struct channel *c = &m->channels[DEFAULT + 1]; c < m->channels + CHANNELS_MAX; c++) {
+        if (!c->exists || c->sql_errno != 1062 || !mysqld_is_up(m)) continue;
+        (void)sim_after(m->sim, m->node, 10 * SIM_MS, on_start_link_appliers, m);
+    }
+}
+
 void mysqld_allow_more_connections(struct mysqld *m)
 {
     m->now.max_connections = m->file.max_connections + m->file.max_connections / 2;

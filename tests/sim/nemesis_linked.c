@@ -210,6 +210,7 @@ static void rebuild_quarantined(struct site *site, const struct fsm_cluster *c)
  * master is closed. */
 static void start_broken_appliers(struct site *site, const struct fsm_cluster *c)
 {
+    if (c->master < c->servers_n) mysqld_start_link_appliers(site->servers[c->master]);
     for (uint8_t i = 0; i < c->servers_n; i++) {
         bool is_member = c->servers[i].state == SERVER_MEMBER;
         if (!is_member || mysqld_applier_error(site->servers[i]) != 1062) continue;
