@@ -123,6 +123,9 @@ PHRASE(other_is_ready, "plan.", "{master} has applied nothing for {idle_s} s; {o
        "tried next: {error}", master, idle_s, other, error)
 PHRASE(master_is_back, "plan.",
        "{master} has applied nothing for {idle_s} s, and {old} is back: {error}", master, idle_s, old, error)
+PHRASE(candidate_is_slow, "plan.",
+       "{master} needs at least {backlog_s} s more for its backlog; {old} is back, and is tried next", master,
+       backlog_s, old)
 PHRASE(cannot_fetch, "plan.",
        "{master} cannot fetch what only {holder} has: {advice} ({error})", master, holder, advice, error)
 PHRASE(fetched_other, "plan.", "{master} fetched {position} from {holder}, which was written to by hand, not the "

@@ -8,6 +8,7 @@
 #include "model/position.h"
 #include "plan/evidence.h"
 #include "plan/failover/failover.h"
+#include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
 
 enum { IDLE_MS = 15000 }; /* Of a candidate that applies nothing, before another one is tried. */
@@ -71,7 +72,7 @@ static bool fail_idle(struct work *w, enum verb_kind kind)
 
 /* The candidate still needs long, and the old master is back and could continue at once. The candidate can then be its
  * acker without having executed its relay log. */
-static bool fail_slow(struct work *w, enum verb_kind kind)
+static bool fail_slow(struct work *w)
 {
     const struct fsm_plan *p = w->plan;
     const struct view_facts *master = facts_of(w, p->from), *candidate = facts_of(w, p->to);
@@ -81,11 +82,10 @@ static bool fail_slow(struct work *w, enum verb_kind kind)
     if (!is_master_back(w) || !reopen_is_fit(w, p->from)) return false;
     if (!master->durable || !position_contains(w->cluster->flavour, master->binlog, p->target)) return false; /* A4 */
     if (evidence_channel_from(w->cluster, candidate, p->from) == NULL) return false; /* A new source has to wait. */
-    char why[FSM_TEXT_SIZE];
-    TEXT_FORMAT(why, "it needs at least %lld s more, and the old master %s is back",
-                (long long)(candidate->backlog.least_ms / 1000), work_name(w, p->from));
+    if (ackers_are_too_few(w, p->from, choose_given_up(w))) return false; /* It could not open. */
     MARK(slow_candidate_yields_to_master);
-    WORK_FAIL(w, verb_fails, verb_name(kind), work_name(w, p->to), why);
+    uint64_t backlog_s = (uint64_t)candidate->backlog.least_ms / 1000;
+    WORK_FAIL(w, candidate_is_slow, work_name(w, p->to), PHRASE_NUMBER(backlog_s), work_name(w, p->from));
     return true;
 }
 
@@ -112,7 +112,7 @@ void failover_apply(struct work *w)
         (void)work_advance(w, w->plan->holder != FSM_SERVER_NONE ? STEP_CATCH_UP : STEP_PROMOTE);
         return;
     }
-    if (failover_fail_if_stuck(w, VERB_APPLY) || fail_idle(w, VERB_APPLY) || fail_slow(w, VERB_APPLY)) return;
+    if (failover_fail_if_stuck(w, VERB_APPLY) || fail_idle(w, VERB_APPLY) || fail_slow(w)) return;
     if (!advise_other(w, VERB_APPLY)) describe_applying(w);
 }
 
@@ -234,7 +234,7 @@ void failover_catch_up(struct work *w)
         leave_holder(w);
         return;
     }
-    if (fail_idle(w, VERB_CATCH_UP) || fail_slow(w, VERB_CATCH_UP)) return;
+    if (fail_idle(w, VERB_CATCH_UP) || fail_slow(w)) return;
     ask_to_fetch(w);
     if (advise_other(w, VERB_CATCH_UP)) return;
     if (work_is_lost(w, to, FAILOVER_LOST_MS)) (void)failover_fail_if_stuck(w, VERB_CATCH_UP);

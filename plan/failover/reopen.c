@@ -43,6 +43,13 @@ static bool has_more(const struct work *w)
     return true;
 }
 
+/* True when the failover ended because its candidate would keep the clients waiting. */
+static bool has_yielded(const struct fsm_plan *failed)
+{
+    return phrase_has(failed->reason, PHRASE_none_attaches) || phrase_has(failed->reason, PHRASE_master_is_back) ||
+           phrase_has(failed->reason, PHRASE_candidate_is_slow);
+}
+
 bool reopen_is_due(const struct work *w)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
@@ -50,11 +57,12 @@ bool reopen_is_due(const struct work *w)
     /* The two ways alternate: after a failed failover to another server the master itself is tried, and the reverse. */
     if (is_of_now && last->state == PLAN_STATE_FAILED) return last->from != last->to;
     bool is_of_master = last != NULL && last->state == PLAN_STATE_FAILED && last->epoch > w->cluster->epoch;
-    if (is_of_master && phrase_has(last->reason, PHRASE_none_attaches)) return true;
-    if (is_of_master && (last->step == STEP_APPLY || last->step == STEP_CATCH_UP)) return true; /* No backlog. */
+    if (is_of_master && has_yielded(last)) return true;
     if (!can_anybody(w)) return true;
-    /* A busy master has more after each crash, and would never be replaced. */
-    return !restarted_too_often(w) && has_more(w);
+    if (restarted_too_often(w)) return false; /* A busy master has more after each crash, and would stay for ever. */
+    /* The other replicas may have the backlog of that candidate; the master has none. */
+    if (is_of_master && (last->step == STEP_APPLY || last->step == STEP_CATCH_UP)) return true;
+    return has_more(w);
 }
 
 /* True when it still replicates: the channel from its time as a replica stays when its failover could not clear it. */

@@ -218,6 +218,60 @@ static void a_candidate_that_progresses_is_waited_for(void **state)
     assert_non_null(strstr(update.why, "to db3, which is ahead, first run regent plan abort "));
 }
 
+/* db2 has executed its backlog for 15 s and needs another minute; db1 is back, and has all of it. */
+static void master_returns_beside_slow_candidate(void)
+{
+    h->state.version = 3;
+    at_step(STEP_APPLY);
+    says(DB2, VERB_APPLY, VERB_STATE_FAILED, 10)->busy = true;
+    step_ms = 15000;
+    handmade_fails(h, DB1, VIEW_OK);
+    HANDMADE_FACTS(h, DB1, f->read_only = true);
+    HANDMADE_FACTS(h, DB2, (f->unmoved_ms = 100, f->backlog.least_ms = 60000));
+}
+
+static void a_slow_candidate_yields_only_to_a_master_that_can_open(void **state)
+{
+    (void)state;
+    master_returns_beside_slow_candidate();
+    assert_fails();
+    cluster->paused = true;
+    assert_stays();
+    cluster->paused = false;
+    cluster->servers[DB1].maintenance = true;
+    assert_stays();
+    cluster->servers[DB1].maintenance = false;
+    cluster->durability = DURABILITY_LOSSLESS;
+    cluster->acks_n = 2;
+    assert_fails();
+    handmade_fails(h, DB3, VIEW_REFUSED);
+    handmade_fails(h, DB4, VIEW_REFUSED);
+    assert_stays();
+}
+
+static bool is_master_tried_first(void)
+{
+    struct plan_input in = {.state = &h->state, .view = &h->view, .outcomes = h->outcomes, .wall = {HANDMADE_TIME}};
+    return reopen_is_due(&(struct work){.in = &in, .cluster = cluster, .update = &update});
+}
+
+static void a_master_that_keeps_crashing_continues_only_when_the_candidate_has_yielded(void **state)
+{
+    (void)state;
+    master_returns_beside_slow_candidate();
+    assert_fails();
+    plan->state = PLAN_STATE_FAILED;
+    cluster->plan = 0;
+    assert_true(is_master_tried_first());
+    for (uint8_t i = 1; i <= 2; i++) {
+        plan[i] = (struct fsm_plan){.token = i, .kind = PLAN_REOPEN, .state = PLAN_STATE_FINISHED, .to = DB1,
+                                    .verdict = "restarted", .ended = {HANDMADE_TIME}};
+    }
+    assert_false(is_master_tried_first());
+    TEXT_COPY(plan->reason, update.command.u.plan_end.reason);
+    assert_true(is_master_tried_first());
+}
+
 static void sessions_ended_for_their_locks_are_events(void **state)
 {
     (void)state;
@@ -723,6 +777,8 @@ int main(void)
         TEST(a_lossless_cluster_begins_no_reign_without_an_acker),
         TEST(all_that_was_received_is_applied_first),
         TEST(a_candidate_that_progresses_is_waited_for),
+        TEST(a_slow_candidate_yields_only_to_a_master_that_can_open),
+        TEST(a_master_that_keeps_crashing_continues_only_when_the_candidate_has_yielded),
         TEST(sessions_ended_for_their_locks_are_events),
         TEST(what_the_candidate_lacks_is_fetched_from_the_holder),
         TEST(a_lost_holder_is_left_only_when_it_may_be),
