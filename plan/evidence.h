@@ -77,4 +77,7 @@ static inline bool evidence_lacks_plugin(const struct fsm_cluster *cluster, cons
  * it up. A head is always read-only, so that says nothing about it. */
 bool evidence_is_serving(const struct fsm_cluster *cluster, const struct view_facts *master);
 
+/* True when the master runs in another incarnation than the recorded one, or when none was recorded. */
+bool evidence_is_restarted(const struct fsm_cluster *cluster, const struct view_facts *master);
+
 #endif

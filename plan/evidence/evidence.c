@@ -181,3 +181,9 @@ bool evidence_is_serving(const struct fsm_cluster *cluster, const struct view_fa
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     return reign != NULL && reign->started_s[reign->master] == master->started_s;
 }
+
+bool evidence_is_restarted(const struct fsm_cluster *cluster, const struct view_facts *master)
+{
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+    return reign == NULL || reign->started_s[cluster->master] != master->started_s;
+}

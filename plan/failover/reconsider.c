@@ -168,9 +168,8 @@ static enum diagnosis_row verdict(const struct work *w)
 /* While a failover runs, the verdict says that also of a master that was made read-only by hand. */
 static bool is_restarted(const struct work *w)
 {
-    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     const struct view_observation *o = evidence_best(w->cluster, w->in->view, w->cluster->master);
-    return reign == NULL || (o != NULL && o->facts.started_s != reign->started_s[w->cluster->master]);
+    return o != NULL && evidence_is_restarted(w->cluster, &o->facts);
 }
 
 static bool is_wanted(const struct work *w)

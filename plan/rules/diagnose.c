@@ -87,13 +87,6 @@ static int64_t refused_span_ms(const struct fsm_cluster *cluster, const struct v
     return view->managers_n > 1 ? DIAGNOSE_ALL_REFUSED_MS : DIAGNOSE_REFUSED_MS;
 }
 
-/* True when the master runs in another incarnation than the recorded one, or when none was recorded. */
-static bool is_other_incarnation(const struct fsm_cluster *cluster, const struct view_facts *facts)
-{
-    const struct fsm_reign *reign = fsm_reign_current(cluster);
-    return reign == NULL || reign->started_s[cluster->master] != facts->started_s;
-}
-
 /* For a head. Only a failover ends the other listed reigns: that of a candidate, which has taken its ackers, and one
  * that was given up, beside which no new primary site is opened (A8). */
 static bool needs_new_reign(const struct fsm_cluster *cluster)
@@ -127,7 +120,7 @@ static void count(struct tally *t, const struct fsm_cluster *cluster, const stru
     t->ok++;
     if (!o->facts.read_only || (evidence_is_serving(cluster, &o->facts) && !needs_new_reign(cluster))) return;
     t->read_only++;
-    t->restarted += is_other_incarnation(cluster, &o->facts);
+    t->restarted += evidence_is_restarted(cluster, &o->facts);
 }
 
 /* Managers that must have lost the master before it counts as lost. */

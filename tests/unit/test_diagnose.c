@@ -792,7 +792,7 @@ static void test_refusals_of_a_proxy_need_the_timeout(void **state)
 
 /* --- before the verdict --- */
 
-/* m1 is beside the servers; m2, 40 ms away, has just told that its session has ended; m3 has not noticed yet. */
+/* m1 is beside the servers; m2, 40 ms away, has reported the end of its session; m3 has not noticed yet. */
 static void killed_between_regions(void)
 {
     refuse(M1, 3, 38);
