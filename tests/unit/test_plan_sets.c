@@ -476,6 +476,34 @@ static void replica_with_undone_gtids_is_kept_out_when_they_are_used_again(void 
     assert_string_equal(work.update->command.u.server_state.server, "db4");
 }
 
+static void outdated_copy_stays_out_whatever_becomes_of_its_job(void **arg)
+{
+    static const struct fsm_job jobs[] = {
+        {.kind = JOB_REBUILD, .step = JOB_STEP_FOLLOW, .state = PLAN_STATE_FAILED},
+        {.kind = JOB_REBUILD, .step = JOB_STEP_FOLLOW, .state = PLAN_STATE_FAILED, .flags = JOB_IS_FINAL},
+        {.kind = JOB_REBUILD, .step = JOB_STEP_FOLLOW, .state = PLAN_STATE_ABORTED},
+        {.kind = JOB_START, .step = JOB_STEP_RUN, .state = PLAN_STATE_FINISHED},
+    };
+    (void)arg;
+    struct work work = after_failover();
+    struct fsm_server *db4 = &copy.clusters[0].servers[3];
+    struct text reason = TEXT_ON(db4->reason);
+    copy.salvages[copy.salvages_n++] = (struct fsm_salvage){
+        .id = 1, .cluster = "shop", .server = "db2", .is_undone = true,
+        .tail = {.after = PAST, .until = PAST "," UUID(2) ":8"}};
+    db4->state = SERVER_QUARANTINED;
+    WORK_SAY(&work, &reason, being_rebuilt);
+    db4->doubt = (struct fsm_doubt){.id = 2, .state = DOUBT_OPEN, .causes = DOUBT_BY_COPY};
+    (void)seen_at(1, copy.salvages[0].tail.until);
+    seen_at(3, copy.salvages[0].tail.until)->identity[0] = '\0';
+    for (size_t i = 0; i < ARRAY_LEN(jobs); i++) {
+        db4->job = jobs[i];
+        if (returning_admit_rebuilt(&work)) fail_msg("it is admitted after job %zu", i);
+    }
+    db4->doubt.state = DOUBT_NOT_COMPARED; /* That copy was in service, and an operator has made the present one. */
+    assert_true(returning_admit_rebuilt(&work));
+}
+
 static void acker_that_is_counted_twice_ends_the_proof_only_if_that_lasts(void **arg)
 {
     (void)arg;
@@ -649,6 +677,7 @@ int main(void)
         cmocka_unit_test_teardown(replica_without_plugins_is_reported_and_never_chosen, end),
         cmocka_unit_test_teardown(former_master_with_more_than_the_master_stays_out, end),
         cmocka_unit_test_teardown(replica_with_undone_gtids_is_kept_out_when_they_are_used_again, end),
+        cmocka_unit_test_teardown(outdated_copy_stays_out_whatever_becomes_of_its_job, end),
         cmocka_unit_test_teardown(acker_that_is_counted_twice_ends_the_proof_only_if_that_lasts, end),
         cmocka_unit_test_teardown(commits_are_acknowledged_until_the_master_hears_a_new_acker, end),
         cmocka_unit_test(long_sets_are_shown_by_their_difference),
