@@ -32,8 +32,8 @@ void facts_read_binlog(const struct db_result *result, struct view_binlog *binlo
 /* Returns false when the answer does not have the expected shape. If it has no such part, as that to an older manager's
  * probe, events are not known. */
 bool facts_read_events(const struct db_result *result, struct view_events *events);
-/* "12,9,3": the newest epochs that have a row. "" when there is none, or the table cannot be read. */
-void facts_read_reigns(const struct db_result *result, char epochs[VIEW_REIGNS_SIZE]);
+/* Sets 'reigns' and 'reigns_denied'. */
+void facts_read_reigns(const struct db_result *result, struct view_facts *facts);
 void facts_read_ring(const struct db_result *result, struct view_ring *ring);
 
 #endif

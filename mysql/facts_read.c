@@ -200,12 +200,13 @@ bool facts_read_events(const struct db_result *result, struct view_events *event
     return true;
 }
 
-void facts_read_reigns(const struct db_result *result, char epochs[VIEW_REIGNS_SIZE])
+void facts_read_reigns(const struct db_result *result, struct view_facts *facts)
 {
     struct db_reader in = db_reader_of(result, "reign_epochs");
     const char *listed = in.set != NULL ? db_read(&in, 0, "reign_epochs") : NULL;
 
-    if (listed == NULL || !text_copy(epochs, VIEW_REIGNS_SIZE, listed)) epochs[0] = '\0';
+    facts->reigns_denied = in.set != NULL && listed == NULL;
+    if (listed == NULL || !TEXT_COPY(facts->reigns, listed)) facts->reigns[0] = '\0';
 }
 
 void facts_read_ring(const struct db_result *result, struct view_ring *ring)

@@ -256,7 +256,7 @@ enum view_outcome probe_mariadb_read(const struct db_result *result, struct view
         return VIEW_FAILED;
     }
     facts->commits.is_asked = commits_read(result, &facts->commits);
-    facts_read_reigns(result, facts->reigns);
+    facts_read_reigns(result, facts);
     facts_read_ring(result, &facts->ring);
     facts_read_binlog(result, &facts->unlogged);
     facts->stalled_ms = facts->acked_ms = -1; /* Only several probes show them. */

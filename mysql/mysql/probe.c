@@ -349,7 +349,7 @@ static bool read_own_schema(const struct db_result *result, struct view_facts *f
     struct db_reader version = db_reader_of(result, "procedures_version");
     bool is_older = in.set != NULL && db_read_u32(&version, 0, "procedures_version") < MY_PROCEDURES_VERSION;
     facts->mysql.lacks_guards = lacks_procedure(result) || is_older || db_read_u32(&in, 0, "procedures_missing") > 0;
-    facts_read_reigns(result, facts->reigns);
+    facts_read_reigns(result, facts);
     return facts_read_fence(result, facts) && facts_read_events(result, &facts->events);
 }
 

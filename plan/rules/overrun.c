@@ -26,7 +26,7 @@ static bool has_replaced(const struct fsm_plan *p)
 static bool is_past(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
 {
     enum fsm_flavour flavour = w->cluster->flavour;
-    if (!filter_lacks_reign(w, f, end->epoch)) return false;
+    if (f->reigns_denied || !filter_lacks_reign(w, f, end->epoch)) return false;
     if (!position_contains(flavour, f->binlog, end->target)) return false; /* It is behind. */
     /* An undo would not cover its own writes. */
     if (position_has_own(flavour, f->binlog, end->target, f)) return false;
@@ -192,7 +192,10 @@ static uint8_t find_head_beyond_fork(const struct work *w, uint8_t server)
 
 const char *overrun_problem(const struct work *w, uint8_t server)
 {
-    static const char problem[] = "it has undone transactions in place of new ones with the same GTIDs: rebuild it";
+    const char *problem = "it has undone transactions in place of new ones with the same GTIDs: rebuild it";
+    if (facts_of(w, server)->reigns_denied) {
+        problem = "Regent cannot read whether it has skipped transactions: grant the probe account SELECT ON regent.*";
+    }
     if (find_head_beyond_fork(w, server) != FSM_SERVER_NONE) return "it has transactions that were lost: rebuild it";
     if (!may_have_old_ones(w, facts_of(w, server))) return NULL;
     if (has_skipped_opening(w, facts_of(w, server))) return problem;
@@ -232,7 +235,7 @@ bool overrun_outdates_copy(const struct work *w, uint8_t server)
 static bool set_aside_for_good(struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    if (!may_have_old_ones(w, f)) return false;
+    if (f->reigns_denied || !may_have_old_ones(w, f)) return false;
     if (server == w->cluster->master || !work_reads(w, server)) return false;
     uint8_t author = has_skipped_opening(w, f) ? w->cluster->master : FSM_SERVER_NONE;
     FOR_EACH_PLAN(w, p) {

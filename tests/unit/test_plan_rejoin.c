@@ -8,6 +8,7 @@
 
 #include "fsm/salvage.h"
 #include "lib/longtext.h"
+#include "plan/rules/overrun.h"
 #include "plan_world.h"
 #include "proto/convert.h"
 
@@ -324,6 +325,34 @@ static void a_member_is_rebuilt_only_beside_an_open_master(void **state)
     assert_not_rebuilt(DB3, "not registered");
 }
 
+static void reign_rows_that_cannot_be_read_quarantine_no_replica(void **state)
+{
+    static struct fsm_state copy;
+    static struct plan_update update;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    struct plan_input in;
+    (void)state;
+    begin(3);
+    world_write(&w->servers[DB2], 3);
+    world_run(w, 2000);
+    world_input(w, &in, outcomes);
+    copy = *w->state;
+    in.state = &copy;
+    struct work work = {.in = &in, .cluster = &copy.clusters[0], .update = &update};
+    struct view_observation *seen = w->view->managers[w->view->self].servers;
+    /* db2 has used the numbers of an undone tail again. */
+    copy.salvages[copy.salvages_n++] = (struct fsm_salvage){
+        .id = 1, .cluster = "shop", .server = "db2", .is_undone = true, .tail = {.until = "0-2-9999"}};
+    TEXT_FORMAT(seen[DB2].facts.reigns, "%llu", (unsigned long long)work.cluster->epoch);
+
+    seen[DB3].facts.reigns_denied = true;
+    assert_false(overrun_set_aside(&work));
+    assert_non_null(overrun_problem(&work, DB3)); /* Nor is it known to be sound. */
+    assert_null(strstr(overrun_problem(&work, DB3), "rebuild"));
+    seen[DB3].facts.reigns_denied = false;
+    assert_true(overrun_set_aside(&work));
+}
+
 int main(void)
 {
 #define TEST(test) cmocka_unit_test_teardown(test, teardown)
@@ -342,6 +371,7 @@ int main(void)
         TEST(long_positions_travel_with_a_salvage),
         TEST(a_salvage_follows_a_new_name),
         TEST(a_member_is_rebuilt_only_beside_an_open_master),
+        TEST(reign_rows_that_cannot_be_read_quarantine_no_replica),
     };
 
     return cmocka_run_group_tests_name("plan_rejoin", tests, NULL, NULL);

@@ -216,6 +216,11 @@ static void not_compared(void)
     shop->servers[DB3].doubt = (struct fsm_doubt){.state = DOUBT_NOT_COMPARED, .causes = DOUBT_BY_UNDO};
 }
 
+static void reign_rows_denied(void)
+{
+    HANDMADE_FACTS(h, DB3, f->reigns_denied = true);
+}
+
 static void connecting_after_a_switchover(void)
 {
     h->state.plans[0] = (struct fsm_plan){.token = 100, .kind = PLAN_SWITCHOVER, .state = PLAN_STATE_FINISHED,
@@ -465,7 +470,7 @@ static void situations(void **unused)
         ROW(stalled), ROW(stalled_and_full), ROW(brake), ROW(disk_full), ROW(disk_low_and_lag), ROW(options_differ),
         ROW(quarantined), ROW(quarantined_with_agent), ROW(quarantined_and_master_down), ROW(rebuilding),
         ROW(paused_and_quarantined_is_writable), ROW(old_master_is_writable), ROW(not_compared),
-        ROW(connecting_after_a_switchover),
+        ROW(reign_rows_denied), ROW(connecting_after_a_switchover),
         ROW(stopped), ROW(stopped_and_master_down), ROW(stopped_on_error),
         ROW(semi_sync_replica_stopped_and_master_down), ROW(slow_failover_and_disk_low),
         ROW(master_cut_off), ROW(paused_and_master_cut_off), ROW(stalled_and_repair_failed),

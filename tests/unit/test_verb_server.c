@@ -947,6 +947,14 @@ static void test_probe_account(void **state)
     assert_true(session_begin(&c, DB1, "regent", "probe-secret"));
     assert_int_equal(session_run(&c, "UPDATE regent.fence SET token=7")->code, 1142);
     session_end(&c);
+
+    assert_false(f.reigns_denied);
+    rig_sql(DB1, "REVOKE SELECT ON regent.* FROM 'regent'@'%%'");
+    rig_sql(DB1, "GRANT SELECT ON regent.fence TO 'regent'@'%%'");
+    assert_true(session_begin(&c, DB1, "regent", "probe-secret"));
+    assert_int_equal(probe_read(FLAVOUR_MARIADB, session_run(&c, sql), &f, &error), VIEW_OK);
+    assert_true(f.reigns_denied);
+    session_end(&c);
 }
 
 int main(int argc, char **argv)

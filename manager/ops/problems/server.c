@@ -74,13 +74,22 @@ static bool add_own_failover(const struct report_cluster *c, uint8_t server, str
     return true;
 }
 
+static bool add_denied_reigns(const struct report_cluster *c, uint8_t server, struct text *text)
+{
+    const struct view_facts *f = report_facts(c->view, server);
+    if (f == NULL || !f->reigns_denied || c->cluster->watch_only) return false;
+    text_add(text, "Regent may not read its table regent.reign, so it finds no skipped transactions: on the master, "
+                   "GRANT SELECT ON regent.* TO the probe account");
+    return true;
+}
+
 /* Of a server that does its work. */
 static bool add_findings(const struct report_cluster *c, uint8_t server, struct text *text)
 {
     if (server == c->cluster->master && (report_stranger(c, text) || add_undeclared_link(c, text))) return true;
     if (report_refused_manager(c, server, text) || add_refused_accounts(c, server, text)) return true;
     if (device_add_trouble(c->cluster, c->view, server, text) || add_network_fault(c, server, text)) return true;
-    if (add_own_failover(c, server, text)) return true;
+    if (add_own_failover(c, server, text) || add_denied_reigns(c, server, text)) return true;
     add_idle_applier(c, server, text);
     outside_add_trouble(report_facts(c->view, server), text);
     outside_add_missing(c->cluster, c->view, server, text);
