@@ -220,6 +220,15 @@ bool doubt_note_start(struct work *w)
     return false;
 }
 
+/* A comparison waits for the applier, so an error after its end is a new one. Only one that can never begin ends while
+ * the same error lasts. */
+static bool is_error_noted(const struct work *w, uint8_t server)
+{
+    const struct fsm_doubt *doubt = &w->cluster->servers[server].doubt;
+    if ((doubt->causes & DOUBT_BY_ERROR) == 0) return false;
+    return doubt->state != DOUBT_NOT_COMPARED || verify_lasting_problem(w->in, server) != NULL;
+}
+
 bool doubt_note_error(struct work *w)
 {
     if (w->cluster->master == FSM_SERVER_NONE) return false;
@@ -228,7 +237,7 @@ bool doubt_note_error(struct work *w)
         const struct view_channel *feed = evidence_feed(w->cluster, facts_of(w, i));
         if (feed == NULL || !passing_is_lasting(feed)) continue; /* An operator may skip any of these. */
         if (i == w->cluster->master || !is_read_lately(w, i)) continue;
-        if ((s->doubt.causes & DOUBT_BY_ERROR) != 0 || fsm_doubt_is_final(&s->doubt)) continue;
+        if (is_error_noted(w, i) || fsm_doubt_is_final(&s->doubt)) continue;
         return propose_incarnation(w, i, DOUBT_ACT_ERROR);
     }
     return false;

@@ -294,6 +294,43 @@ static void a_restart_keeps_no_server_out(void **state)
     assert_int_equal(shop->servers[DB4].doubt.state, fsm_doubt_state_none);
 }
 
+static void stop_on_error(uint8_t server, uint32_t error)
+{
+    w->servers[server].applier = false;
+    w->servers[server].sql_errno = error;
+    world_run(w, 1500);
+}
+
+static void skip_error(uint8_t server)
+{
+    w->servers[server].applier = true;
+    w->servers[server].sql_errno = 0;
+    world_run(w, 1500);
+}
+
+static void each_error_begins_a_comparison(void **state)
+{
+    static const uint32_t errors[] = {1451, 1452, 1677}; /* Of foreign keys, and of a column's type. */
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(errors); i++) {
+        stop_on_error(DB3, errors[i]);
+        skip_error(DB3);
+        end_check(DB3, CHECK_ALL, OUTCOME_IMPOSSIBLE);
+        world_run(w, 1500);
+        assert_int_equal(shop->servers[DB3].doubt.state, DOUBT_NOT_COMPARED);
+    }
+}
+
+static void the_error_of_a_delayed_replica_is_noted_once(void **state)
+{
+    (void)state;
+    stop_on_error(DB3, 1062);
+    end_check(DB3, CHECK_ALL, OUTCOME_NOT_BEGUN);
+    struct work work = {.in = &in, .cluster = shop, .update = w->update};
+    w->view->managers[w->view->self].servers[DB3].facts.channels[0].delay_s = 3600;
+    assert_false(doubt_note_error(&work));
+}
+
 static void version_two_has_no_doubts(void **state)
 {
     (void)state;
@@ -321,6 +358,8 @@ int main(void)
         TEST(one_that_cannot_follow_after_such_a_crash_is_not_waited_for),
         TEST(a_run_is_durable_again_only_after_a_flush),
         TEST(a_restart_keeps_no_server_out),
+        TEST(each_error_begins_a_comparison),
+        TEST(the_error_of_a_delayed_replica_is_noted_once),
         TEST(version_two_has_no_doubts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
