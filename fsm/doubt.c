@@ -253,8 +253,11 @@ static enum fsm_code release(struct change *x)
 static enum fsm_code trust(struct change *x)
 {
     enum fsm_code code = release(x);
+    bool is_for_site = x->server == x->cluster->master && x->cluster->site.is_unverified;
+    bool is_in_doubt = is_for_site || x->s->doubt.state != fsm_doubt_state_none || x->s->relaxed_s != 0;
 
-    if (code != FSM_OK || (x->s->doubt.state == fsm_doubt_state_none && x->s->relaxed_s == 0)) return code;
+    if (code != FSM_OK || !is_in_doubt) return code;
+    if (is_for_site) x->cluster->site.is_unverified = false;
     forget(x->s);
     x->s->relaxed_s = 0; /* It is recorded again if the present run is not durable. */
     record_result(x, PHRASE_trusted);

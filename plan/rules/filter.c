@@ -162,6 +162,7 @@ bool plan_operator_trust(const struct plan_input *input, uint8_t server, struct 
     const struct fsm_server *s = &w.cluster->servers[server];
     bool is_in_doubt = (s->doubt.causes & ~(uint32_t)DOUBT_BY_RESTART) != 0 || s->doubt.state == DOUBT_NOT_COMPARED ||
                        doubt_problem(&w, server) != NULL;
+    is_in_doubt |= server == w.cluster->master && w.cluster->site.is_unverified;
     const char *problem = is_in_doubt ? NULL : "it is not quarantined";
     if (s->state == SERVER_QUARANTINED) problem = filter_distrust(&w, server);
     if (problem != NULL) text_addf(t, "%s: %s", work_name(&w, server), problem);

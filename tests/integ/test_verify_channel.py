@@ -326,6 +326,19 @@ def test_a_new_standby_is_compared_unasked(scene: Scene) -> None:
                              "the difference is found", 60, "west")
 
 
+@pytest.mark.mariadb_in_full
+def test_a_standby_that_is_compared_in_part_says_so(scene: Scene) -> None:
+    sites = Sites(scene)
+    sites.start_primary()
+    sites.master("east").sql("GRANT SELECT ON *.* TO regent@'%'", "CREATE TABLE shop.m (id INT) ENGINE=MEMORY")
+    sites.copy("west")
+    sites.group.add_cluster(sites.cluster_file("west"))
+    advice = "regent verification show --channel site-west"
+    sites.group.wait_cluster(lambda c: advice in str(c["problems"]), "the gap is reported", 60, "west")
+    sites.regent("server", "trust", "west", sites["west"].master.name, "--yes")
+    sites.group.wait_cluster(lambda c: "not_compared" not in [p["code"] for p in c["problems"]], "it ends", 20, "west")
+
+
 @pytest.mark.only_in_full
 def test_a_standby_is_compared_on_its_schedule_and_logs_nothing(scene: Scene) -> None:
     sites = started_sites(scene)

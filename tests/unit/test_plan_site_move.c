@@ -4,9 +4,11 @@
 #include "cmd/regent/render/render_status.c"
 #include "cmd/regent/render/render_text.c"
 #include "fsm/site_move.h"
+#include "fsm/verify.h"
 #include "manager/alarms/causes.h"
 #include "manager/ops/report_whatif.h"
 #include "plan/channels.h"
+#include "plan/doubt.h"
 #include "plan/due/fork.h"
 #include "plan/jobs/jobs_private.h"
 #include "plan/restarted.h"
@@ -654,6 +656,46 @@ static void a_head_that_would_run_no_events_is_reported(void **arg)
     assert_scheduler_is_advised(false);
 }
 
+/* --- the comparison of a new standby --- */
+
+static void compare_west(enum fsm_verify_state result)
+{
+    struct fsm_cmd_verify verify = {.cluster = "west", .channel = "site-west", .act = VERIFY_ACT_BEGIN};
+    x->command.kind = CMD_VERIFY;
+    x->command.u.verify = verify;
+    fixture_ok(x);
+    verify.act = VERIFY_ACT_END;
+    verify.id = west->channels[0].verify.id;
+    verify.epoch = fsm_verify_epoch(x->state, west, &west->channels[0]);
+    verify.state = result;
+    x->command.kind = CMD_VERIFY;
+    x->command.u.verify = verify;
+    fixture_ok(x);
+}
+
+static void a_comparison_that_leaves_rows_out_verifies_no_site(void **arg)
+{
+    (void)arg;
+    west->site.is_unverified = true;
+    compare_west(VERIFY_INCOMPLETE);
+    assert_true(west->site.is_unverified);
+    compare_west(VERIFY_SAME);
+    assert_false(west->site.is_unverified);
+}
+
+static void an_operator_vouches_for_a_site_by_its_head(void **arg)
+{
+    struct text t = TEXT_ON(said);
+    (void)arg;
+    (void)turn_to_west();
+    west->site.is_unverified = true;
+    assert_false(plan_operator_trust(&in, ACKER, &t));
+    assert_true(plan_operator_trust(&in, MASTER, &t));
+    doubt_fill_release(&in, MASTER, DOUBT_ACT_TRUST, &x->command);
+    fixture_ok(x);
+    assert_false(west->site.is_unverified);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, fixture_teardown)
 
 int main(void)
@@ -688,6 +730,8 @@ int main(void)
         TEST(a_site_with_data_of_its_own_is_rebuilt_only_on_command),
         TEST(a_new_primary_ends_a_given_up_reign_by_a_failover),
         TEST(a_head_that_would_run_no_events_is_reported),
+        TEST(a_comparison_that_leaves_rows_out_verifies_no_site),
+        TEST(an_operator_vouches_for_a_site_by_its_head),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -177,6 +177,11 @@ static void list_unverified(const struct problem_search *s, const struct report_
                c->cluster->site.primary);
     if (channel->verify.state == VERIFY_RUNNING || channel->verify.all_ended.us == 0) {
         problem_doing(&p, "Regent compares them while the channel runs.");
+    } else if (channel->verify.state == VERIFY_INCOMPLETE) {
+        problem_doing(&p, "Regent has compared only a part, and uses the site as usual.");
+        problem_next(&p, "This can wait until morning: see what was left out. regent server trust on its head accepts "
+                         "that.");
+        TEXT_FORMAT(p.command, "regent verification show --channel %s", channel->spec.name);
     } else {
         problem_doing(&p, "Regent knows of no difference, and uses it as usual.");
         problem_next(&p, "This can wait until morning: compare the data. The command names any missing grant.");
