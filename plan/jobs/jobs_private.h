@@ -75,6 +75,8 @@ void rebuild_advance(struct work *w, uint8_t server);
 
 /* Why a copy cannot be taken from 'server': a static text, or NULL. */
 const char *rebuild_source_problem(const struct work *w, uint8_t server);
+/* True when a server of the primary site has not yet executed all that other sites wrote while they were primary. */
+bool rebuild_lacks_former_sites(const struct work *w, uint8_t donor);
 
 /* True when 'server' could not start on the files of 'donor'. Both have an agent. */
 bool rebuild_needs_dump(const struct work *w, uint8_t donor, uint8_t server);

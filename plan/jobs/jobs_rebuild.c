@@ -336,6 +336,11 @@ static bool may_lack_writes_of(const struct work *w, uint8_t donor, uint8_t serv
     return true;
 }
 
+bool rebuild_lacks_former_sites(const struct work *w, uint8_t donor)
+{
+    return is_behind(w, donor, facts_of(w, w->cluster->master), w->cluster->site.due);
+}
+
 static uint8_t choose_donor(const struct work *w, uint8_t server, bool may_dump)
 {
     uint8_t best = FSM_SERVER_NONE;

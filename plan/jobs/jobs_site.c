@@ -36,6 +36,7 @@ static bool can_donate(const struct work *there, uint8_t server)
     const struct fsm_cluster *c = there->cluster;
     if (fsm_set_has(fsm_reign_awaited(c, fsm_reign_current(c)), server)) return false; /* Commits would wait. */
     if (fsm_server_steps_down(&c->servers[server]) || fsm_job_is_in_the_way(&c->servers[server].job)) return false;
+    if (rebuild_lacks_former_sites(there, server)) return false; /* A former master would skip its own writes. */
     return fsm_job_problem(c, server, JOB_DONATE) == NULL && rebuild_source_problem(there, server) == NULL;
 }
 

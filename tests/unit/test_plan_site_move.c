@@ -625,6 +625,31 @@ static void a_new_primary_ends_a_given_up_reign_by_a_failover(void **arg)
     assert_int_equal(update.command.u.plan_begin.kind, PLAN_FAILOVER);
 }
 
+/* --- copies --- */
+
+static void assert_head_copies_from(const char *donor)
+{
+    const struct work w = turn_to_west();
+    struct fsm_cmd_job job = {0};
+    assert_null(site_copy_prepare(&w, MASTER, &job));
+    assert_string_equal(job.peer, donor);
+}
+
+static void a_former_primary_is_copied_from_a_donor_that_has_its_writes(void **arg)
+{
+    enum { REPLICA = 2 };
+    static struct host_view host = {.is_connected = true, .report = {.version = "10.11-MariaDB", .is_running = true}};
+    struct view_facts *replica = facts(EAST, REPLICA);
+    (void)arg;
+    in.hosts[MASTER] = in.primary_hosts[MASTER] = in.primary_hosts[REPLICA] = &host;
+    replica->channels[0] = (struct view_channel){.source_server_id = 1, .io = VIEW_IO_YES, .applier = true};
+    (void)TEXT_COPY(east->site.due, "0-11-8");
+    assert_head_copies_from("db3");
+    (void)TEXT_COPY(replica->executed, "0-11-7");
+    (void)TEXT_COPY(replica->binlog, "0-11-7");
+    assert_head_copies_from("db1");
+}
+
 /* --- scheduled events --- */
 
 static void assert_scheduler_is_advised(bool is_advised)
@@ -727,6 +752,7 @@ int main(void)
         TEST(a_relay_log_beyond_the_fork_is_executed_before_the_check),
         TEST(a_relay_log_that_may_still_grow_is_not_dropped),
         TEST(a_relay_log_that_cannot_be_executed_is_kept),
+        TEST(a_former_primary_is_copied_from_a_donor_that_has_its_writes),
         TEST(a_site_with_data_of_its_own_is_rebuilt_only_on_command),
         TEST(a_new_primary_ends_a_given_up_reign_by_a_failover),
         TEST(a_head_that_would_run_no_events_is_reported),
