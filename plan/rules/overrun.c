@@ -33,6 +33,33 @@ static bool is_past(const struct work *w, const struct view_facts *f, const stru
     return position_is_own(flavour, f->binlog, end->target, w->cluster->servers[end->from].server_id);
 }
 
+/* The candidate of a failed failover may have written its reign row. The tail then begins at the target of that
+ * attempt, since the target of the next one has the row. */
+static bool may_have_written_row(const struct fsm_plan *p)
+{
+    if (p->kind != PLAN_FAILOVER || p->fence == FENCE_NOT_NEEDED) return false;
+    return (p->step == STEP_ESTABLISH || p->step == STEP_OPEN) && p->from != FSM_SERVER_NONE && p->from != p->to;
+}
+
+/* True when a later failover has replaced the same master, and has kept nothing that the server has beyond the target
+ * of 'attempt'. */
+static bool is_completed(const struct work *w, const struct view_facts *f, const struct fsm_plan *attempt)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_plan *next = NULL;
+    char kept[FSM_GTID_SIZE];
+    FOR_EACH_PLAN(w, p) {
+        if (has_replaced(p) && p->token > attempt->token && (next == NULL || p->token < next->token)) next = p;
+    }
+    if (next == NULL || next->from != attempt->from) return false;
+    if (!position_contains(c->flavour, next->target, attempt->target)) return false; /* It has accepted a loss. */
+    if (traits_of(c)->has_gtid_domains) {
+        return !position_is_own(c->flavour, next->target, attempt->target, c->servers[next->from].server_id);
+    }
+    return TEXT_COPY(kept, next->target) && position_intersect(c->flavour, kept, f->binlog) &&
+           position_contains(c->flavour, attempt->target, kept);
+}
+
 /* It reconnects to the former master when that one starts. On MySQL its tail must not count as errant meanwhile. */
 static bool is_fed(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
 {
@@ -48,8 +75,9 @@ const struct fsm_plan *overrun_find(const struct work *w, uint8_t server)
     /* Its channel is set up again, which would end a delay. */
     if (!f->read_only || f->outside_n > 0 || f->channels[0].delay_s > 0) return NULL;
     FOR_EACH_PLAN(w, p) {
-        if (!has_replaced(p) || is_fed(w, f, p)) continue;
-        if ((first == NULL || p->token < first->token) && is_past(w, f, p)) first = p;
+        if ((!has_replaced(p) && !may_have_written_row(p)) || is_fed(w, f, p)) continue;
+        if ((first != NULL && p->token > first->token) || !is_past(w, f, p)) continue;
+        if (has_replaced(p) || is_completed(w, f, p)) first = p;
     }
     return first;
 }
@@ -289,6 +317,7 @@ bool overrun_set_aside(struct work *w)
         const struct fsm_plan *end = fsm_rejoin_is_listed(w->cluster, i, true) ? NULL : overrun_find(w, i);
         if (end == NULL || !work_reads(w, i) || !work_is_read_since(w, i)) continue;
         if (facts_of(w, i)->channels[0].io == VIEW_IO_YES || !overrun_is_undone(w, i, end)) continue;
+        if (!has_replaced(end)) MARK(overrun_past_first_attempt);
         struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
         WORK_SAY(w, &reason, overrun, PHRASE_NUMBER(end->token));
         WORK_WHY(w, "%s has transactions that were undone on %s", s->name, work_name(w, end->from));
@@ -304,5 +333,5 @@ const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server)
     if (!fsm_server_has_overrun(s)) return NULL;
     (void)text_to_u64(PHRASE_FIELD(OF_QUARANTINE, s->reason, "token"), &token);
     const struct fsm_plan *p = work_find_plan(w, token);
-    return p != NULL && has_replaced(p) ? p : NULL;
+    return p != NULL && (has_replaced(p) || may_have_written_row(p)) ? p : NULL;
 }
