@@ -95,6 +95,18 @@ static void device_that_does_not_suffice_is_not_used(void **state)
     assert_not_begun("cannot be fenced");
 }
 
+/* Only a cluster with a lease is sure to have agents. */
+static void without_a_device_the_advice_names_the_agent(void **state)
+{
+    (void)state;
+    begin(DURABILITY_LOSSLESS, FSM_LAYER_ACKS);
+    (void)TEXT_COPY(world_cluster(w)->servers[DB1].device, "");
+    freeze(DB1);
+    assert_not_begun("can stop it: stop its host");
+    world_cluster(w)->fence.lease_ms = 10000;
+    assert_not_begun("can stop it: start its agent, or stop its host, then regent failover shop --accept-loss");
+}
+
 static void failure_is_tried_once_more(void **state)
 {
     (void)state;
@@ -217,6 +229,7 @@ int main(void)
         TEST(slow_device_is_awaited),
         TEST(ackers_that_suffice_spare_the_host),
         TEST(device_that_does_not_suffice_is_not_used),
+        TEST(without_a_device_the_advice_names_the_agent),
         TEST(failure_is_tried_once_more),
         TEST(master_that_wakes_up_is_closed_instead),
         TEST(master_that_commits_nothing_is_powered_off),
