@@ -196,9 +196,8 @@ def test_alarm_comes_once_and_is_resolved(scene):
     group.stop()
 
 
-@pytest.mark.only_in_full
-@pytest.mark.mariadb
-def test_no_leader_is_resolved_after_a_restart_and_a_failed_alarm_shows(scene):
+def raise_no_leader(scene):
+    """Leaves the last of three managers alone, until its hook has sent the alarm."""
     group = Group(scene)
     hooks, (first, second, last) = Hooks(group), group.managers
     hooks.add("pager", "alarm")
@@ -211,6 +210,14 @@ def test_no_leader_is_resolved_after_a_restart_and_a_failed_alarm_shows(scene):
     first.stop()
     second.stop()
     wait_for("the alarm is sent", 40, lambda: newest() == ["raised"] and "event=hook.done" in last.log())
+    return group, hooks, newest
+
+
+@pytest.mark.only_in_full
+@pytest.mark.mariadb
+def test_no_leader_is_resolved_after_a_restart_and_a_failed_alarm_shows(scene):
+    group, hooks, newest = raise_no_leader(scene)
+    first, _, last = group.managers
     last.stop()
     for manager in group.managers:
         manager.start()
@@ -228,18 +235,8 @@ def test_no_leader_is_resolved_after_a_restart_and_a_failed_alarm_shows(scene):
 @pytest.mark.only_in_full
 @pytest.mark.mariadb
 def test_no_leader_is_raised_again_after_its_end_was_not_sent(scene):
-    group = Group(scene)
-    hooks, (first, second, last) = Hooks(group), group.managers
-    hooks.add("pager", "alarm")
-    hooks.configure(alarms="{after: 3s}")
-    group.start()
-
-    def newest():
-        return [run["state"] for run in hooks.runs("pager") if run["id"] == "no_leader m3"][-1:]
-
-    first.stop()
-    second.stop()
-    wait_for("the alarm is sent", 40, lambda: newest() == ["raised"] and "event=hook.done" in last.log())
+    group, hooks, newest = raise_no_leader(scene)
+    first, _, last = group.managers
     hooks.let("pager", "exit 1")
     first.start()
     wait_for("the hook fails for its end", 40, lambda: newest() == ["resolved"] and "event=hook.failed" in last.log())
