@@ -1,7 +1,8 @@
 /* `regent state export` and `import`: all that was declared, for backups: clusters, channels, limits and the list of
  * managers. The history, plans and proofs are not included: after an import each cluster is examined and enrolled
- * again. Failure modes: a file that is no export changes nothing; the result of each part is reported, and one that
- * cannot be declared does not stop the others (exit code of the worst), so an import can be repeated. */
+ * again. Failure modes: a file that is no export changes nothing, nor does one with a pause or a quarantine, which
+ * would be forgotten; the result of each part is reported, and one that cannot be declared does not stop the others
+ * (exit code of the worst), so an import can be repeated. */
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -9,6 +10,7 @@
 #include "cmd/regent/follow.h"
 #include "cmd/regent/render/render.h"
 #include "config/config.h"
+#include "fsm/doubt.h"
 #include "fsm/limits.h"
 #include "fsm/version.h"
 #include "lib/clock.h"
@@ -27,6 +29,29 @@ static void name_present_primary(json_t *declaration)
     else MUST(json_object_set(declaration, "standby_of", primary) == 0);
 }
 
+/* Why Regent keeps away from a cluster or a server, by its status; NULL: it does not. */
+static const char *find_hold(json_t *status)
+{
+    const struct fsm_doubt doubt = {.state = fsm_doubt_state_parse(field(json_object_get(status, "doubt"), "state"))};
+    if (fsm_server_state_parse(field(status, "state")) == SERVER_QUARANTINED) return "quarantined";
+    if (flag_at(status, "differs")) return "found to differ";
+    if (fsm_doubt_keeps_out(&doubt)) return "in doubt";
+    if (json_is_object(json_object_get(status, "maintenance"))) return "in maintenance";
+    return flag_at(status, "paused") ? "paused" : NULL;
+}
+
+/* The mark is inside of what it is about, so an operator who deletes that from the file deletes both. */
+static void mark_holds(json_t *declaration, json_t *status)
+{
+    json_t *server;
+    size_t i;
+    if (find_hold(status) != NULL) set_at(declaration, "held", json_string(find_hold(status)));
+    json_array_foreach(json_object_get(declaration, "servers"), i, server) {
+        const char *hold = find_hold(find_named(status, "servers", field(server, "name")));
+        if (hold != NULL) set_at(server, "held", json_string(hold));
+    }
+}
+
 static bool export_clusters(struct asker *k, json_t *out, struct client_answer *a)
 {
     json_t *status = ask_about(k, CLIENT_STATUS, "", a), *cluster;
@@ -35,6 +60,7 @@ static bool export_clusters(struct asker *k, json_t *out, struct client_answer *
         json_t *declaration = ask_about(k, CLIENT_CLUSTER_SHOW, field(cluster, "name"), a);
         if (declaration == NULL) break;
         name_present_primary(declaration);
+        mark_holds(declaration, cluster);
         if (flag_at(declaration, "watch_only")) set_at(out, "regent_state", json_integer(STATE_FORMAT_WATCHED));
         MUST(json_array_append_new(json_object_get(out, "clusters"), declaration) == 0);
     }
@@ -153,6 +179,28 @@ static json_t *read_export(const char *path)
     return NULL;
 }
 
+/* True when there is any. */
+static bool print_holds(json_t *root)
+{
+    json_t *cluster, *server;
+    size_t i, k;
+    bool has_any = false;
+    json_array_foreach(json_object_get(root, "clusters"), i, cluster) {
+        if (json_object_get(cluster, "held") != NULL) {
+            fprintf(stderr, "regent: %s was %s; after an import Regent changes its servers, and may fail over\n",
+                    field(cluster, "cluster"), field(cluster, "held"));
+            has_any = true;
+        }
+        json_array_foreach(json_object_get(cluster, "servers"), k, server) {
+            if (json_object_get(server, "held") == NULL) continue;
+            fprintf(stderr, "regent: %s of %s was %s; after an import it may get readers, and become master\n",
+                    field(server, "name"), field(cluster, "cluster"), field(server, "held"));
+            has_any = true;
+        }
+    }
+    return has_any;
+}
+
 static void note(struct import *x, enum client_code code)
 {
     if (code > x->worst) x->worst = code;
@@ -259,6 +307,12 @@ enum client_code run_state_import(const struct cli *cli)
 {
     struct import x = {.cli = cli, .root = read_export(cli->args[0])};
     if (x.root == NULL) return CLIENT_FAILED;
+    if (print_holds(x.root) && !cli->anyway) {
+        json_decref(x.root);
+        return refuse(CLIENT_REFUSED, "an import forgets pauses, maintenance, quarantines and doubts, so nothing was "
+                      "changed: import a copy of %s without the clusters and servers that have the key \"held\". If "
+                      "all their causes are over, add --anyway", cli->args[0]);
+    }
     /* A new group begins at the first version, and rises within seconds. */
     x.deadline = mono_add_ms(clock_mono(), VERSION_MS);
     x.version = await_number(&x, CLIENT_MEMBER_LIST, "", "group_version", FSM_VERSION_IMPORT);
