@@ -110,6 +110,12 @@ static int start(struct agent *a, struct err *e)
     a->report.can_set_options = true;
     options_load(a);
     a->report.copy_port = port;
+    _Static_assert(ARRAY_LEN(c->group) <= ARRAY_LEN(a->report.managers), "each manager of the file is reported");
+    a->report.managers_n = c->group_n;
+    for (unsigned i = 0; i < c->group_n; i++) {
+        (void)TEXT_COPY(a->report.managers[i].name, c->group[i].name);
+        (void)TEXT_COPY(a->report.managers[i].address, c->group[i].address);
+    }
     a->report.has_vip = c->vip_address[0] != '\0';
     if (a->report.has_vip && vip_init(&a->vip, c, e) != 0) return e->code;
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1); /* So that a mysqld that it has started is reaped at once. */

@@ -150,6 +150,11 @@ struct host_report {
     struct host_program {
         char name[FSM_NAME_SIZE];
     } programs[HOST_PROGRAMS_MAX]; /* Those that it allows a rolling restart to run. */
+    uint32_t managers_n; /* 0: an older agent. */
+    struct host_manager {
+        char name[FSM_NAME_SIZE];
+        char address[FSM_ADDRESS_SIZE];
+    } managers[FSM_MEMBERS_MAX]; /* Those of its file, which it asks for the leader. */
     bool can_read_error; /* Older agents never set is_error_read. */
     bool can_answer; /* Older agents pass over a question. */
     struct host_answer answer;

@@ -317,3 +317,23 @@ def test_command_waits_for_the_version_of_a_new_group(scene):
     group.managers[2].start()
     group.add_cluster(path, "--anyway")
     group.stop()
+
+
+@pytest.mark.mariadb_in_full
+def test_status_names_the_agents_that_lack_a_new_manager(scene):
+    stage = Stage(scene)
+    stage.set_up()
+    group, agents = stage.group, stage.add_agents()
+
+    def warning(cluster):
+        return "".join(p["what"] for p in cluster["problems"] if p["code"] == "agent_lacks_manager")
+
+    assert warning(group.wait_ok("db1")) == ""
+    membership.add_member(group, "m4")
+    group.wait_cluster(lambda c: "db1, db2, db3, db4 lacks m4" in warning(c), "all agents are named", 20)
+    assert group.regent("status", "--check", check=False)[0] == 1
+    for agent in agents.values():
+        agent.stop()
+        agent.write_config()
+        agent.start()
+    group.wait_cluster(lambda c: warning(c) == "", "the warning ends", 20)

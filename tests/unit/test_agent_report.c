@@ -26,6 +26,8 @@ static void the_longest_texts_and_lists_fit(void **state)
     FILL(r.gauges.problem), FILL(r.archive.problem), FILL(r.archive.damage), FILL(backup.name);
     FILL(r.answer.text), FILL(r.answer.outcome);
     for (; r.programs_n < HOST_PROGRAMS_MAX; r.programs_n++) FILL(r.programs[r.programs_n].name);
+    r.managers_n = FSM_MEMBERS_MAX;
+    for (unsigned i = 0; i < FSM_MEMBERS_MAX; i++) FILL(r.managers[i].name), FILL(r.managers[i].address);
     r.gauges.backups_n = r.archive.backups_n = HOST_BACKUPS_MAX;
     for (unsigned i = 0; i < HOST_BACKUPS_MAX; i++) r.gauges.backups[i] = r.archive.backups[i] = backup;
     assert_int_equal(agent_report_encode(&r, &data, &size), 0);

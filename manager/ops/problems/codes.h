@@ -40,6 +40,7 @@ PROBLEM(HOOK, "hook_failed", WARNING, HOOK, "hook-has-failed", "hook has failed"
 PROBLEM(VERIFY, "verification_failed", WARNING, VERIFY, "verification-has-failed", "verification has failed")
 PROBLEM(PASSWORD, "password_expires", WARNING, PASSWORD, "password-expires", "password expires")
 PROBLEM(ROTATION, "rotation_unfinished", WARNING, NONE, "password-expires", "change of passwords is unfinished")
+PROBLEM(AGENT_GROUP, "agent_lacks_manager", WARNING, NONE, "server-needs-attention", "agents do not know a manager")
 PROBLEM(RESTART_HALTED, "restart_halted", WARNING, DEGRADED, "cluster-is-degraded", "rolling restart is halted")
 PROBLEM(RESTART, "restart", INFO, NONE, "cluster-is-degraded", "rolling restart in progress")
 PROBLEM(WATCHED, "watched", INFO, NONE, "cluster-is-only-watched", "cluster is only watched")

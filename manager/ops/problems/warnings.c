@@ -1,4 +1,6 @@
 /* Problems that leave the state of a cluster and the health of a server as they are: private.h. */
+#include <string.h>
+
 #include "fsm/site.h"
 #include "fsm/verify.h"
 #include "manager/ops/problems/private.h"
@@ -205,11 +207,49 @@ static void list_missing_vip(const struct problem_search *s, const struct report
     s->found(s->arg, &p);
 }
 
+static bool has_host_name(const char *address)
+{
+    return address[0] != '[' && address[strspn(address, "0123456789.:")] != '\0';
+}
+
+/* A host may have several names, and none is looked up here: then the name of the manager decides. */
+static bool lacks_manager(const struct host_report *r, const struct fsm_member *m)
+{
+    for (const struct host_manager *known = r->managers; known < r->managers + r->managers_n; known++) {
+        bool may_be_alias = has_host_name(known->address) || has_host_name(m->address);
+        if (text_equal(known->address, m->address) || (may_be_alias && text_equal(known->name, m->name))) return false;
+    }
+    return r->managers_n > 0;
+}
+
+/* An agent that is connected works on without any manager of its file, so nothing else shows this in time. */
+static void list_unknown_manager(const struct problem_search *s, const struct report_cluster *c,
+                                 const struct fsm_member *m)
+{
+    char names[REPORT_TEXT_SIZE / 2];
+    struct text servers = TEXT_ON(names);
+    struct problem p;
+    if (m->want != MEMBER_VOTER || c->input == NULL || !observed_by_leader(c)) return;
+    for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
+        if (c->input->hosts[i] == NULL || !lacks_manager(&c->input->hosts[i]->report, m)) continue;
+        text_addf(&servers, "%s%s", servers.len > 0 ? ", " : "", c->cluster->servers[i].name);
+    }
+    if (servers.len == 0) return;
+    text_mark_cut(&servers);
+    problem_clear(&p, m->name);
+    problem_is(&p, PROBLEM_AGENT_GROUP, "The agent.yaml of %s lacks %s (%s). An agent finds no leader once the "
+               "managers of its file are gone.", names, m->name, m->address);
+    problem_doing(&p, "Regent does not change that file.");
+    problem_next(&p, "Correct `group` there, and restart each agent when `regent-agent --check` accepts its file.");
+    s->found(s->arg, &p);
+}
+
 void problems_of_warnings(const struct problem_search *s, const struct report_cluster *c)
 {
     struct problem p;
     problem_clear(&p, "");
     list_missing_vip(s, c);
+    for (uint8_t i = 0; i < c->state->members_n; i++) list_unknown_manager(s, c, &c->state->members[i]);
     list_rotation(s, c);
     list_unverified(s, c);
     if (find_expiring_passwords(c, &p)) s->found(s->arg, &p);
