@@ -216,8 +216,10 @@ struct fsm_cmd_options {
     char why[2 * FSM_TEXT_SIZE]; /* UNDO */
 };
 
-/* CONFIRM: the agent has read the server's unit, as an operator does for CLUSTER_CONFIRM. */
-#define FSM_JOB_ACTS(X) X(BEGIN, begin) X(ADVANCE, advance) X(END, end) X(CONFIRM, confirm)
+/* CONFIRM: the agent has read the server's unit, as an operator does for CLUSTER_CONFIRM.
+ * VIP, NO_VIP: whether the agents of its cluster report a virtual IP. Since version 3. */
+#define FSM_JOB_ACTS(X) \
+    X(BEGIN, begin) X(ADVANCE, advance) X(END, end) X(CONFIRM, confirm) X(VIP, vip) X(NO_VIP, no_vip)
 #define FSM_ENUM_ITEM_fsm_job_act(id, text) JOB_ACT_##id,
 FSM_ENUM(fsm_job_act, FSM_JOB_ACTS);
 

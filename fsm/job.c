@@ -367,6 +367,10 @@ enum fsm_code fsm_apply_job(struct fsm_apply *a)
     x.job = &x.cluster->servers[x.server].job;
     if (c->act == JOB_ACT_BEGIN) return begin(&x);
     if (c->act == JOB_ACT_CONFIRM) return confirm(&x);
+    if (c->act == JOB_ACT_VIP || c->act == JOB_ACT_NO_VIP) {
+        x.cluster->has_vip = c->act == JOB_ACT_VIP;
+        return FSM_OK;
+    }
     if (c->act != JOB_ACT_ADVANCE && c->act != JOB_ACT_END) return FSM_REFUSE(a, FSM_INVALID, "no such change");
     if (!fsm_job_runs(x.job)) return FSM_REFUSE(a, FSM_STALE, "no job runs on %s", c->server);
     if (c->token != x.job->token) return FSM_REFUSE(a, FSM_STALE, "the job of %s has moved on: try again", c->server);

@@ -426,6 +426,7 @@ struct fsm_cluster {
     fsm_set boots_open;  /* Servers whose option files lacked read_only at the enrolment. Since version 2. */
     bool is_confirmed;   /* An operator has confirmed that every server starts closed and without replication (A3). */
     bool untested_version; /* Servers may have a version that Regent was never run with. Since version 2. */
+    bool has_vip;          /* Its agents have reported a virtual IP. Since version 3. */
     bool watch_only;       /* Regent changes nothing on its servers (W1). Since version 3. */
     uint8_t servers_n;
     struct fsm_server servers[FSM_SERVERS_MAX];

@@ -44,6 +44,7 @@ enum {
     FSM_VERSION_COORDINATES = 3, /* fsm_plan.coordinates */
     FSM_VERSION_EARLY = 3,      /* fsm_plan.is_early */
     FSM_VERSION_BACKUPS = 3,    /* The store, its jobs, and a backup on a semi-sync replica. */
+    FSM_VERSION_VIP = 3,        /* fsm_cluster.has_vip */
     FSM_VERSION_OUTDATED_COPY = 3, /* fsm_fork_outdate_copies() */
 };
 

@@ -46,7 +46,11 @@ struct traffic_verdict traffic_judge(const struct traffic_question *q);
 /* The same for TRAFFIC_PRIMARY and a proxy that can hold new connections. */
 struct traffic_verdict traffic_judge_holding(const struct traffic_question *q);
 
-/* True when the cluster has a virtual IP, and no agent would put it on the host of that server. */
+/* True when an agent of the cluster has told this leader of a virtual IP. */
+bool traffic_is_vip_reported(const struct plan_input *input);
+/* True when one is reported, and no agent would put it on the host of that server. */
 bool traffic_lacks_vip(const struct plan_input *input, uint8_t server);
+/* The same for the master, which must exist; also when only an earlier leader was told of the address. */
+bool traffic_master_lacks_vip(const struct plan_input *input);
 
 #endif

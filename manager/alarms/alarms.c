@@ -183,7 +183,7 @@ static bool has_budget_alarm(const struct alarms *a, const struct fsm_cluster *c
     return i < a->all_n && a->all[i]->is_open;
 }
 
-/* Only agents report that a cluster has a virtual IP, so a new leader that hears none cannot tell that it is back. */
+/* Only agents report where the virtual IP is, so a new leader that hears none cannot tell that it is back. */
 static bool awaits_agent(const struct alarm *alarm, const struct plan_input *input)
 {
     if (alarm->problem != PROBLEM_NO_VIP) return false;

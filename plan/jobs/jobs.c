@@ -10,11 +10,13 @@
 #include "fsm/fork.h"
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
+#include "fsm/version.h"
 #include "lib/base/mark.h"
 #include "plan/broken.h"
 #include "plan/due/returning.h"
 #include "plan/evidence.h"
 #include "plan/lease.h"
+#include "plan/traffic.h"
 
 enum {
     AWAY_MS = 15000,      /* Of an agent, before its job fails: longer than its restart or upgrade. */
@@ -297,6 +299,16 @@ static void begin(struct work *w, uint8_t server)
     if (!w->update->propose) prove_begin(w, server);
 }
 
+/* For a later leader that hears no agent. The address is not given up without a report from the master's host. */
+static void note_vip(struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (w->in->state->version < FSM_VERSION_VIP || c->master == FSM_SERVER_NONE || c->watch_only) return;
+    bool is_reported = traffic_is_vip_reported(w->in);
+    if (is_reported == c->has_vip || (!is_reported && w->in->hosts[c->master] == NULL)) return;
+    (void)jobs_propose(w, c->master, is_reported ? JOB_ACT_VIP : JOB_ACT_NO_VIP);
+}
+
 bool jobs_are_used(const struct plan_input *input)
 {
     const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
@@ -316,6 +328,7 @@ void jobs_step(const struct plan_input *input, struct plan_update *update)
         else begin(&w, i);
     }
     if (input->may_act && !update->propose) backup_begin(&w);
+    if (input->may_act && !update->propose) note_vip(&w);
 }
 
 void jobs_step_broken(const struct plan_input *input, struct plan_update *update)

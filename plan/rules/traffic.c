@@ -270,12 +270,29 @@ struct traffic_verdict traffic_judge_holding(const struct traffic_question *q)
     return (struct traffic_verdict){TRAFFIC_YES, "a switchover runs", true};
 }
 
-bool traffic_lacks_vip(const struct plan_input *input, uint8_t server)
+bool traffic_is_vip_reported(const struct plan_input *input)
+{
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
+        if (input->hosts[i] != NULL && input->hosts[i]->report.has_vip) return true;
+    }
+    return false;
+}
+
+static bool lacks_vip_agent(const struct plan_input *input, uint8_t server)
 {
     const struct host_view *host = input->hosts[server];
-    bool is_used = false;
-    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) is_used |= input->hosts[i] != NULL && input->hosts[i]->report.has_vip;
-    if (!is_used || fsm_site_stays_closed(&input->state->clusters[input->cluster])) return false;
+    if (fsm_site_stays_closed(&input->state->clusters[input->cluster])) return false;
     if (host == NULL) return input->led_ms > HOST_SEARCH_MS;
     return !host->report.has_vip || host->age_ms > HOST_VIP_LIFETIME_S * INT64_C(1000);
+}
+
+bool traffic_lacks_vip(const struct plan_input *input, uint8_t server)
+{
+    return traffic_is_vip_reported(input) && lacks_vip_agent(input, server);
+}
+
+bool traffic_master_lacks_vip(const struct plan_input *input)
+{
+    const struct fsm_cluster *c = &input->state->clusters[input->cluster];
+    return (c->has_vip || traffic_is_vip_reported(input)) && lacks_vip_agent(input, c->master);
 }

@@ -204,6 +204,22 @@ def test_virtual_ip_without_its_agent(lan):
     wait_for("db3 has the address", 30, lambda: inside(db3, "ip", "address", "show", "to", VIP).stdout)
 
 
+@pytest.mark.mariadb_in_full
+def test_new_leader_that_hears_no_agent_misses_the_virtual_ip(lan):
+    group = lan.group
+    Api(group, alarms={"after": "1s"})
+    lan.set_up(durability="lossless", timeout="3s")
+    agents = lan.add_agents(vip=json.dumps({"address": VIP}))
+    wait_for("db1 has the address", 30, lambda: agents.listed()["db1"]["agent"]["holds_vip"])
+    for agent in agents.values():
+        agent.stop()
+    group.wait_leader().kill()
+    wait_for("the alarm", 45, lambda: "virtual IP" in group.regent("alarm", "list", check=False)[1])
+    agents["db1"].write_config()
+    agents["db1"].start()
+    wait_for("the address is given up", 30, lambda: "virtual IP" not in group.regent("alarm", "list")[1])
+
+
 @pytest.mark.only_in_full
 def test_dropped_packets_show_although_all_probes_are_answered(lan):
     group, (db1, _, db3) = lan.group, lan.cluster.servers

@@ -7,9 +7,11 @@
 #include <cmocka.h>
 
 #include "fsm/version.h"
+#include "plan/host_times.h"
 #include "plan/jobs.h"
 #include "plan/jobs/jobs_private.h"
 #include "plan/prove.h"
+#include "plan/traffic.h"
 #include "plan_world.h"
 #include "proto/convert.h"
 
@@ -52,6 +54,7 @@ static int teardown(void **state)
     for (uint8_t i = 0; i < SERVERS_N; i++) {
         assert_memory_equal(&back->clusters[0].servers[i].job, job_of(i), sizeof(struct fsm_job));
     }
+    assert_int_equal(back->clusters[0].has_vip, world_cluster(w)->has_vip);
     free(data);
     free(back);
     return world_end_clean(w);
@@ -635,6 +638,36 @@ static void a_proof_needs_a_store_and_a_replica(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void the_virtual_ip_is_recorded_for_the_next_leader(void **state)
+{
+    struct plan_input in;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    (void)state;
+    hosts[DB1].report.has_vip = true;
+    run(WORLD_TICK_MS);
+    assert_false(w->update->propose);
+    assert_int_equal(fsm_command_needs(&(struct fsm_command){.kind = CMD_JOB, .u.job.act = JOB_ACT_VIP}), 3);
+    w->state->version = FSM_VERSION_VIP;
+    run(WORLD_TICK_MS);
+    assert_true(world_cluster(w)->has_vip);
+
+    world_input(w, &in, outcomes); /* It has no agents. */
+    in.led_ms = HOST_SEARCH_MS;
+    assert_false(traffic_master_lacks_vip(&in));
+    in.led_ms++;
+    assert_true(traffic_master_lacks_vip(&in));
+    in.hosts[DB2] = &hosts[DB2];
+    jobs_step(&in, w->update);
+    assert_false(w->update->propose);
+
+    hosts[DB1].report.has_vip = false;
+    run(WORLD_TICK_MS);
+    assert_false(traffic_master_lacks_vip(&in));
+    hosts[DB2].report.has_vip = true;
+    run(WORLD_TICK_MS);
+    assert_true(world_cluster(w)->has_vip);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -671,6 +704,7 @@ int main(void)
         TEST(the_third_interruption_of_a_proof_is_a_failure),
         TEST(a_scheduled_proof_gives_way),
         TEST(a_proof_needs_a_store_and_a_replica),
+        TEST(the_virtual_ip_is_recorded_for_the_next_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -198,7 +198,7 @@ static void list_missing_vip(const struct problem_search *s, const struct report
     uint8_t master = c->cluster->master;
     struct problem p;
     if (c->input == NULL || master == FSM_SERVER_NONE || !observed_by_leader(c)) return;
-    if (!traffic_lacks_vip(c->input, master)) return;
+    if (!traffic_master_lacks_vip(c->input)) return;
     problem_clear(&p, c->cluster->servers[master].name);
     problem_is(&p, PROBLEM_NO_VIP, "No agent reports the virtual IP on the master %s, so clients may not reach it.",
                p.subject);
