@@ -112,6 +112,21 @@ def test_lossless_waits_for_k(stage):
 
 
 @pytest.mark.mysql_in_full
+def test_advice_for_a_lost_zone_ends_the_stall(stage):
+    stage.set_up(ackers=2, durability="lossless")
+    db1, db2, db3, db4 = stage.cluster.servers
+    wait_reign(stage, db1, 2, db2, db3, db4)
+    stage.write(20)
+    db2.freeze()
+    db3.freeze()
+    stage.group.wait_cluster(lambda c: not c["plan"] and any("`ackers: 1`" in (p["next"] or "") for p in c["problems"]),
+                             "status advises it")
+    stage.group.regent("cluster", "apply", stage.cluster.file(durability="lossless", ackers=1))
+    stage.write(20)
+    assert db1.value("@@" + COUNT) == 1 and db1.status("Rpl_semi_sync_master_no_tx") == "0"
+
+
+@pytest.mark.mysql_in_full
 def test_k_falls_and_rises_with_the_ackers(stage):
     stage.cluster.give_own_accounts()
     stage.set_up(ackers=2)

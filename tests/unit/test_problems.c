@@ -174,6 +174,24 @@ static void stalled(void)
     HANDMADE_FACTS(h, DB1, (f->wait_sessions = 3, f->source_clients = 0, f->stalled_ms = 2000));
 }
 
+static void stalled_with_one_of_two_acknowledgements(void)
+{
+    stalled();
+    shop->acks_n = shop->reigns[0].k = 2;
+    shop->reigns[0].ackers |= FSM_BIT(DB3) | FSM_BIT(DB4);
+    shop->reigns[0].started_s[DB3] = shop->reigns[0].started_s[DB4] = HANDMADE_STARTED_S;
+    handmade_fails(h, DB3, VIEW_TIMED_OUT);
+    HANDMADE_FACTS(h, DB1, (f->source_clients = 1, f->mysql.acks_n = 2));
+    HANDMADE_FACTS(h, DB4, f->replica_enabled = f->replica_on = true);
+}
+
+/* A lower `ackers` would not help. */
+static void stalled_with_none_of_two_acknowledgements(void)
+{
+    stalled_with_one_of_two_acknowledgements();
+    handmade_fails(h, DB4, VIEW_TIMED_OUT);
+}
+
 static void brake(void)
 {
     shop->is_braked = true;
@@ -479,6 +497,7 @@ static void situations(void **unused)
         ROW(disk_full_under_one_commit), ROW(advice), ROW(advice_and_manager_down), ROW(advice_and_rare_finding),
         ROW(semi_sync_replica_down), ROW(lossless_with_one_replica), ROW(rotation_unfinished),
         ROW(old_master_powered_off), ROW(old_master_powered_off_and_successor_not_open),
+        ROW(stalled_with_one_of_two_acknowledgements), ROW(stalled_with_none_of_two_acknowledgements),
     };
     char *text;
     size_t size;

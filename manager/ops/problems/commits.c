@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "manager/ops/problems/private.h"
+#include "plan/evidence.h"
 #include "plan/foresee.h"
 #include "plan/sick.h"
 
@@ -25,6 +26,21 @@ static void add_ackers(const struct report_cluster *c, struct text *brief, struc
                   is_returning ? "not replicating yet" : health);
         *lost = its;
     }
+}
+
+/* The `ackers` with which the commits of a lossless cluster would continue; 0: no lower number would help. */
+static unsigned find_lower_count(const struct report_cluster *c)
+{
+    const struct fsm_cluster *cluster = c->cluster;
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+    unsigned n = 0;
+    if (reign == NULL || cluster->durability != DURABILITY_LOSSLESS) return 0;
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        const struct view_facts *f = fsm_set_has(reign->ackers, i) ? report_facts(c->view, i) : NULL;
+        const struct view_channel *channel = f != NULL ? evidence_channel_from(cluster, f, cluster->master) : NULL;
+        n += channel != NULL && channel->io == VIEW_IO_YES && f->replica_on;
+    }
+    return n < reign->k && n < cluster->acks_n ? n : 0;
 }
 
 void problem_of_stall(const struct report_cluster *c, struct problem *p, struct text *detail)
@@ -58,8 +74,11 @@ void problem_of_stall(const struct report_cluster *c, struct problem *p, struct 
                       c->cluster->durability == DURABILITY_LOSSLESS
                           ? "Until then commits wait, because the cluster is lossless."
                           : "If none can, it lets commits continue with less protection.");
-        if (lost.code != PROBLEM_none) problem_next(p, "%s", lost.next);
-        else problem_next(p, "Remove the cause (%s).", advice);
+        unsigned lower_n = find_lower_count(c);
+        if (lost.code == PROBLEM_none) problem_next(p, "Remove the cause (%s).", advice);
+        else if (lower_n == 0) problem_next(p, "%s", lost.next);
+        else problem_next(p, "%s If no replica can return soon, apply the cluster file with `ackers: %u`: commits then "
+                             "continue, with fewer copies.", lost.next, lower_n);
     }
 }
 
