@@ -439,6 +439,16 @@ static void lossless_with_one_replica(void)
     handmade_fails(h, DB4, VIEW_REFUSED);
 }
 
+/* Its file has m1 by a host name, m2 under another name, and m3 where it was before. */
+static void agent_lacks_a_moved_manager(void)
+{
+    static const struct host_manager listed[] = {{"m1", "m1.example:7401"}, {"second", "127.0.0.1:7402"},
+                                                 {"m3", "127.0.0.9:7403"}};
+    add_agent_of_db4(true);
+    memcpy(agent.report.managers, listed, sizeof listed);
+    agent.report.managers_n = ARRAY_LEN(listed);
+}
+
 static void print_alarm(void *out, const struct alarm *alarm)
 {
     json_t *json = alarm_json(alarm);
@@ -498,6 +508,7 @@ static void situations(void **unused)
         ROW(semi_sync_replica_down), ROW(lossless_with_one_replica), ROW(rotation_unfinished),
         ROW(old_master_powered_off), ROW(old_master_powered_off_and_successor_not_open),
         ROW(stalled_with_one_of_two_acknowledgements), ROW(stalled_with_none_of_two_acknowledgements),
+        ROW(agent_lacks_a_moved_manager),
     };
     char *text;
     size_t size;
