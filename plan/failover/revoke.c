@@ -42,6 +42,7 @@ enum {
     DRAIN_MS = 500,    /* For the candidate to receive the end of a closed master. */
     OTHERS_MS = 2000,  /* For servers that may have executed what a stopped applier has only in its relay log. */
     SALVAGE_MS = 30000, /* For relay logs without which the next plan may succeed. */
+    PROBE_MS = 1000,   /* For the probe that some findings need after REVOKE. */
     NO_PROOF_MS = 3000 /* Before an operator's --accept-loss is used. */
 };
 
@@ -121,17 +122,34 @@ static enum verb_kind next_verb(const struct work *w, uint8_t server)
     return VERB_SALVAGE;
 }
 
+static bool can_answer(const struct work *w, uint8_t server)
+{
+    if (stopped_is_spared(w, server)) return false; /* It gets no further verb. */
+    return evidence_reached(w->cluster, w->in->view, server) || failover_has_missed_probe(w, server);
+}
+
 /* True while it executes what its relay log holds, or is about to: a loss is accepted only after that. */
 static bool is_salvaging(const struct work *w, uint8_t server)
 {
     const struct verb_outcome *o = work_outcome(w, server, VERB_SALVAGE);
     bool is_over = o != NULL && o->state == VERB_STATE_FAILED && o->stuck;
-    return next_verb(w, server) == VERB_SALVAGE && !is_over && evidence_reached(w->cluster, w->in->view, server);
+    return next_verb(w, server) == VERB_SALVAGE && !is_over && can_answer(w, server);
 }
 
-static fsm_set salvaging(const struct work *w, const struct revoke *r)
+static fsm_set salvaging(const struct work *w)
 {
-    return work_select(w, r->asked, is_salvaging);
+    return work_select(w, ~(fsm_set)0, is_salvaging);
+}
+
+/* True while its position is being read, and no attempt has failed. A relay log may outlast the time of the step, and
+ * it counts only by the REVOKE after it. */
+static bool is_reporting(const struct work *w, uint8_t server)
+{
+    const struct verb_outcome *o = work_outcome(w, server, VERB_REVOKE);
+    if (!can_answer(w, server)) return false;
+    if (o == NULL) return work_is_done(w, server, VERB_SALVAGE);
+    if (o->state == VERB_STATE_RUNNING) return o->error[0] == '\0';
+    return o->state == VERB_STATE_DONE && !o->stuck && o->age_ms < PROBE_MS;
 }
 
 static void ask_followers(struct work *w, struct revoke *r)
@@ -774,13 +792,21 @@ static bool awaits_next_acker(const struct work *w, const struct revoke *r, uint
     return true;
 }
 
+/* True while a follower that runs may still report transactions whose loss would be accepted. */
+static bool may_find_more(const struct work *w, const struct revoke *r)
+{
+    if (salvaging(w) != 0 || work_select(w, ~r->done, is_reporting) != 0) return true;
+    fsm_set silent = r->asked & ~(r->done | r->stopped | FSM_BIT(old_master(w)));
+    return work_step_ms(w) < WORK_GIVE_UP_MS && (silent & choose_reached(w)) != 0;
+}
+
 static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
 {
     if (to == FSM_SERVER_NONE || r->suspect != 0 || is_taken(w, r, to)) return false;
     if (ackers_are_too_few(w, to, choose_given_up(w) & ~r->done)) return false;
     if (fence_of(w, r, to) == fsm_fence_none) {
         if (!w->plan->accept_loss || !w->plan->by_operator || work_step_ms(w) < NO_PROOF_MS) return false;
-        if (salvaging(w, r) != 0) return false;
+        if (may_find_more(w, r)) return false;
         MARK(revoke_loss_accepted);
         return true;
     }
@@ -795,15 +821,16 @@ static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
 static bool waits_for_salvage(const struct work *w, const struct revoke *r)
 {
     bool has_other_way = r->is_closed && w->plan->to != old_master(w);
-    if ((salvaging(w, r) & r->ackers) != 0 && !has_other_way) return true;
-    return salvaging(w, r) != 0 && (w->plan->by_operator || work_step_ms(w) < SALVAGE_MS);
+    if (work_select(w, ~(fsm_set)0, is_reporting) != 0) return true;
+    if ((salvaging(w) & r->ackers) != 0 && !has_other_way) return true;
+    return salvaging(w) != 0 && (w->plan->by_operator || work_step_ms(w) < SALVAGE_MS);
 }
 
-static void say_salvaging(struct work *w, const struct revoke *r)
+static void say_salvaging(struct work *w)
 {
     struct text why = work_why(w);
     text_add(&why, "waiting until the relay log of ");
-    work_names(&why, w->cluster, salvaging(w, r));
+    work_names(&why, w->cluster, salvaging(w));
     text_add(&why, " is executed, since it may have the last copy of acknowledged writes: leave its replication alone");
 }
 
@@ -864,8 +891,8 @@ void revoke_step(struct work *w)
         end_revoke(w, &r, to);
     } else if (work_step_ms(w) >= WORK_GIVE_UP_MS && !waits_for_salvage(w, &r)) {
         give_up(w, &r, to);
-    } else if ((salvaging(w, &r) & r.ackers) != 0) {
-        say_salvaging(w, &r);
+    } else if ((salvaging(w) & r.ackers) != 0) {
+        say_salvaging(w);
     } else {
         struct text why = work_why(w);
         text_add(&why, "fencing ");

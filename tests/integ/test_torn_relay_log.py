@@ -107,6 +107,42 @@ def test_accepted_loss_keeps_each_whole_transaction(pair):
     assert acker.value("@@slave_parallel_workers") == 4
 
 
+@pytest.mark.parametrize("candidate", ["db2", "db3"])
+@pytest.mark.only_in_full
+def test_accepted_loss_keeps_a_relay_log_that_outlasts_the_time_of_its_step(scene, candidate):
+    stage = Stage(scene, servers_n=3)
+    master, acker = set_up(stage, "prefer-lossless")
+    replica = stage.cluster.servers[2]
+    stage.group.regent("cluster", "pause", "shop")
+    hold_applier(stage, acker)
+    replica.kill()
+    slow = f"INSERT INTO shop.notes VALUES ({{}}, SLEEP(IF(@@port = {acker.port}, 0.2, 0)))"
+    master.sql("SET binlog_format = STATEMENT", *map(slow.format, range(ROWS_N)))
+    for server in (master, acker, replica):
+        server.append_option("binlog_format=MIXED")
+        server.append_option("slave_parallel_workers=0")
+        server.kill()
+        server.process.wait()
+    start(stage, [acker, replica])
+    stage.group.regent("failover", "shop", "--to", candidate, "--accept-loss", "--yes", seconds=60)
+    promoted = acker if candidate == acker.name else replica
+    assert promoted.is_writable() and ids(promoted) == list(range(ROWS_N))
+
+
+@pytest.mark.only_in_full
+def test_accepted_loss_waits_for_a_long_statement_on_the_acker(scene):
+    stage = Stage(scene, servers_n=3)
+    master, acker = set_up(stage, "prefer-lossless")
+    replica = stage.cluster.servers[2]
+    stage.group.regent("cluster", "pause", "shop")
+    replica.sql("SET GLOBAL binlog_format = MIXED", "STOP SLAVE IO_THREAD")
+    master.sql("SET binlog_format = STATEMENT",
+               f"INSERT INTO shop.notes VALUES (0, SLEEP(IF(@@port = {acker.port}, 20, 0)))")
+    master.kill()
+    stage.group.regent("failover", "shop", "--to", replica.name, "--accept-loss", "--yes", seconds=60)
+    assert replica.is_writable() and ids(replica) == [0]
+
+
 @pytest.mark.only_in_full
 def test_candidate_is_made_durable(scene):
     """On MariaDB the documented control account may not change InnoDB's setting."""

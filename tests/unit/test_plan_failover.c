@@ -329,6 +329,23 @@ static void a_long_statement_does_not_end_the_fetch(void **state)
     assert_stays();
 }
 
+/* An operator accepts what cannot be helped; the rows in a relay log can. */
+static void no_loss_is_accepted_while_the_holder_executes_a_long_statement(void **state)
+{
+    struct view_observation *seen = h->view.managers[0].servers;
+    (void)state;
+    at_step(STEP_CATCH_UP);
+    plan->by_operator = plan->accept_loss = true;
+    plan->holder = DB4;
+    step_ms = seen[DB2].facts.unmoved_ms = seen[DB4].facts.unmoved_ms = 60000;
+    TEXT_COPY(seen[DB4].facts.executed, "0-11-1233");
+    assert_int_equal(kind_asked(DB2), VERB_CATCH_UP);
+    handmade_fails(h, DB4, VIEW_TIMED_OUT);
+    assert_int_equal(kind_asked(DB2), VERB_CATCH_UP);
+    seen[DB4].ok_age_ms = LATE_MS;
+    assert_int_equal(kind_asked(DB2), VERB_REVOKE);
+}
+
 /* A4: it is left only when the candidate proves all by itself; then it is rebuilt, never repointed. */
 static void a_lost_holder_is_left_only_when_it_may_be(void **state)
 {
@@ -783,6 +800,7 @@ int main(void)
         TEST(what_the_candidate_lacks_is_fetched_from_the_holder),
         TEST(a_lost_holder_is_left_only_when_it_may_be),
         TEST(a_long_statement_does_not_end_the_fetch),
+        TEST(no_loss_is_accepted_while_the_holder_executes_a_long_statement),
         TEST(a_clock_that_jumps_leaves_no_candidate),
         TEST(a_candidate_is_promoted_with_all_of_the_target),
         TEST(the_listed_acker_is_one_that_can_acknowledge),

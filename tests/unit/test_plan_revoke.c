@@ -676,6 +676,66 @@ static void no_loss_is_accepted_while_a_relay_log_is_executed(void **state)
     assert_non_null(strstr(PHRASE_SHOWN(s->reason), "relay log"));
 }
 
+/* db2 alone has the last transactions, and has needed longer for its relay log than the step may take. */
+static void assert_awaits_position_after_relay_log(void)
+{
+    (void)is_revoked(DB3, 60000, "0-11-1230", "0-11-1230");
+    (void)is_revoked(DB4, 60000, "0-11-1230", "0-11-1230");
+    step_ms = 60000;
+    (void)says(DB2, VERB_SALVAGE, VERB_STATE_DONE, 0);
+    assert_int_equal(asked(DB2), VERB_REVOKE);
+    (void)says(DB2, VERB_REVOKE, VERB_STATE_RUNNING, SOON_MS);
+    assert_waits();
+    (void)is_revoked(DB2, 0, "0-11-1234", "0-11-1234");
+}
+
+static void a_long_relay_log_counts_when_a_loss_is_accepted(void **state)
+{
+    (void)state;
+    plan->by_operator = plan->accept_loss = true;
+    plan->to = DB3;
+    assert_awaits_position_after_relay_log();
+    h->view.readings[DB2].started_s++;
+    assert_int_equal(assert_goes_on(DB3, "0-11-1234")->holder, DB2);
+}
+
+static void a_failover_does_not_fail_at_the_end_of_a_long_relay_log(void **state)
+{
+    (void)state;
+    assert_awaits_position_after_relay_log();
+    (void)assert_goes_on(DB2, "0-11-1234");
+    TEXT_COPY(says(DB2, VERB_REVOKE, VERB_STATE_RUNNING, SOON_MS)->error, "of the attempt before");
+    (void)assert_fails();
+}
+
+static void one_failed_probe_gives_up_no_relay_log(void **state)
+{
+    (void)state;
+    plan->by_operator = plan->accept_loss = true;
+    plan->to = DB3;
+    assert_awaits_position_after_relay_log();
+    (void)says(DB2, VERB_SALVAGE, VERB_STATE_RUNNING, LATE_MS);
+    handmade_fails(h, DB2, VIEW_TIMED_OUT);
+    assert_waits();
+    h->view.managers[0].servers[DB2].ok_age_ms = WORK_GIVE_UP_MS;
+    (void)assert_goes_on(DB3, "0-11-1230");
+}
+
+/* As when the lock of a backup job holds its first attempt up. */
+static void no_loss_is_accepted_before_a_running_replica_has_had_its_time(void **state)
+{
+    (void)state;
+    plan->by_operator = plan->accept_loss = true;
+    plan->to = DB3;
+    (void)is_revoked(DB3, 3000, "0-11-1230", "0-11-1230");
+    (void)is_revoked(DB4, 3000, "0-11-1230", "0-11-1230");
+    (void)says(DB2, VERB_REVOKE, VERB_STATE_UNKNOWN, 0);
+    step_ms = 3000;
+    assert_waits();
+    step_ms = WORK_GIVE_UP_MS;
+    (void)assert_goes_on(DB3, "0-11-1230");
+}
+
 /* The old master came back with more of its own, and db2 has meanwhile fetched more of another domain. */
 static void an_operator_can_give_up_a_closed_master_that_has_gone_apart(void **state)
 {
@@ -843,6 +903,10 @@ int main(void)
         TEST(who_has_forgotten_can_give_what_it_executed),
         TEST(a_restarted_one_executes_its_relay_log_and_is_asked_again),
         TEST(no_loss_is_accepted_while_a_relay_log_is_executed),
+        TEST(a_long_relay_log_counts_when_a_loss_is_accepted),
+        TEST(a_failover_does_not_fail_at_the_end_of_a_long_relay_log),
+        TEST(one_failed_probe_gives_up_no_relay_log),
+        TEST(no_loss_is_accepted_before_a_running_replica_has_had_its_time),
         TEST(an_operator_can_give_up_a_closed_master_that_has_gone_apart),
         TEST(one_plan_waits_for_a_long_relay_log),
         TEST(the_acker_of_a_silent_master_is_stopped_when_its_agent_rejects),
