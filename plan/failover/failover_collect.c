@@ -144,9 +144,23 @@ static const char *fetch(struct work *w, const struct reader *r)
     return work_error(w, to, VERB_LINK);
 }
 
+/* True while the candidate executes what a reader sends. */
+static bool is_fetching(const struct work *w)
+{
+    uint8_t to = w->plan->to;
+    const struct view_channel *link = view_find_link(facts_of(w, to), VIEW_TAIL_LINK);
+    char executed[FSM_GTID_SIZE];
+    if (work_outcome(w, to, VERB_DRAIN) == NULL) return false;
+    if (failover_is_moving(w) || failover_has_missed_probe(w, to)) return true;
+    if (!work_reads(w, to) || link == NULL || !link->applier) return false;
+    ring_executed(w->cluster, facts_of(w, to), executed);
+    return !position_contains(w->cluster->flavour, executed, link->received);
+}
+
+/* An operator has accepted only the loss that cannot be avoided. */
 static bool is_accepted(const struct work *w)
 {
-    return w->plan->accept_loss && work_step_ms(w) >= ACCEPT_MS;
+    return w->plan->accept_loss && work_step_ms(w) >= ACCEPT_MS && !is_fetching(w);
 }
 
 /* A link of this or an earlier attempt is dropped, and what it has brought becomes part of the target. */
@@ -179,7 +193,7 @@ bool collect_step(struct work *w)
     const char *why = r.is_cut ? fetch(w, &r) : "it is not cut yet";
     WORK_WHY(w, "%s needs the transactions that only %s may have (channel %s): %s", work_name(w, to), name,
              r.channel->spec.name, why);
-    if (work_step_ms(w) < WORK_GIVE_UP_MS || (r.is_cut && failover_is_moving(w))) return true;
+    if (w->plan->accept_loss || work_step_ms(w) < WORK_GIVE_UP_MS || (r.is_cut && failover_is_moving(w))) return true;
     WORK_FAIL(w, not_collected, work_name(w, to), name, work_name(w, w->plan->from), w->cluster->name, why);
     return true;
 }

@@ -346,6 +346,30 @@ static void no_loss_is_accepted_while_the_holder_executes_a_long_statement(void 
     assert_int_equal(kind_asked(DB2), VERB_REVOKE);
 }
 
+/* R2: the cluster west has read more of db1 than any replica, and db2 fetches that from there. */
+static void no_loss_is_accepted_while_a_reader_sends_the_rest(void **state)
+{
+    struct fsm_cluster *west = &h->state.clusters[1];
+    struct view_facts *f = &h->view.managers[0].servers[DB2].facts;
+    (void)state;
+    *west = (struct fsm_cluster){.used = true, .name = "west", .flavour = cluster->flavour, .epoch = 1};
+    west->channels[west->channels_n++] =
+        (struct fsm_channel){.spec = {.name = "shop-west", .from = "shop", .to = "west"}, .received = "0-11-2000"};
+    fsm_graph_update(&h->state);
+    at_step(STEP_PROMOTE);
+    plan->by_operator = plan->accept_loss = true;
+    (void)says(DB2, VERB_DRAIN, VERB_STATE_FAILED, 10);
+    step_ms = 60000;
+    f->unmoved_ms = 100;
+    assert_int_equal(kind_asked(DB2), VERB_DRAIN);
+    f->unmoved_ms = 30000; /* One long statement. */
+    f->outside_n = 1;
+    f->channels[1] = (struct view_channel){.name = VIEW_TAIL_LINK, .applier = true, .received = "0-11-2000"};
+    assert_int_equal(kind_asked(DB2), VERB_DRAIN);
+    f->channels[1].applier = false;
+    assert_int_equal(kind_asked(DB2), VERB_UNLINK);
+}
+
 /* A4: it is left only when the candidate proves all by itself; then it is rebuilt, never repointed. */
 static void a_lost_holder_is_left_only_when_it_may_be(void **state)
 {
@@ -800,6 +824,7 @@ int main(void)
         TEST(what_the_candidate_lacks_is_fetched_from_the_holder),
         TEST(a_lost_holder_is_left_only_when_it_may_be),
         TEST(a_long_statement_does_not_end_the_fetch),
+        TEST(no_loss_is_accepted_while_a_reader_sends_the_rest),
         TEST(no_loss_is_accepted_while_the_holder_executes_a_long_statement),
         TEST(a_clock_that_jumps_leaves_no_candidate),
         TEST(a_candidate_is_promoted_with_all_of_the_target),
