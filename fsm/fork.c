@@ -107,6 +107,13 @@ static void diverge(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t se
     fsm_say_why(a, why);
 }
 
+/* The copy outlasts its job. Only a member is compared, so its doubt stays open until then. */
+bool fsm_has_unused_copy(const struct fsm_server *server)
+{
+    if (fsm_job_is_unfinished_rebuild(&server->job)) return true;
+    return server->doubt.state == DOUBT_OPEN && (server->doubt.causes & (DOUBT_BY_COPY | DOUBT_BY_DUMP)) != 0;
+}
+
 void fsm_fork_outdate_copies(struct fsm_apply *a, struct fsm_cluster *cluster)
 {
     if (a->state->version < FSM_VERSION_OUTDATED_COPY) return;
@@ -114,7 +121,7 @@ void fsm_fork_outdate_copies(struct fsm_apply *a, struct fsm_cluster *cluster)
         struct fsm_server *s = &cluster->servers[i];
 
         if (s->state != SERVER_QUARANTINED || !phrase_has(s->reason, PHRASE_being_rebuilt)) continue;
-        if (!fsm_job_is_unfinished_rebuild(&s->job)) continue;
+        if (!fsm_has_unused_copy(s)) continue;
         if (!mark(a, &s->fork, cluster->fork.at)) continue;
         MARK(fork_outdates_copy);
         diverge(a, cluster, i, "its copy may have transactions that were undone in its site since");

@@ -46,4 +46,7 @@ enum fsm_code fsm_fork_apply(struct fsm_apply *a, struct fsm_cluster *cluster);
 /* FSM_OK, or the refusal of the plan that is to begin. */
 enum fsm_code fsm_fork_check_plan(struct fsm_apply *a, const struct fsm_cluster *cluster);
 
+/* True while an agent rebuilds that quarantined server, or has left it with a copy that was never in service. */
+bool fsm_has_unused_copy(const struct fsm_server *server);
+
 #endif

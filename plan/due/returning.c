@@ -8,6 +8,7 @@
  * that begins at a GTID which is not in its binary log. */
 #include "plan/due/returning.h"
 
+#include "fsm/fork.h"
 #include "fsm/positions.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
@@ -526,7 +527,7 @@ static bool is_rebuilt(const struct work *w, uint8_t server)
     const struct fsm_server *s = &w->cluster->servers[server];
     if (!returning_is_being_rebuilt(s) || s->maintenance || returning_is_held(w->in, server)) return false;
     /* G5: its site has undone a tail since its agent made that copy. */
-    if (s->fork.stage == FORK_DIVERGED && fsm_job_is_unfinished_rebuild(&s->job)) return false;
+    if (s->fork.stage == FORK_DIVERGED && fsm_has_unused_copy(s)) return false;
     if (overrun_outdates_copy(w, server)) return false; /* It may have skipped acknowledged writes. */
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);

@@ -250,9 +250,7 @@ bool overrun_relies_on_reign_row(const struct work *w)
 bool overrun_outdates_copy(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
-    /* The copy outlasts its job. Only a member is compared, so its doubt stays open until then. */
-    bool is_unused = fsm_job_is_unfinished_rebuild(&s->job) || s->doubt.state == DOUBT_OPEN;
-    if (!traits_of(w->cluster)->has_gtid_sets || !is_unused) return false;
+    if (!traits_of(w->cluster)->has_gtid_sets || !fsm_has_unused_copy(s)) return false;
     if ((s->doubt.causes & (DOUBT_BY_COPY | DOUBT_BY_DUMP)) == 0) return false; /* That doubt begins with the swap. */
     FOR_EACH_PLAN(w, p) {
         if (p->token > s->doubt.id && has_reused(w, facts_of(w, server)->executed, p)) return true;

@@ -500,6 +500,10 @@ static void outdated_copy_stays_out_whatever_becomes_of_its_job(void **arg)
         db4->job = jobs[i];
         if (returning_admit_rebuilt(&work)) fail_msg("it is admitted after job %zu", i);
     }
+    copy.salvages_n--;
+    db4->fork.stage = FORK_DIVERGED; /* The same when its site has undone a tail. */
+    assert_false(returning_admit_rebuilt(&work));
+    copy.salvages_n++;
     db4->doubt.state = DOUBT_NOT_COMPARED; /* That copy was in service, and an operator has made the present one. */
     assert_true(returning_admit_rebuilt(&work));
 }
