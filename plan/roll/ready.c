@@ -29,6 +29,12 @@ static enum readiness say(enum readiness readiness, const char *name, const char
     return readiness;
 }
 
+static bool runs_unreached(const struct work *w, uint8_t server)
+{
+    const struct host_report *r = jobs_agent(w, server);
+    return r != NULL && r->is_running && !evidence_reached(w->cluster, w->in->view, server);
+}
+
 static bool catches_up(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -60,6 +66,7 @@ enum readiness ready_server(const struct work *w, uint8_t server, struct text *w
         return is_delayed ? READY : say(READY_LATER, s->name, "it catches up", why);
     }
     const char *lack = maintenance_wait(w->in->state, w->in->cluster, w->in->view, server);
+    if (lack != NULL && runs_unreached(w, server)) lack = "its mysqld runs, but does not answer the leader yet";
     if (lack != NULL) return say(catches_up(w, server) ? READY_LATER : NOT_READY, s->name, lack, why);
     if (s->window.phase == WINDOW_RETURNING) return say(READY_LATER, s->name, "it catches up", why);
     if (s->doubt.state == DOUBT_OPEN) return say(READY_LATER, s->name, "its data is being compared", why);

@@ -224,6 +224,21 @@ static void waits_for_a_catch_up_however_long(void **state)
     assert_ends(PLAN_STATE_FINISHED, "is the master", "321");
 }
 
+static void asks_nobody_to_start_a_server_that_runs(void **state)
+{
+    (void)state;
+    begin(3, DURABILITY_LOSSLESS);
+    (void)ASK(0);
+    RUN_UNTIL(shop->servers[DB3].roll_step == ROLL_RETURN);
+    kill_server(DB3);
+    world_run(w, 6000);
+    look();
+    hosts[DB3].report.is_running = true;
+    struct text t = TEXT_ON(said);
+    roll_report_wait(&in, &t);
+    assert_string_equal(said, "db3: its mysqld runs, but does not answer the leader yet");
+}
+
 static void halts_and_resumes(void **state)
 {
     (void)state;
@@ -354,6 +369,7 @@ int main(void)
         TEST(the_dry_run_says_what_the_servers_allow),
         TEST(refuses_before_any_change),
         TEST(waits_for_a_catch_up_however_long),
+        TEST(asks_nobody_to_start_a_server_that_runs),
         TEST(halts_and_resumes),
         TEST(a_resumed_program_also_runs_on_new_servers),
         TEST(waits_for_a_reboot_but_not_for_ever),
