@@ -19,4 +19,10 @@ fsm_set series_find_oldest(const struct fsm_cluster *cluster, const struct view 
 /* Appends a line that names the members that are older than 'master', which is or will be their source; or nothing. */
 void series_warn(const struct fsm_cluster *cluster, const struct view *view, uint8_t master, struct text *t);
 
+/* True for a replica in service that is older than the master, and whose SQL thread has stopped on a lasting error.
+ * Whatever the error, it needs the upgrade first: an older server cannot be rebuilt either. */
+bool series_needs_upgrade(const struct fsm_cluster *cluster, const struct view *view, uint8_t server);
+/* Appends "db3 (8.0) has an older version than its master db1 (8.4)". */
+void series_add_difference(const struct fsm_cluster *cluster, const struct view *view, uint8_t server, struct text *t);
+
 #endif

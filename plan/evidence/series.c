@@ -1,6 +1,7 @@
 /* Release series of servers: series.h. PURE. */
 #include "plan/series.h"
 
+#include "model/passing.h"
 #include "model/words.h"
 #include "plan/evidence.h"
 
@@ -45,4 +46,20 @@ void series_warn(const struct fsm_cluster *cluster, const struct view *view, uin
     if (n == 0) return;
     text_addf(t, ": replication to an older version is not supported, and may stop at any statement. Upgrade %s next\n",
               n == 1 ? "that server" : "those servers");
+}
+
+bool series_needs_upgrade(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
+{
+    const struct fsm_server *s = &cluster->servers[server];
+    if (s->state != SERVER_MEMBER || s->maintenance || !evidence_reached(cluster, view, server)) return false;
+    if (!series_is_older(view, server, cluster->master)) return false;
+    const struct view_channel *channel = evidence_feed(cluster, &evidence_self(view, server)->facts);
+    return channel != NULL && passing_is_lasting(channel);
+}
+
+void series_add_difference(const struct fsm_cluster *cluster, const struct view *view, uint8_t server, struct text *t)
+{
+    add_server(cluster, view, server, t);
+    text_add(t, " has an older version than its master ");
+    add_server(cluster, view, cluster->master, t);
 }

@@ -50,6 +50,14 @@ static bool has_backlog(const struct work *w, uint8_t server)
     return work_reads_replica(w, server) && plan_report_backlog(w->cluster, w->in->view, server, &t);
 }
 
+static enum readiness ask_for_upgrade(const struct work *w, uint8_t server, struct text *why)
+{
+    series_add_difference(w->cluster, w->in->view, server, why);
+    text_addf(why, ", and has stopped on an error: run regent server stop %s %s, upgrade it by hand, and start it",
+              w->cluster->name, work_name(w, server));
+    return NOT_READY;
+}
+
 enum readiness ready_server(const struct work *w, uint8_t server, struct text *why)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
@@ -61,6 +69,7 @@ enum readiness ready_server(const struct work *w, uint8_t server, struct text *w
     }
     if (s->state != SERVER_MEMBER) return say(NOT_READY, s->name, "it is not in service: see regent status", why);
     if (s->stopped != fsm_thread_none && work_reads(w, server)) return READY; /* It is to stay behind. */
+    if (series_needs_upgrade(w->cluster, w->in->view, server)) return ask_for_upgrade(w, server, why);
     if (has_backlog(w, server)) {
         bool is_delayed = facts_of(w, server)->channels[0].delay_s > 0;
         return is_delayed ? READY : say(READY_LATER, s->name, "it catches up", why);

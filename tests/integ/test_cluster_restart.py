@@ -252,6 +252,29 @@ def test_upgrade_from_mysql_8_0_to_8_4_with_the_master_killed(scene: Scene, mysq
     db1.connect("legacy", "x", tcp=True).close()
 
 
+@pytest.mark.mysql_in_full
+@pytest.mark.skipif(not mysql_downloads.has_micromamba(), reason="two versions of MySQL need micromamba")
+def test_the_advice_for_a_replica_that_stops_under_an_upgraded_master(scene: Scene, mysql_8_4: str) -> None:
+    stage = set_up(Stage(scene, servers_n=2), "prefer-lossless", f"ln -sfn {mysql_8_4} installed")
+    group, (db1, db2) = stage.group, stage.cluster.servers
+    client = hold_at(stage, "db2")
+    group.regent("cluster", "cancel", "shop")
+    release(stage, "db2")
+    wait_client(stage, client, code=1)
+    group.wait_cluster(lambda c: c["state"] == "ok" and not c["plan"], "db2 is in service", 120)
+    group.switch_over()
+    db2.sql("CREATE USER flusher", "GRANT FLUSH_PRIVILEGES ON *.* TO flusher")
+    cause = "db1 (8.0) has an older version than its master db2 (8.4)"
+    wait_for("status names the cause", 60, lambda: cause in group.regent("status", check=False)[1])
+    assert "regent server stop shop db1" in group.regent("status", check=False)[1]
+    group.regent("server", "stop", "shop", "db1", seconds=ROLL_S)
+    subprocess.run([f"{stage.agents['db1'].dir}/programs/update"], check=True)
+    group.regent("server", "start", "shop", "db1", seconds=ROLL_S)
+    stage.wait_whole(db2, db1, 120)
+    restart(stage, "--run", "update")
+    assert_nothing_lost(stage)
+
+
 @pytest.mark.mariadb_in_full
 def test_limits_come_back_after_an_interrupted_mariadb_upgrade(scene: Scene) -> None:
     stage = set_up(Stage(scene, servers_n=2), "prefer-lossless", f"ln -sfn {scene.path('slow')} installed")

@@ -341,6 +341,18 @@ static void warns_of_an_upgrade_and_never_goes_back(void **state)
     assert_ends(PLAN_STATE_FAILED, "db1 has an older release series", "321");
 }
 
+static void names_the_version_of_a_replica_that_stops_under_a_newer_master(void **state)
+{
+    (void)state;
+    begin(3, DURABILITY_LOSSLESS);
+    w->servers[DB1].version = w->servers[DB2].version = "11.8.3-MariaDB";
+    w->servers[DB3].applier = false;
+    w->servers[DB3].sql_errno = 1149;
+    run(2000);
+    assert_has(ASK(.program = "update"), "db3 (10.11) has an older version than its master db1 (11.8)");
+    assert_has(said, "regent server stop shop db3");
+}
+
 static void the_state_keeps_to_one_server_and_one_roll(void **state)
 {
     (void)state;
@@ -376,6 +388,7 @@ int main(void)
         TEST(survives_the_loss_of_the_master),
         TEST(brings_a_server_back_while_a_failover_runs),
         TEST(warns_of_an_upgrade_and_never_goes_back),
+        TEST(names_the_version_of_a_replica_that_stops_under_a_newer_master),
         TEST(the_state_keeps_to_one_server_and_one_roll),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -325,6 +325,20 @@ static void stopped_on_error(void)
                             TEXT_COPY(f->channels[0].error, "Duplicate entry '1' for key 'PRIMARY'")));
 }
 
+/* The restart cannot be resumed yet, and a rebuild is refused. */
+static void stopped_under_an_upgraded_master(void)
+{
+    add_agent_of_db4(true);
+    shop->roll = (struct fsm_roll){.state = PLAN_STATE_FAILED, .options.program = "upgrade",
+                                   .text = "an operator has cancelled it"};
+    for (uint8_t i = DB1; i <= DB4; i++) {
+        shop->servers[i].roll_step = i == DB4 ? ROLL_WAIT : ROLL_DONE;
+        HANDMADE_FACTS(h, i, TEXT_COPY(f->version, i == DB4 ? "10.11.14-MariaDB" : "11.8.3-MariaDB"));
+    }
+    HANDMADE_FACTS(h, DB4, (f->channels[0].applier = false, f->channels[0].sql_errno = 1149,
+                            TEXT_COPY(f->channels[0].error, "You have an error in your SQL syntax")));
+}
+
 /* START SLAVE would discard acknowledged writes. */
 static void semi_sync_replica_stopped_and_master_down(void)
 {
@@ -499,7 +513,7 @@ static void situations(void **unused)
         ROW(quarantined), ROW(quarantined_with_agent), ROW(quarantined_and_master_down), ROW(rebuilding),
         ROW(paused_and_quarantined_is_writable), ROW(old_master_is_writable), ROW(not_compared),
         ROW(reign_rows_denied), ROW(connecting_after_a_switchover),
-        ROW(stopped), ROW(stopped_and_master_down), ROW(stopped_on_error),
+        ROW(stopped), ROW(stopped_and_master_down), ROW(stopped_on_error), ROW(stopped_under_an_upgraded_master),
         ROW(semi_sync_replica_stopped_and_master_down), ROW(slow_failover_and_disk_low),
         ROW(master_cut_off), ROW(paused_and_master_cut_off), ROW(stalled_and_repair_failed),
         ROW(errant_and_reading_failed), ROW(old_master_just_started), ROW(old_master_at_version_1),

@@ -59,6 +59,8 @@ bool problem_of_offline(const struct report_cluster *c, uint8_t server, struct p
 /* What Regent does about a server that does not answer, and the step. 'then': what it does once that runs. */
 void problem_advise_start(const struct report_cluster *c, uint8_t server, const char *then, struct problem *p);
 void problem_advise_rebuild(const struct report_cluster *c, uint8_t server, struct problem *p);
+/* False: it is no replica that has stopped under a healthy master of a newer series, and 'p' is unchanged. */
+bool problem_advise_upgrade(const struct report_cluster *c, uint8_t server, struct problem *p);
 
 /* master.c. What keeps the cluster from taking writes, or from being managed. REPORT_OK: nothing. */
 enum report_state problem_of_master(const struct report_cluster *c, struct problem *p, struct text *detail);

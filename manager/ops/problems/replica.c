@@ -7,6 +7,7 @@
 #include "model/passing.h"
 #include "plan/evidence.h"
 #include "plan/jobs.h"
+#include "plan/series.h"
 
 /* True when all that the replica lacks is a master that answers. */
 static bool is_waiting(const struct report_cluster *c, const struct view_facts *f)
@@ -86,6 +87,32 @@ static bool needs_new_data(const struct report_cluster *c, uint8_t server)
     return passing_is_divergence(ch->sql_errno) || passing_source_refuses(ch->io_errno);
 }
 
+bool problem_advise_upgrade(const struct report_cluster *c, uint8_t server, struct problem *p)
+{
+    const char *cluster = c->cluster->name, *name = name_of(c->cluster, server);
+    if (c->view == NULL || !observed_is(c, DIAGNOSIS_OK) || !series_needs_upgrade(c->cluster, c->view, server))
+        return false;
+    if (observed_has_agent(c, server)) {
+        problem_next(p, "Stop %s, install the master's version on its host, then run regent server start %s %s.", name,
+                     cluster, name);
+        TEXT_FORMAT(p->command, "regent server stop %s %s", cluster, name);
+    } else {
+        problem_next(p, "Upgrade %s to the master's version in maintenance, then run regent maintenance off %s %s.",
+                     name, cluster, name);
+        TEXT_FORMAT(p->command, "regent maintenance on %s %s --reason upgrade", cluster, name);
+    }
+    return true;
+}
+
+static void blame_version(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    struct text difference = TEXT_ON(buffer);
+    series_add_difference(c->cluster, c->view, server, &difference);
+    problem_doing(p, "Regent cannot repair it: %s, and may not know that statement.", buffer);
+    text_addf(detail, "; %s: upgrade it", buffer);
+}
+
 static void advise(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
 {
     char buffer[REPORT_TEXT_SIZE];
@@ -158,6 +185,7 @@ const char *problem_of_replica(const struct report_cluster *c, uint8_t server, s
         problem_doing(p, "Regent has just changed its replication, which takes a moment to connect.");
         problem_next(p, "Look again in a few seconds.");
     }
-    advise(c, server, p, detail);
+    if (problem_advise_upgrade(c, server, p)) blame_version(c, server, p, detail);
+    else advise(c, server, p, detail);
     return health;
 }

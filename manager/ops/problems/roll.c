@@ -11,6 +11,18 @@ static void offer_resumption(const struct fsm_cluster *cluster, struct problem *
     if (options->returns) text_add(&t, " --back");
 }
 
+/* While a replica needs that, a resumption is refused, unless it brings back a server that was left down. */
+static void advise_upgrade_first(const struct report_cluster *c, struct problem *p)
+{
+    uint8_t current = fsm_roll_find_current(c->cluster);
+    if (current != FSM_SERVER_NONE && c->cluster->servers[current].maintenance) return;
+    for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
+        if (!problem_advise_upgrade(c, i, p)) continue;
+        problem_doing(p, "Regent cannot resume it until %s is upgraded, and replicates again.", name_of(c->cluster, i));
+        return;
+    }
+}
+
 void problems_of_roll(const struct problem_search *search, const struct report_cluster *c)
 {
     struct problem p;
@@ -27,6 +39,7 @@ void problems_of_roll(const struct problem_search *search, const struct report_c
         problem_doing(&p, "Regent restarts no other server.");
         problem_next(&p, "Remove the cause, and resume it; regent cluster cancel %s gives it up.", c->cluster->name);
         offer_resumption(c->cluster, &p);
+        advise_upgrade_first(c, &p);
     }
     search->found(search->arg, &p);
 }
