@@ -10,6 +10,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "plan/host_versions.h"
 
 /* Texts go into statements, options and command lines, so they have no other characters. */
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+~,;"
@@ -198,4 +199,9 @@ int manifest_read_filters(struct manifest *m, const struct site *site, struct er
 bool manifest_fits(const struct manifest *m, const struct site *site)
 {
     return host_files_fit(site->is_mariadb, host_release(m->version), site->release);
+}
+
+bool manifest_can_be_restored(const struct manifest *m, const struct site *site)
+{
+    return host_can_restore(!site->is_mariadb, host_release(m->version), site->release);
 }

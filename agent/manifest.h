@@ -45,6 +45,8 @@ int manifest_read_executed(struct manifest *m, const struct site *site, struct e
 int manifest_read_filters(struct manifest *m, const struct site *site, struct err *e) MUST_CHECK;
 /* True when files of that version fit the installed server; else it takes a dump. */
 bool manifest_fits(const struct manifest *m, const struct site *site);
+/* True when the installed server can start on a backup of that version. */
+bool manifest_can_be_restored(const struct manifest *m, const struct site *site);
 
 /* The file beside a copy or a backup. */
 int manifest_write(const struct manifest *m, const char *path, struct err *e) MUST_CHECK;

@@ -86,7 +86,7 @@ static int check_version(const struct task *task, const struct manifest *m, stru
 {
     const struct site *site = task->site;
     bool may_dump = task->order->backup[0] == '\0';
-    if (host_release(m->version) / 100 <= site->release / 100 && (may_dump || manifest_fits(m, site))) return 0;
+    if (may_dump ? host_release(m->version) / 100 <= site->release / 100 : manifest_can_be_restored(m, site)) return 0;
     return task_refuse(task, e, "the data is of version %s, and this host has %s: install that version", m->version,
                        site->version);
 }

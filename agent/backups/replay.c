@@ -100,28 +100,45 @@ static int find_gtid(struct run *x, struct err *e)
     return rv != 0 ? rv : check_gtid_is_met(x, e);
 }
 
-static int check_host(const struct run *x, struct err *e)
+static int check_space(const struct run *x, struct err *e)
 {
     const struct site *site = x->task->site;
-    const struct manifest *m = &x->result->manifest;
     struct path disk;
-    if (!manifest_fits(m, site)) {
-        return task_refuse(x->task, e, "the backup %s is of version %s, and this host has %s: install that version",
-                           x->result->backup, m->version, site->version);
-    }
     (void)path_fill(&disk, "%s", site->work);
     if (!tree_exists(disk.text)) strrchr(disk.text, '/')[1] = '\0';
     return task_check_space(x->task, disk.text, x->route.backup->bytes + x->route.log_bytes, 0, e);
 }
 
-static int choose(struct run *x, struct wall older_than, struct err *e)
+static int find_backup(struct run *x, struct wall older_than, struct err *e)
 {
     int rv = resolve(x, older_than, e);
     if (rv != 0) return rv;
     (void)TEXT_COPY(x->result->backup, x->route.backup->name);
-    rv = stored_read_manifest(x->route.backup, &x->result->manifest, e);
+    return stored_read_manifest(x->route.backup, &x->result->manifest, e);
+}
+
+/* During an upgrade, or after one that was given up, the newest backups may be too new for this host. */
+static int find_fitting_version(struct run *x, struct err *e)
+{
+    const struct site *site = x->task->site;
+    const struct manifest *m = &x->result->manifest;
+    char refusal[2 * FSM_TEXT_SIZE];
+    TEXT_FORMAT(refusal, "the backup %s is of version %s, on which the %s of this host cannot start: use a host with "
+                         "that version", x->result->backup, m->version, site->version);
+    while (!manifest_can_be_restored(m, site)) {
+        bool tries_older = x->task->order->kind != JOB_PROVE && host_release(m->version) > site->release;
+        int rv = tries_older ? find_backup(x, x->route.backup->time, e) : -ERANGE;
+        if (rv != 0) return rv == -ERANGE ? task_refuse(x->task, e, "%s", refusal) : rv;
+    }
+    return 0;
+}
+
+static int choose(struct run *x, struct wall older_than, struct err *e)
+{
+    int rv = find_backup(x, older_than, e);
+    if (rv == 0) rv = find_fitting_version(x, e);
     if (rv == 0) rv = find_gtid(x, e);
-    return rv != 0 ? rv : check_host(x, e);
+    return rv != 0 ? rv : check_space(x, e);
 }
 
 /* --- the backup --- */

@@ -56,7 +56,7 @@ MAY_INCLUDE = {
     "manager": [*GROUP, "mysql/", "manager/ops/", "manager/alarms/", "manager/hooks/", "manager/http/",
                 "manager/verify/worker.h", "manager/verify/frames.h"],
     "agent": ["lib/", "fsm/", "config/", "plan/host.h", "proto/agent.h", "proto/client/wire.h", "mysql/cascades.h",
-              "mysql/binlog/excerpt.h", "mysql/conn/local_log.h", "plan/host_times.h",
+              "mysql/binlog/excerpt.h", "mysql/conn/local_log.h", "plan/host_times.h", "plan/host_versions.h",
               "proto/search.h", "mysql/binlog/digest.h",
               "mysql/conn/local.h", "mysql/conn/history.h", "mysql/binlog/tail.h", "mysql/binlog/zoned.h",
               "manager/verify/frames.h", "manager/verify/reader.h", "model/settings.h", "model/words.h", "archive/",
