@@ -63,18 +63,25 @@ static const char *damage_of(const struct archive *a, const struct archive_backu
     return finding != NULL && record_time(finding, "time_us").us == b->time.us ? text_at(finding, "text") : NULL;
 }
 
+static bool is_outdated(const struct archive_filter *filter, const struct archive_backup *b)
+{
+    return filter != NULL && filter->is_outdated(filter->arg, b);
+}
+
 /* What a proof has found shortens the range, but the backup still counts for the schedule. Otherwise a store that
- * damages each backup would get one after another. */
-static void add_backups(const struct chain *c, struct archive_summary *s)
+ * damages each backup would get one after another. Returns whether any leads to the end, even an outdated one. */
+static bool add_backups(const struct chain *c, const struct archive_filter *filter, struct archive_summary *s)
 {
     const struct archive_backup *b;
-    bool is_log_whole = true;
+    bool is_log_whole = true, has_any = false;
     for (size_t i = 0; (b = archive_backup_at(c->archive, i)) != NULL; i++) {
         if (!chain_has_backup(c, b) || b->first_segment <= c->archive->missing.segment) continue;
         if (b->proof.faults.in_log) is_log_whole = false;
         const char *damage = damage_of(c->archive, b);
         if (damage != NULL && s->backups_n == 0) TEXT_COPY_MARKED(s->damage, damage); /* Until a newer one is whole. */
         if (damage != NULL) continue;
+        has_any = true;
+        if (is_outdated(filter, b)) continue;
         /* Rounded up, because it is printed in milliseconds, and the printed time must be within reach. */
         if (is_log_whole && !b->proof.faults.in_backup) s->from.us = roundup(b->time.us, 1000);
         if (s->backups_n++ > 0) continue;
@@ -83,13 +90,14 @@ static void add_backups(const struct chain *c, struct archive_summary *s)
         s->backup_time = b->time;
         s->backup_bytes = b->bytes;
     }
+    return has_any;
 }
 
-static void add_proofs(const struct chain *c, struct archive_summary *s)
+static void add_proofs(const struct chain *c, const struct archive_filter *filter, struct archive_summary *s)
 {
     const struct archive_backup *b;
     for (size_t i = 0; (b = archive_backup_at(c->archive, i)) != NULL; i++) {
-        if (!chain_has_backup(c, b) || damage_of(c->archive, b) != NULL) continue;
+        if (!chain_has_backup(c, b) || damage_of(c->archive, b) != NULL || is_outdated(filter, b)) continue;
         if (b->proof.time.us > s->proof.time.us) s->proof = b->proof;
         if (b->proof.time.us > s->passed.time.us && b->proof.has_passed) s->passed = b->proof;
     }
@@ -97,7 +105,8 @@ static void add_proofs(const struct chain *c, struct archive_summary *s)
     if (all->proofs_n > 0 && all->proofs[0].backup[0] == '\0') s->proof = all->proofs[0]; /* It found no backup. */
 }
 
-int archive_summarise(struct archive *a, struct archive_summary *summary, struct err *e)
+int archive_summarise(struct archive *a, const struct archive_filter *filter, struct archive_summary *summary,
+                      struct err *e)
 {
     struct chain c;
     *summary = (struct archive_summary){0};
@@ -109,11 +118,11 @@ int archive_summarise(struct archive *a, struct archive_summary *summary, struct
     (void)TEXT_COPY(summary->timeline, c.tip->name);
     summary->history_id = c.tip->history_id;
     summary->branches_n = c.tip->branches_n;
-    add_backups(&c, summary);
-    add_proofs(&c, summary);
+    bool has_backup = add_backups(&c, filter, summary);
+    add_proofs(&c, filter, summary);
     struct err damage = c.beyond.code == -EBADMSG ? c.beyond : a->catalogue.damage;
-    bool is_cut_off = summary->backups_n == 0 && a->missing.segment != 0;
-    summary->has_gap = is_cut_off || (summary->backups_n == 0 && chain_root(c.tip)->reason == ARCHIVE_GAP);
+    bool is_cut_off = !has_backup && a->missing.segment != 0;
+    summary->has_gap = is_cut_off || (!has_backup && chain_root(c.tip)->reason == ARCHIVE_GAP);
     if (is_cut_off) {
         (void)store_blame(&a->store, SEGMENT_NAME(a->missing.timeline, a->missing.segment), "missing", &damage);
     }

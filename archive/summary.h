@@ -19,8 +19,16 @@ struct archive_summary {
     char damage[FSM_TEXT_SIZE];  /* Names a file that is damaged or missing; else empty. */
 };
 
-/* Reads the catalogue again. Each call lists only a part of the segments, so keep 'a' open between them. */
-int archive_summarise(struct archive *a, struct archive_summary *summary, struct err *e) MUST_CHECK;
+/* Tells the backups that the installed server can no longer start on. */
+struct archive_filter {
+    bool (*is_outdated)(const void *arg, const struct archive_backup *backup);
+    const void *arg;
+};
+
+/* Reads the catalogue again. Each call lists only a part of the segments, so keep 'a' open between them.
+ * Outdated backups and their proofs do not count. 'filter' may be NULL. */
+int archive_summarise(struct archive *a, const struct archive_filter *filter, struct archive_summary *summary,
+                      struct err *e) MUST_CHECK;
 
 /* Looks for the files of one backup, each time another. While one is missing or has a wrong size, the summaries do not
  * count that backup. */

@@ -170,12 +170,12 @@ static bool may_expire(const struct archiver *x)
     return x->summary.branches_n == x->branches_n;            /* Else a branch may leave the newest backup behind. */
 }
 
-static void ask_reader(struct archiver *x)
+static void ask_reader(struct archiver *x, const struct site *site)
 {
     if (mono_is_set(x->reader.asked_at)) return;
     if (!x->is_summary_stale && mono_before(clock_mono(), x->summary_at)) return;
-    uint32_t keep_s = may_expire(x) ? x->keep_s : 0;
-    ask(&x->reader, &keep_s, sizeof keep_s);
+    const struct archiver_question question = {may_expire(x) ? x->keep_s : 0, site->is_mariadb, site->release};
+    ask(&x->reader, &question, sizeof question);
     x->is_summary_stale = false;
 }
 
@@ -205,7 +205,7 @@ void archiver_run(struct agent *a)
     if (r->runs) {
         hear_writer(a);
         hear_reader(a);
-        ask_reader(x);
+        ask_reader(x, &a->site);
         report_archive(x, &a->report.archive);
     } else {
         forget_failure(x, r);

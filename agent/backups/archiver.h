@@ -18,7 +18,14 @@ struct archiver_status {
     char problem[FSM_TEXT_SIZE];
 };
 
-/* From the process that reads the catalogue. */
+/* To the process that reads the catalogue. */
+struct archiver_question {
+    uint32_t keep_s; /* 0: nothing is to be deleted. */
+    bool is_mariadb; /* The server that is installed now: the process may outlive an upgrade. */
+    unsigned release;
+};
+
+/* From that process. */
 struct archiver_summary {
     char timeline[ARCHIVE_TIMELINE_SIZE]; /* The newest, */
     uint64_t history_id, branches_n;      /* and its place in a cluster's history. */
@@ -52,7 +59,7 @@ void archiver_stop(struct agent *a);
 void archiver_run(struct agent *a); /* Once in a turn. */
 void archiver_ended(struct agent *a, pid_t pid); /* Any process has ended. */
 
-/* The whole lives of the processes. The first gets encoded orders; the second a keep_s, which may be 0. */
+/* The whole lives of the processes. The first gets encoded orders; the second questions. */
 _Noreturn void archiver_write(const struct site *site, const char *store, int socket);
 _Noreturn void archiver_read(const struct site *site, const char *store, int socket);
 

@@ -7,15 +7,25 @@
 #include "agent/backups/stored.h"
 #include "archive/summary.h"
 #include "lib/clock.h"
+#include "plan/host_versions.h"
 
 enum { EXPIRE_MAX_MS = 600000, EXPIRES_IN_KEEP = 10 };
 
-static int summarise(struct archive *archive, struct archiver_summary *answer, struct err *e)
+static bool is_outdated(const void *arg, const struct archive_backup *backup)
+{
+    static struct manifest m;
+    const struct archiver_question *question = arg;
+    if (stored_read_manifest(backup, &m, &(struct err){0}) != 0) return false; /* Its proof says so. */
+    return host_backup_is_outdated(!question->is_mariadb, host_release(m.version), question->release);
+}
+
+static int summarise(struct archive *archive, const struct archiver_question *question, struct archiver_summary *answer,
+                     struct err *e)
 {
     struct host_archive *to = &answer->archive;
     struct archive_summary s;
     const struct archive_backup *backup;
-    if (archive_summarise(archive, &s, e) != 0) return e->code;
+    if (archive_summarise(archive, &(struct archive_filter){is_outdated, question}, &s, e) != 0) return e->code;
     (void)TEXT_COPY(answer->timeline, s.timeline);
     answer->history_id = s.history_id;
     answer->branches_n = s.branches_n;
@@ -50,11 +60,11 @@ _Noreturn void archiver_read(const struct site *site, const char *store, int soc
     struct archiver_summary answer = {0}; /* What was last read stays while the store is down. */
     struct mono expired_at = MONO_NEVER;
     struct err expiry = {0};
-    for (uint32_t keep_s; recv(socket, &keep_s, sizeof keep_s, 0) == sizeof keep_s;) {
+    for (struct archiver_question question; recv(socket, &question, sizeof question, 0) == sizeof question;) {
         struct err e = {0};
         int rv = archive == NULL ? stored_open(&archive, site, store, &e) : 0;
-        if (rv == 0) maintain_if_due(archive, keep_s, &expired_at, &expiry);
-        if (rv == 0) rv = summarise(archive, &answer, &e);
+        if (rv == 0) maintain_if_due(archive, question.keep_s, &expired_at, &expiry);
+        if (rv == 0) rv = summarise(archive, &question, &answer, &e);
         if (rv != 0) (void)TEXT_COPY(answer.archive.problem, e.text);
         if (rv == 0 && answer.archive.damage[0] == '\0') (void)TEXT_COPY(answer.archive.damage, expiry.text);
         (void)send(socket, &answer, sizeof answer, MSG_NOSIGNAL);

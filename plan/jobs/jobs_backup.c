@@ -2,10 +2,12 @@
  *
  * The schedule counts from the newest backup in the store, so it needs no state of its own.
  * Failure modes: a backup fails: the next begins after a pause that doubles, on another server if there is one. The
- * archive has a gap: no backup leads to its end, so one is due at once. */
+ * archive has a gap: no backup leads to its end, so one is due at once. So it is when an upgrade has outdated all
+ * backups. */
 #include "plan/jobs/jobs_private.h"
 
 #include "plan/backups.h"
+#include "plan/host_versions.h"
 
 enum {
     LISTED_MS = 60000,     /* From the end of a backup until the summary has it, at most. */
@@ -16,6 +18,7 @@ enum {
     COST_OF_BUSY = 1,
     COST_OF_FAILURE = 2,
     COST_OF_ACKER = 3,
+    COST_OF_OUTDATED = 6,
 };
 
 const char backup_lacks_server[] = "no replica can take a backup: it needs an agent, must be in service, and follow "
@@ -80,12 +83,22 @@ static uint32_t count_failures(const struct work *w, uint8_t server)
     return a != NULL && job->kind == JOB_BACKUP && job->changed.us > a->backed_up.us ? job->failures_n : 0;
 }
 
+/* True when the agent that archives would not count a backup of that server. */
+static bool is_outdated(const struct work *w, uint8_t server)
+{
+    const struct host_report *r = backups_archiver(w->in);
+    if (r == NULL || server == FSM_SERVER_NONE) return false;
+    return host_backup_is_outdated(traits_of(w->cluster)->has_clone, host_release(facts_of(w, server)->version),
+                                   host_release(r->version));
+}
+
 static uint32_t cost_of(const struct work *w, uint8_t server)
 {
     fsm_set ackers = fsm_reign_awaited(w->cluster, fsm_reign_current(w->cluster));
     uint32_t cost = COST_OF_FAILURE * count_failures(w, server);
     if (fsm_job_runs(&w->cluster->servers[server].job)) cost += COST_OF_BUSY;
     if (server == w->cluster->backup || fsm_set_has(ackers, server)) cost += COST_OF_ACKER;
+    if (is_outdated(w, server)) cost += COST_OF_OUTDATED;
     return cost;
 }
 
@@ -164,9 +177,11 @@ static const char *find_cause(const struct work *w)
     if (a == NULL || backups_is_on_its_way(w->in)) return NULL;
     if (a->has_gap) return "the archive has a gap";
     if (w->cluster->backup_every_s == 0) return NULL;
-    if (a->backed_up.us == 0) return "the store has no backup of this data";
+    /* Otherwise a server that is not upgraded yet would take one after another. */
+    struct wall last = a->backups_n > 0 && is_outdated(w, backup_choose(w)) ? a->backups[0].time : a->backed_up;
+    if (last.us == 0) return "the store has no backup of this data";
     /* Not jobs_since_ms(): an agent's clock may be ahead. */
-    return (w->in->wall.us - a->backed_up.us) / 1000000 >= w->cluster->backup_every_s ? "by its schedule" : NULL;
+    return (w->in->wall.us - last.us) / 1000000 >= w->cluster->backup_every_s ? "by its schedule" : NULL;
 }
 
 static int days_of_month(int year, int month)

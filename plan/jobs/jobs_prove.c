@@ -48,6 +48,7 @@ static bool is_due(const struct work *w)
     /* Only a proof ends the alarm. A backup from the future would be newer than each of them. */
     bool has_newer = archive->backed_up.us > last->ended.us && archive->backed_up.us <= w->in->wall.us;
     if (last->has_failed && has_newer) return true;
+    if (archive->proven.us == 0 && has_newer) return true; /* The proven ones are from before an upgrade or a gap. */
     return jobs_since_ms(w, last->ended) >= w->cluster->backup_prove_s * INT64_C(1000);
 }
 

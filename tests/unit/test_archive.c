@@ -131,7 +131,7 @@ static void fail_proof(const char *name, struct archive_faults faults)
 
 static int64_t recoverable_from_us(void)
 {
-    OK(archive_summarise(a, &summary, &e));
+    OK(archive_summarise(a, NULL, &summary, &e));
     return summary.from.us;
 }
 
@@ -294,7 +294,7 @@ TEST(a_gap_needs_a_new_backup)
     begin_at(ARCHIVE_GAP, "0-1-7");
     commit(1);
     OK(expire(1));
-    OK(archive_summarise(a, &summary, &e));
+    OK(archive_summarise(a, NULL, &summary, &e));
     assert_true(summary.has_gap && summary.from.us == 0);
     FAILS(RESTORE(.backup = NULL), -ERANGE, "--to-time '1970-01-01 00:00:11 UTC'");
     RESTORES("a 0-1-1", .time = AT(11));
@@ -307,8 +307,28 @@ TEST(a_gap_needs_a_new_backup)
     OK(archive_find_end(a, &point, &e));
     FAILS(archive_rewind(a, "0-1-6", &point, &e), -ERANGE, "before the start");
     back_up("b");
-    OK(archive_summarise(a, &summary, &e));
+    OK(archive_summarise(a, NULL, &summary, &e));
     assert_true(!summary.has_gap && summary.from.us == AT(22).us);
+}
+
+static bool has_name(const void *name, const struct archive_backup *backup)
+{
+    return text_equal(backup->name, name);
+}
+
+TEST(an_outdated_backup_does_not_count_and_opens_no_gap)
+{
+    const struct archive_filter filter = {has_name, "b"};
+    begin_at(ARCHIVE_GAP, "0-1-7");
+    commit(1);
+    back_up("b");
+    prove("b", true);
+    OK(archive_summarise(a, &filter, &summary, &e));
+    assert_true(!summary.has_gap && summary.from.us == 0 && summary.backup_time.us == 0);
+    commit(1);
+    back_up("c");
+    OK(archive_summarise(a, &filter, &summary, &e));
+    assert_true(summary.from.us == AT(cluster.now_s).us && summary.passed.time.us == 0);
 }
 
 TEST(a_new_cluster_neither_hides_nor_expires_the_old_one)
@@ -401,7 +421,7 @@ static void check_two_backups(void)
     OK(archive_refresh(a, &e));
     archive_check_next_backup(a);
     archive_check_next_backup(a);
-    OK(archive_summarise(a, &summary, &e));
+    OK(archive_summarise(a, NULL, &summary, &e));
 }
 
 TEST(a_backup_that_lacks_a_file_is_not_recoverable)
@@ -487,10 +507,10 @@ TEST(a_damaged_segment_stops_only_what_needs_it)
     SH("rm " SEGMENT(2));
     FAILS(archive_read(a, &route.span, take_segment, &(struct text){restored, 99, 0, false}, &e), -EBADMSG, "missing");
     FAILS(archive_resolve(a, &(struct archive_target){0}, &route, &e), -EBADMSG, "02.segment is missing");
-    OK(archive_summarise(a, &summary, &e));
+    OK(archive_summarise(a, NULL, &summary, &e));
     assert_true(summary.has_gap && strstr(summary.damage, "02.segment is missing") != NULL);
     back_up("b");
-    OK(archive_summarise(a, &summary, &e));
+    OK(archive_summarise(a, NULL, &summary, &e));
     assert_true(!summary.has_gap && summary.damage[0] == '\0' && summary.from.us == AT(16).us);
 }
 
@@ -566,7 +586,7 @@ TEST(the_newest_proven_backup_stays_with_its_segments)
     HAS_BACKUPS("c e");
     SH("test ! -e log/00000001*");
     RESTORES("c 0-1-3 0-1-4 0-1-5", .backup = "c");
-    OK(archive_summarise(a, &summary, &e));
+    OK(archive_summarise(a, NULL, &summary, &e));
     assert_true(summary.damage[0] == '\0' && summary.from.us == AT(12).us && text_equal(summary.passed.backup, "c"));
     OK(archive_find_since(a, (struct archive_period){.since = AT(1)}, 4, &extent, &e));
     assert_true(extent.span.first == 4 && extent.span.last.segment == 5);
@@ -660,6 +680,7 @@ int main(void)
         CASE(late_segments_of_a_deposed_archiver_do_not_count),
         CASE(a_restore_within_a_segment_can_be_redone),
         CASE(a_gap_needs_a_new_backup),
+        CASE(an_outdated_backup_does_not_count_and_opens_no_gap),
         CASE(a_new_cluster_neither_hides_nor_expires_the_old_one),
         CASE(a_backup_with_an_undone_tail_never_counts),
         CASE(the_rest_of_an_upload_is_deleted),

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "manager/ops/problems/problem.h"
+#include "plan/host_versions.h"
 #include "plan/jobs.h"
 #include "plan_world.h"
 
@@ -76,9 +77,16 @@ static void report(uint8_t server, enum fsm_plan_state state)
 
 static void store(const char *name)
 {
-    archive->from = archive->backed_up = in.wall;
+    archive->from = archive->backed_up = archive->backups[0].time = in.wall;
     archive->backups_n = 1;
     (void)TEXT_COPY(archive->backups[0].name, name);
+}
+
+static void upgrade(uint8_t server)
+{
+    w->servers[server].version = "11.8.3-MariaDB";
+    (void)TEXT_COPY(hosts[server].report.version, w->servers[server].version);
+    world_run(w, 1000);
 }
 
 static enum fsm_code ask(enum fsm_job_act act, const char *server)
@@ -157,6 +165,55 @@ static void the_backup_master_steps_in_after_two_failures(void **state)
     store(job_of(DB2)->backup);
     assert_string_equal(problems(), "");
     assert_int_equal(after(INT64_C(24) * HOUR_MS), DB3);
+}
+
+static void after_an_upgrade_only_an_upgraded_server_takes_one_at_once(void **state)
+{
+    (void)state;
+    store("old");
+    upgrade(DB1);
+    archive->from.us = archive->backed_up.us = 0;
+    assert_int_equal(after(HOUR_MS), FSM_SERVER_NONE); /* It would not count either. */
+    assert_string_equal(problems(), "backup_missing");
+    assert_int_equal(after(INT64_C(23) * HOUR_MS), DB3);
+    report(DB3, PLAN_STATE_FINISHED);
+    archive->backups[0].time = in.wall;
+    assert_int_equal(after(HOUR_MS), FSM_SERVER_NONE);
+    upgrade(DB2);
+    assert_int_equal(after(0), DB2);
+}
+
+static void a_new_one_is_proven_at_once_when_no_proven_one_counts(void **state)
+{
+    (void)state;
+    world_cluster(w)->backup_prove_s = 7 * DAY_S;
+    store("old");
+    archive->proven = world_cluster(w)->backup_proof.ended = in.wall;
+    assert_int_equal(after(HOUR_MS), FSM_SERVER_NONE);
+    store("new");
+    assert_int_equal(after(1), FSM_SERVER_NONE);
+    archive->proven.us = 0;
+    assert_int_equal(after(1), DB3);
+    assert_int_equal(job_of(DB3)->kind, JOB_PROVE);
+}
+
+static void a_later_mysql_restores_a_backup_with_its_own_redo_format(void **state)
+{
+    (void)state;
+    static const struct {
+        bool is_clone;
+        unsigned backup, host;
+        bool is_restored, is_outdated;
+    } rows[] = {
+        {true, 80019, 80019, true, false},  {true, 80027, 80028, false, true},    {true, 80029, 80030, false, true},
+        {true, 80030, 80036, true, false},  {true, 80033, 80402, true, false},    {true, 80033, 90600, false, true},
+        {true, 80402, 90600, true, false},  {true, 80402, 80033, false, false},   {true, 80403, 80402, true, false},
+        {true, 80402, 260700, false, true}, {false, 101106, 101114, true, false}, {false, 100611, 101114, false, true},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        assert_int_equal(host_can_restore(rows[i].is_clone, rows[i].backup, rows[i].host), rows[i].is_restored);
+        assert_int_equal(host_backup_is_outdated(rows[i].is_clone, rows[i].backup, rows[i].host), rows[i].is_outdated);
+    }
 }
 
 static void an_operator_holds_them_back(void **state)
@@ -286,6 +343,9 @@ int main(void)
         TEST(the_first_is_taken_at_once_and_the_next_when_due),
         TEST(a_gap_asks_for_one_even_without_a_schedule),
         TEST(the_backup_master_steps_in_after_two_failures),
+        TEST(after_an_upgrade_only_an_upgraded_server_takes_one_at_once),
+        TEST(a_new_one_is_proven_at_once_when_no_proven_one_counts),
+        TEST(a_later_mysql_restores_a_backup_with_its_own_redo_format),
         TEST(an_operator_holds_them_back),
         TEST(none_is_taken_without_the_archive),
         TEST(old_agents_take_none),
