@@ -133,7 +133,8 @@ static void describe(const struct work *w, const struct failover_request *reques
     else text_addf(dry, DRY_STEP(close) "%s cannot be reached, so it is not made read-only\n", from);
     text_add(dry, DRY_STEP(revoke) "stop the IO threads of ");
     work_names(dry, w->cluster, choose_ackers(w->cluster));
-    text_add(dry, " and of all other replicas, read what they received\n");
+    text_add(dry, choose_ackers(w->cluster) != 0 ? " and of all other replicas" : "all replicas");
+    text_add(dry, ", read what they received\n");
     describe_restarted(w, dry);
     if (!is_reached && fsm_lease_phase(w->cluster) == LEASE_HELD) {
         text_addf(dry, DRY_STEP(lease) "the lease of %s is not renewed, so its agent ends mysqld; where stopped "

@@ -800,6 +800,28 @@ static bool may_find_more(const struct work *w, const struct revoke *r)
     return work_step_ms(w) < WORK_GIVE_UP_MS && (silent & choose_reached(w)) != 0;
 }
 
+/* True while the relay log of a restarted follower may have more than the candidate. On MariaDB only its end shows
+ * that. */
+static bool may_have_last_copy(const struct work *w, const struct revoke *r, uint8_t server, uint8_t to)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (fsm_set_has(r->done, server) || f->channels_n != 1 || f->channels[0].io != VIEW_IO_NO) return false;
+    if (!is_salvaging(w, server) && !is_reporting(w, server)) return false;
+    if (f->channels[0].received[0] == '\0') return true;
+    return !position_contains(w->cluster->flavour, r->found[to].received, f->channels[0].received);
+}
+
+/* Where no acker proves the reign, any follower may alone have its last writes. */
+static bool awaits_relay_log(const struct work *w, const struct revoke *r, uint8_t to)
+{
+    if (!async_is_unprotected(w->cluster) || r->is_closed) return false;
+    if (!w->plan->by_operator && work_step_ms(w) >= SALVAGE_MS) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (may_have_last_copy(w, r, i, to)) return true;
+    }
+    return false;
+}
+
 static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
 {
     if (to == FSM_SERVER_NONE || r->suspect != 0 || is_taken(w, r, to)) return false;
@@ -812,7 +834,7 @@ static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
     }
     fsm_set answered = r->done | (r->is_closed ? FSM_BIT(old_master(w)) : 0);
     if ((r->asked & ~answered) == 0) return true;
-    if (awaits_next_acker(w, r, to)) return false;
+    if (awaits_next_acker(w, r, to) || awaits_relay_log(w, r, to)) return false;
     return (r->last_ms == INT64_MAX ? work_step_ms(w) : r->last_ms) >= optional_ms(w, r, to, r->asked & ~answered);
 }
 
@@ -891,7 +913,7 @@ void revoke_step(struct work *w)
         end_revoke(w, &r, to);
     } else if (work_step_ms(w) >= WORK_GIVE_UP_MS && !waits_for_salvage(w, &r)) {
         give_up(w, &r, to);
-    } else if ((salvaging(w) & r.ackers) != 0) {
+    } else if ((salvaging(w) & r.ackers) != 0 || (salvaging(w) != 0 && async_is_unprotected(w->cluster))) {
         say_salvaging(w);
     } else {
         struct text why = work_why(w);

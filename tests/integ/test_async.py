@@ -1,6 +1,7 @@
 """Clusters whose commits wait for nobody, as people run them: no semi-sync in any file, a master that boots open. One
 whose process is gone is replaced, and what that may lose is reported before and after; a silent one is left alone,
 until the cluster file allows to replace it all the same."""
+import pathlib
 import re
 import signal
 
@@ -126,3 +127,30 @@ def test_cluster_becomes_lossless_when_declared_so(scene):
     lab.group.regent("cluster", "apply", lab.cluster.file(durability="prefer-lossless"))
     lab.group.wait_cluster(lambda c: c["lossless"] and c["ackers"] and not c["plan"], "commits are acknowledged")
     lab.write()
+
+
+@pytest.mark.only_in_full
+def test_failover_waits_for_the_relay_log_of_a_restarted_replica(scene):
+    lab = Lab(scene)
+    lab.writer.stop()
+    lab.db1.sql("CREATE TABLE shop.notes (id INT PRIMARY KEY, note TEXT)")
+    lab.cluster.wait_caught_up(lab.db1, [lab.db2, lab.db3])
+    lab.group.regent("cluster", "pause", "shop")
+    lab.db3.sql("STOP SLAVE IO_THREAD")
+    lab.db1.sql("SET binlog_format = STATEMENT",
+                f"INSERT INTO shop.notes VALUES (0, SLEEP(IF(@@port = {lab.db2.port}, 5, 0)))",
+                "INSERT INTO shop.notes VALUES (1, 'the last write')")
+    wait_for("db2 has received the rows", 10, lambda: any(
+        b"the last write" in log.read_bytes() for log in pathlib.Path(lab.db2.data).glob("relay.0*")))
+    for server in (lab.db1, lab.db2):
+        server.kill()
+        server.process.wait()
+    lab.db3.sql("START SLAVE IO_THREAD")
+    lab.db2.append_option("skip_slave_start=1")
+    lab.db2.start()
+    lab.db2.wait_ready()
+    wait_for("the managers read db2 again", 20, lambda: lab.group.regent(
+        "failover", "shop", "--to", "db2", "--dry-run", check=False)[0] == 0)
+    lab.group.regent("cluster", "resume", "shop")
+    (promoted,) = wait_for("a new master", 40, lambda: [s for s in (lab.db2, lab.db3) if s.is_writable()])
+    assert len(promoted.sql("SELECT id FROM shop.notes")) == 2

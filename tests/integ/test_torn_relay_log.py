@@ -135,7 +135,7 @@ def test_accepted_loss_waits_for_a_long_statement_on_the_acker(scene):
     master, acker = set_up(stage, "prefer-lossless")
     replica = stage.cluster.servers[2]
     stage.group.regent("cluster", "pause", "shop")
-    replica.sql("SET GLOBAL binlog_format = MIXED", "STOP SLAVE IO_THREAD")
+    replica.sql("STOP SLAVE IO_THREAD")
     master.sql("SET binlog_format = STATEMENT",
                f"INSERT INTO shop.notes VALUES (0, SLEEP(IF(@@port = {acker.port}, 20, 0)))")
     master.kill()

@@ -721,6 +721,26 @@ static void one_failed_probe_gives_up_no_relay_log(void **state)
     (void)assert_goes_on(DB3, "0-11-1230");
 }
 
+static void an_unprotected_failover_waits_a_while_for_a_relay_log(void **state)
+{
+    (void)state;
+    cluster->durability = DURABILITY_ASYNC;
+    cluster->reigns[0].lossless = false;
+    for (uint8_t i = DB3; i <= DB4; i++) HANDMADE_FACTS(h, i, f->channels[0].io = VIEW_IO_CONNECTING);
+    HANDMADE_FACTS(h, DB2, (f->channels[0].io = VIEW_IO_NO, f->token = 117));
+    (void)is_revoked(DB3, 5000, "0-11-1230", "0-11-1230");
+    (void)is_revoked(DB4, 5000, "0-11-1229", "0-11-1229");
+    (void)says(DB2, VERB_SALVAGE, VERB_STATE_RUNNING, 5000);
+    step_ms = 30000;
+    (void)assert_goes_on(DB3, "0-11-1230");
+    step_ms = 5000;
+    assert_waits();
+    (void)says(DB2, VERB_SALVAGE, VERB_STATE_DONE, 0);
+    assert_waits();
+    (void)is_revoked(DB2, 0, "0-11-1234", "0-11-1234");
+    (void)assert_goes_on(DB2, "0-11-1234");
+}
+
 /* As when the lock of a backup job holds its first attempt up. */
 static void no_loss_is_accepted_before_a_running_replica_has_had_its_time(void **state)
 {
@@ -906,6 +926,7 @@ int main(void)
         TEST(a_long_relay_log_counts_when_a_loss_is_accepted),
         TEST(a_failover_does_not_fail_at_the_end_of_a_long_relay_log),
         TEST(one_failed_probe_gives_up_no_relay_log),
+        TEST(an_unprotected_failover_waits_a_while_for_a_relay_log),
         TEST(no_loss_is_accepted_before_a_running_replica_has_had_its_time),
         TEST(an_operator_can_give_up_a_closed_master_that_has_gone_apart),
         TEST(one_plan_waits_for_a_long_relay_log),
