@@ -52,6 +52,15 @@ static bool is_catching_up(const struct work *w, const struct fsm_cluster *stand
     return work_step_ms(w) < STILL_MS || ring_master(w, place)->unmoved_ms < STILL_MS;
 }
 
+/* Nothing ends a lock there, so the operator has to see it. */
+static void say_backlog(struct work *w, const struct fsm_cluster *standby)
+{
+    const struct view_channel *link = move_link(w, fsm_cluster_index(w->in->state, standby));
+    if (link == NULL || !link->applier) return;
+    WORK_WHY(w, "%s of %s applies its relay log (%s): end any session that locks it, and do not restart it",
+             standby->servers[standby->master].name, standby->name, link->doing);
+}
+
 static void change_primary(struct work *w, uint8_t to)
 {
     uint8_t donor = move_find_donor(w, to);
@@ -92,7 +101,9 @@ static void catch_up(struct work *w)
         return;
     }
     FOR_EACH_STANDBY(w->in->state, w->cluster, standby) {
-        if (work_step_ms(w) < MOVING_MS && is_catching_up(w, standby)) return;
+        if (work_step_ms(w) >= MOVING_MS || !is_catching_up(w, standby)) continue;
+        if (work_step_ms(w) >= STILL_MS) say_backlog(w, standby);
+        return;
     }
     change_primary(w, move_target(w));
 }
