@@ -180,9 +180,30 @@ enum verb_next script_revoke(struct script *s)
                        s->facts->executed);
 }
 
+/* The same steps for the link of a head, as if that were the channel of a replica. */
+static enum verb_next salvage_link(struct script *s)
+{
+    const struct view_facts *facts = s->facts;
+    const struct view_channel *link = view_find_link(facts, s->run->verb.link);
+    struct view_facts replica = *facts;
+
+    if (link == NULL) return script_done(s);
+    if (!position_add(s->run->flavour, replica.executed, facts->applied)) {
+        return script_fail(s, "its positions cannot be read");
+    }
+    replica.channels[0] = *link;
+    replica.channels_n = 1;
+    replica.outside_n = 0;
+    replica.source_enabled = false; /* Semi-sync stays on: a head has its ackers. */
+    s->facts = &replica;
+    enum verb_next next = s->dialect->salvage(s);
+    s->facts = facts;
+    return next;
+}
+
 enum verb_next script_salvage(struct script *s)
 {
-    enum verb_next next = s->dialect->salvage(s);
+    enum verb_next next = s->run->verb.link[0] != '\0' ? salvage_link(s) : s->dialect->salvage(s);
 
     /* Not stuck when only the deadline has passed: the applier still runs. */
     s->run->outcome.stuck = next == VERB_END && s->run->outcome.state == VERB_STATE_FAILED && s->run->left_ms > 0;

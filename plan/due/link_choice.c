@@ -247,12 +247,22 @@ static bool would_skip_as_head(const struct choosing *c)
     return source == NULL || source->ring.domain == c->master->ring.domain;
 }
 
+/* The relay log of a restarted head may have the last copy, and the source could not send it again. */
+static bool would_discard_unread(const struct choosing *c)
+{
+    struct ring_other room;
+    if (head_forgotten_link(c->w) == NULL || !head_lacks_source(c->w)) return false;
+    const struct work *source = ring_other(c->w, c->choice->cluster, &room);
+    return source == NULL || !work_reads(source, c->choice->server);
+}
+
 /* False while the relay log has to be executed first. */
 static bool can_point(struct choosing *c)
 {
     const struct view_channel *link = c->link;
     if (fsm_site_stays_closed(c->w->cluster) && !c->master->read_only) return false; /* It is closed first. */
     if (head_lacks_source(c->w) && !is_drained(c)) return false; /* Its relay log may be the last copy. */
+    if (would_discard_unread(c)) return false;
     if (would_skip_as_head(c)) {
         text_addf(&c->problem, "%s was written to, and would skip transactions of its primary site with the same "
                                "numbers: see regent status", c->w->cluster->name);

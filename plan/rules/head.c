@@ -25,6 +25,14 @@ bool head_lacks_source(const struct work *w)
     return channel != NULL && ring_master(w, ring_place(w->in->state, channel->spec.from)) == NULL;
 }
 
+const struct view_channel *head_forgotten_link(const struct work *w)
+{
+    const struct fsm_channel *channel = fsm_site_channel(w->cluster);
+    if (channel == NULL || !traits_of(w->cluster)->start_discards_relay_log) return NULL;
+    const struct view_channel *link = ring_link(facts_of(w, w->cluster->master), channel);
+    return link != NULL && link->io == VIEW_IO_NO && link->received[0] == '\0' ? link : NULL;
+}
+
 bool head_can_reach_due(const struct work *w, struct text *t)
 {
     const struct fsm_cluster *c = w->cluster;

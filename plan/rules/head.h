@@ -10,6 +10,8 @@ bool head_has(const struct work *w, const char *position);
 bool head_has_due(const struct work *w, const char *position);
 /* True when the cluster has a head, and the leader does not read the master of the site that feeds it. */
 bool head_lacks_source(const struct work *w);
+/* MariaDB: the head's link from that site, if a restart has made it forget what its relay log holds; else NULL. */
+const struct view_channel *head_forgotten_link(const struct work *w);
 /* False when no other master of a new primary site could get what is due; 't' gets what to do. */
 bool head_can_reach_due(const struct work *w, struct text *t);
 

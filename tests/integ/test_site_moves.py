@@ -4,6 +4,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -213,6 +214,37 @@ def test_failover_fetches_from_the_standby_that_has_most(scene: Scene, loses_don
         sites.regent(*FAIL_OVER, "west", "--accept-loss")
     assert sites.has("west", rows) != loses_donor
     hooks.wait("route", lambda message: message["master"] == sites["west"].master.name)
+    sites.wait_flowing()
+    sites.wait_equal()
+
+
+@pytest.mark.only_in_full
+@pytest.mark.both_in_full
+def test_failover_keeps_the_relay_log_of_a_restarted_head(scene: Scene) -> None:
+    sites = run(Sites(scene))
+    head = sites.master("west")
+    sites.regent("cluster", "pause", "west")
+    with head.connect() as report:
+        report.cursor().execute("LOCK TABLES shop.stock READ")
+        rows = sites.burst("east", 50)
+        sites.master("east").sql("INSERT INTO shop.stock VALUES ('the last write', 0, 0)")
+        wait_for("the head has received the rows", 30, lambda: any(
+            b"the last write" in log.read_bytes() for log in Path(head.data).glob("relay*.0*")))
+        sites.kill("east")
+        head.kill()
+        head.process.wait()
+    head.start()
+    head.wait_ready()
+    wait_unseen(sites, "east")
+    wait_for("the head is read again", 30, lambda: site_status(sites)["west"]["writable"] is False)
+    assert not sites.has("west", rows)
+    sites.regent("cluster", "resume", "west")
+    wait_for("the head is back in service", 30, lambda: any(
+        (plan["kind"], plan["state"]) == ("reopen", "finished")
+        for plan in json.loads(sites.regent("--json", "plan", "list")[1])["plans"]))
+    sites.regent(*FAIL_OVER, "west", "--primary-is-down")
+    assert head.is_writable() and sites.has("west", rows)
+    sites.restart("east")
     sites.wait_flowing()
     sites.wait_equal()
 

@@ -126,7 +126,7 @@ struct relay_page {
 };
 
 /* The answer to SHOW RELAYLOG EVENTS, likewise; or an error number. */
-unsigned show_relay_log(struct session *s, const struct relay_page *page);
+unsigned show_relay_log(struct session *s, const struct channel *c, const struct relay_page *page);
 /* The applier continues at this position of SHOW RELAYLOG EVENTS. */
 void relay_go_to(struct relay *r, uint64_t pos);
 /* mysqld_variables.c. False: neither flavour has a variable of that name. */

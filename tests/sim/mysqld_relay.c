@@ -26,9 +26,8 @@ static const char *print(struct session *s, const char *before, const struct mys
     return memcpy(reply_text(s, text.len + 1), buffer, text.len + 1);
 }
 
-static void add_event(struct session *s, const char **cells, size_t event)
+static void add_event(struct session *s, const struct relay *r, const char **cells, size_t event)
 {
-    const struct relay *r = &s->m->channels[DEFAULT].relay;
     struct value pos = number((int64_t)pos_of(r, event));
     cells[0] = file_name;
     cells[1] = text_of_number(s, &pos);
@@ -37,13 +36,13 @@ static void add_event(struct session *s, const char **cells, size_t event)
     cells[5] = event == 0 ? "" : event % 2 == 0 ? "COMMIT" : print(s, "BEGIN GTID ", &r->e[(event - 1) / 2].t);
 }
 
-unsigned show_relay_log(struct session *s, const struct relay_page *page)
+unsigned show_relay_log(struct session *s, const struct channel *c, const struct relay_page *page)
 {
     static const char *const names[COLUMNS_N] = {"Log_name", "Pos", "Event_type", "Server_id", "End_log_pos", "Info"};
     struct db_result *result = &s->reply->result;
-    const struct relay *r = &s->m->channels[DEFAULT].relay;
+    const struct relay *r = &c->relay;
     size_t events_n = 1 + 2 * r->n, first = 0;
-    if (!s->m->channels[DEFAULT].exists) return 1617;
+    if (!c->exists) return 1617;
     if (page->file != NULL && !text_equal(page->file, file_name)) return 1220;
     while (first < events_n && pos_of(r, first) < page->pos) first++;
     first = page->skip < events_n - first ? first + page->skip : events_n;
@@ -51,7 +50,7 @@ unsigned show_relay_log(struct session *s, const struct relay_page *page)
     if (r->is_torn && rows_n < page->rows) return 1220;
     MUST(rows_n <= DB_ROWS_MAX && result->sets_n < DB_SETS_MAX);
     const char **cells = (const char **)reply_text(s, (rows_n * COLUMNS_N + 1) * sizeof(*cells));
-    for (size_t i = 0; i < rows_n; i++) add_event(s, &cells[i * COLUMNS_N], first + i);
+    for (size_t i = 0; i < rows_n; i++) add_event(s, r, &cells[i * COLUMNS_N], first + i);
     result->sets[result->sets_n++] = (struct db_set){.rows_n = (uint32_t)rows_n, .columns_n = COLUMNS_N,
                                                      .names = names, .cells = cells};
     return 0;

@@ -216,8 +216,7 @@ enum outcome perform_show_relay(struct session *s)
     if (file.kind == VALUE_TEXT) page.file = file.text;
     struct channel *c = find_channel(s);
     if (!c) return fail_channel(s);
-    if (c != &s->m->channels[DEFAULT]) not_understood("the relay log of a named channel", c->name, "");
     f->depth--;
-    unsigned code = show_relay_log(s, &page);
+    unsigned code = show_relay_log(s, c, &page);
     return code == 0 ? next(s) : run_fail(s, code, "Error when executing command SHOW BINLOG EVENTS");
 }
