@@ -12,6 +12,7 @@
 #include "plan/gate.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
+#include "plan/rules/head.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/stopped.h"
 
@@ -71,10 +72,25 @@ static bool is_fit(const struct work *w, uint8_t server)
     return choose_fitness_problem(w, server) == NULL;
 }
 
+/* S5: a former head loses its relay log. No client waits for a standby, so an operator decides. */
+static bool waits_for_head(struct work *w)
+{
+    enum diagnosis_row row = w->update->diagnosis.row;
+    if (row != DIAGNOSIS_GONE && row != DIAGNOSIS_SILENT) return false; /* It answers, and cannot continue. */
+    if (!head_has_last_copy(w)) return false;
+    MARK(failover_waits_for_head);
+    struct text why = say_premise(w);
+    text_addf(&why, "only its relay log may have the last writes of %s, which is down: bring back %s (to give them "
+                    "up: regent failover %s)", w->cluster->site.primary, work_name(w, w->cluster->master),
+              w->cluster->name);
+    w->update->about_why.brief = "the last writes of the primary site could be lost";
+    return true;
+}
+
 /* Begins the replacement of the master by another server, or says why not. True when it proposed a plan. */
 static bool replace_master(struct work *w)
 {
-    if (brake_refuses(w)) return false;
+    if (brake_refuses(w) || waits_for_head(w)) return false;
     uint8_t to = choose_candidate(w, w->cluster->backup, choose_reached(w));
     uint8_t open = choose_unfinished_successor(w);
     if (to == FSM_SERVER_NONE && open != FSM_SERVER_NONE) {
@@ -140,7 +156,7 @@ static bool is_plain(const struct work *w)
     if (w->cluster->reigns_n != 1) return false;                /* An earlier candidate may be open. */
     if (fsm_has_unfinished_move(w->cluster)) return false;      /* A false beginning would hide that. */
     if (last != NULL && last->state != PLAN_STATE_FINISHED) return false; /* It may have been a false alarm. */
-    return !neutralise_may_precede_failover(w);
+    return !neutralise_may_precede_failover(w) && !head_has_last_copy(w);
 }
 
 /* A far manager reports the end of its session one round trip before its refusals. The plan is committed in that time,

@@ -1,6 +1,7 @@
 /* Questions about a head: head.h. PURE. */
 #include "plan/rules/head.h"
 
+#include "fsm/fork.h"
 #include "model/position.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/ring.h"
@@ -31,6 +32,24 @@ const struct view_channel *head_forgotten_link(const struct work *w)
     if (channel == NULL || !traits_of(w->cluster)->start_discards_relay_log) return NULL;
     const struct view_channel *link = ring_link(facts_of(w, w->cluster->master), channel);
     return link != NULL && link->io == VIEW_IO_NO && link->received[0] == '\0' ? link : NULL;
+}
+
+bool head_has_last_copy(const struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (!fsm_site_is_standby(c) || !head_lacks_source(w)) return false;
+    if (fsm_is_forked(c)) return false; /* G5: its primary has gone on without those writes. */
+    if (head_forgotten_link(w) != NULL) return true;
+    const struct view_channel *link = ring_link(facts_of(w, c->master), fsm_site_channel(c));
+    if (link == NULL || head_has(w, link->received)) return false; /* What it has executed is saved on its return. */
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        char all[FSM_GTID_SIZE];
+        if (!work_may_touch(w, i) || !work_reads(w, i)) continue;
+        ring_executed(c, facts_of(w, c->master), all);
+        (void)position_add(c->flavour, all, choose_received(w, i));
+        if (position_contains(c->flavour, all, link->received)) return false; /* It has passed them on since. */
+    }
+    return true;
 }
 
 bool head_can_reach_due(const struct work *w, struct text *t)

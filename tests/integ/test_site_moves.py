@@ -220,10 +220,10 @@ def test_failover_fetches_from_the_standby_that_has_most(scene: Scene, loses_don
 
 @pytest.mark.only_in_full
 @pytest.mark.both_in_full
-def test_failover_keeps_the_relay_log_of_a_restarted_head(scene: Scene) -> None:
+@pytest.mark.parametrize("returns", [True, False])
+def test_relay_log_of_a_lost_head_is_kept_unless_an_operator_gives_it_up(scene: Scene, returns: bool) -> None:
     sites = run(Sites(scene))
     head = sites.master("west")
-    sites.regent("cluster", "pause", "west")
     with head.connect() as report:
         report.cursor().execute("LOCK TABLES shop.stock READ")
         rows = sites.burst("east", 50)
@@ -231,19 +231,21 @@ def test_failover_keeps_the_relay_log_of_a_restarted_head(scene: Scene) -> None:
         wait_for("the head has received the rows", 30, lambda: any(
             b"the last write" in log.read_bytes() for log in Path(head.data).glob("relay*.0*")))
         sites.kill("east")
+        wait_for("the managers have read the head since", 30, lambda: "primary_site_down" in sites.regent(
+            "--json", "status", "west", check=False)[1])
         head.kill()
         head.process.wait()
-    head.start()
-    head.wait_ready()
-    wait_unseen(sites, "east")
-    wait_for("the head is read again", 30, lambda: site_status(sites)["west"]["writable"] is False)
-    assert not sites.has("west", rows)
-    sites.regent("cluster", "resume", "west")
-    wait_for("the head is back in service", 30, lambda: any(
-        (plan["kind"], plan["state"]) == ("reopen", "finished")
-        for plan in json.loads(sites.regent("--json", "plan", "list")[1])["plans"]))
+    wait_for("Regent waits for the head", 15, lambda: "give them up: regent failover west" in sites.regent(
+        "explain", "west", check=False)[1])
+    if returns:
+        head.start()
+        wait_for("the head is back in service", 60, lambda: any(
+            (plan["kind"], plan["state"]) == ("reopen", "finished")
+            for plan in json.loads(sites.regent("--json", "plan", "list")[1])["plans"]))
+    else:
+        sites.regent("failover", "west", "--yes")
     sites.regent(*FAIL_OVER, "west", "--primary-is-down")
-    assert head.is_writable() and sites.has("west", rows)
+    assert sites.master("west").is_writable() and sites.has("west", rows) == returns
     sites.restart("east")
     sites.wait_flowing()
     sites.wait_equal()
