@@ -23,7 +23,7 @@
 enum {
     STEP_MS = 6000,  /* Of a step, beside the time for its probes. */
     SALVAGE_MS = 3000, /* For a restarted acker to execute its relay log. */
-    LINK_MS = 30000, /* For a restarted head to read its own. It goes on executing it after the plan. */
+    LINK_MS = 30000, /* For a restarted head to read its own. Its applier continues after the plan. */
     AHEAD_MS = 1000, /* A follower may only seem ahead: read_only does not stop every account from writing. */
 };
 
