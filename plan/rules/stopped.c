@@ -103,6 +103,21 @@ static const struct fsm_plan *find_last_plan(const struct work *w, uint8_t serve
     return p;
 }
 
+static bool is_site_fence(const struct fsm_plan *p)
+{
+    return p->kind == PLAN_SITE_FAILOVER || text_equal(p->verdict, FSM_OLD_PRIMARY);
+}
+
+/* The last plan, or the one behind the fence of a site failover: that fence starts no receiver. */
+static const struct fsm_plan *find_plan_behind_fence(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *p = find_last_plan(w, server);
+    if (p == NULL || !is_site_fence(p)) return p;
+    while (p != NULL && (is_site_fence(p) || leaves_receiver_alone(p, server))) p = find_previous(w, p, server);
+    if (p != NULL && fsm_plan_moves_master(p) && p->state == PLAN_STATE_FINISHED) MARK(site_fence_hides_move);
+    return p;
+}
+
 /* PROTECT restarts the receivers of other replicas, and does not wait for one that has to execute its relay log. */
 static bool is_left_by_protect(const struct work *w, uint8_t server)
 {
@@ -125,7 +140,7 @@ bool stopped_by_plan(const struct work *w, uint8_t server)
     if (text_equal(p->verdict, STOPPED_APPLIER_VERDICT)) return f->channels[0].applier;
     if (p->kind == PLAN_DETACH && may_have_left_stopped(p)) return f->channels[0].applier; /* It stops no applier. */
     if (p->kind == PLAN_DETACH) return hides_failed_plan(w, p);
-    if (p->kind == PLAN_SITE_FAILOVER || text_equal(p->verdict, FSM_OLD_PRIMARY)) return hides_interrupted_plan(w, p);
+    if (is_site_fence(p)) return hides_interrupted_plan(w, p);
     return fsm_kind_of(p)->stops_receivers && (p->state != PLAN_STATE_FINISHED || p->kind == PLAN_HALT);
 }
 
@@ -135,7 +150,7 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
     const struct fsm_cluster *c = w->cluster;
     const struct view_facts *f = facts_of(w, server);
     if (server == c->master || f->channels_n != 1 || f->channels[0].io != VIEW_IO_NO || f->has_resumed) return false;
-    const struct fsm_plan *p = find_last_plan(w, server);
+    const struct fsm_plan *p = find_plan_behind_fence(w, server);
     if (p == NULL) return f->fence_epoch >= c->epoch && evidence_feed(c, f) == NULL;
     if (!fsm_plan_moves_master(p) && p->kind != PLAN_ADOPT) return false;
     if (p->to >= c->servers_n) return false;
