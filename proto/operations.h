@@ -694,10 +694,8 @@ COMMAND(RUN(run_state_export), "state export", "", "print all that was declared,
         "One JSON object. It holds clusters, channels, limits and managers, no secrets and no history.")
 COMMAND(RUN(run_state_import), "state import", "FILE", "declare what an export has and this group lacks",
         "Each cluster is examined and registered as with cluster add, and no longer obeys its old managers. What "
-        "exists is left alone and reported. An export with a pause, a maintenance, a quarantine or a doubt is "
-        "refused, because the import would forget it.",
-        .takes = {P_ANYWAY}, .example = "regent-state.json",
-        .texts = {{P_ANYWAY, "import it although that ends its pauses, maintenance, quarantines and doubts"}})
+        "exists is left alone and reported.",
+        .example = "regent-state.json")
 
 COMMAND(RUN(run_recover), "recover", "", "make a new group when the majority is lost for ever",
         "On the host of the one manager that is left, while it does not run: regent recover --data-dir DIR "

@@ -139,7 +139,7 @@ def test_export_and_import(stage):
 
 
 @pytest.mark.mariadb_in_full
-def test_import_refuses_to_forget_what_was_held_back(stage):
+def test_import_names_what_was_held_back(stage):
     group, db4 = stage.group, stage.cluster.server("db4")
     db4.sql("STOP SLAVE SQL_THREAD", "SET GLOBAL replicate_ignore_db = 'shop'", "START SLAVE SQL_THREAD")
     group.wait_cluster(lambda c: c["servers"][3]["state"] == "quarantined", "db4 is quarantined")
@@ -150,19 +150,10 @@ def test_import_refuses_to_forget_what_was_held_back(stage):
         manager.kill()
         shutil.rmtree(manager.data_dir)
     group.start()
-
-    def run_import(*options):
-        path = group.scene.write("state.json", json.dumps(exported))
-        return group.regent("state", "import", path, *options, check=False)
-
-    code, _, err = run_import()
-    assert code == 5 and json.loads(group.regent("--json", "status")[1])["clusters"] == []
+    err = group.regent("state", "import", group.scene.write("state.json", json.dumps(exported)))[2]
     assert "shop was paused" in err and "db3 of shop was in maintenance" in err and "db4 of shop was quarantined" in err
-    del exported["clusters"][0]["servers"][2:]
-    assert run_import()[0] == 5
-    code, _, err = run_import("--anyway")
-    assert code == 0 and "shop was paused" in err and "db4" not in err
-    group.wait_cluster(lambda c: [s["state"] for s in c["servers"]] == ["member"] * 2, "the others are registered")
+    assert "db2 of shop" not in err and "regent cluster pause shop" in err
+    group.regent("cluster", "pause", "shop")
 
 
 @pytest.mark.only_in_full

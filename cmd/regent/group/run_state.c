@@ -1,8 +1,7 @@
 /* `regent state export` and `import`: all that was declared, for backups: clusters, channels, limits and the list of
  * managers. The history, plans and proofs are not included: after an import each cluster is examined and enrolled
- * again. Failure modes: a file that is no export changes nothing, nor does one with a pause or a quarantine, which
- * would be forgotten; the result of each part is reported, and one that cannot be declared does not stop the others
- * (exit code of the worst), so an import can be repeated. */
+ * again. Failure modes: a file that is no export changes nothing; the result of each part is reported, and one that
+ * cannot be declared does not stop the others (exit code of the worst), so an import can be repeated. */
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -179,26 +178,22 @@ static json_t *read_export(const char *path)
     return NULL;
 }
 
-/* True when there is any. */
-static bool print_holds(json_t *root)
+/* The new group knows nothing of why the old one kept away. */
+static void warn_of_holds(json_t *cluster)
 {
-    json_t *cluster, *server;
-    size_t i, k;
-    bool has_any = false;
-    json_array_foreach(json_object_get(root, "clusters"), i, cluster) {
-        if (json_object_get(cluster, "held") != NULL) {
-            fprintf(stderr, "regent: %s was %s; after an import Regent changes its servers, and may fail over\n",
-                    field(cluster, "cluster"), field(cluster, "held"));
-            has_any = true;
-        }
-        json_array_foreach(json_object_get(cluster, "servers"), k, server) {
-            if (json_object_get(server, "held") == NULL) continue;
-            fprintf(stderr, "regent: %s of %s was %s; after an import it may get readers, and become master\n",
-                    field(server, "name"), field(cluster, "cluster"), field(server, "held"));
-            has_any = true;
-        }
+    const char *name = field(cluster, "cluster");
+    json_t *server;
+    size_t i;
+    if (json_object_get(cluster, "held") != NULL) {
+        fprintf(stderr, "regent: WARNING: %s was %s; now Regent changes its servers, and may fail over. If the cause "
+                        "lasts: regent cluster pause %s\n", name, field(cluster, "held"), name);
     }
-    return has_any;
+    json_array_foreach(json_object_get(cluster, "servers"), i, server) {
+        if (json_object_get(server, "held") == NULL) continue;
+        fprintf(stderr, "regent: WARNING: %s of %s was %s; now it may get readers, and become master. Until you have "
+                        "checked it: regent cluster pause %s\n", field(server, "name"), name, field(server, "held"),
+                name);
+    }
 }
 
 static void note(struct import *x, enum client_code code)
@@ -266,6 +261,7 @@ static void import_clusters(struct import *x, bool are_standbys)
         if (are_standbys) (void)await_number(x, CLIENT_CLUSTER_SHOW, r.spec.standby_of, "epoch", 1);
         enum client_code code = ask_change(x->cli, &r);
         note(x, code);
+        if (code == CLIENT_OK) warn_of_holds(cluster);
         if (code != CLIENT_OK || !has_other_roles) continue;
         fprintf(stderr, "regent: %s is declared with the roles that its servers have now. To restore those of its "
                         "file: regent cluster apply FILE\n", r.spec.name);
@@ -307,12 +303,6 @@ enum client_code run_state_import(const struct cli *cli)
 {
     struct import x = {.cli = cli, .root = read_export(cli->args[0])};
     if (x.root == NULL) return CLIENT_FAILED;
-    if (print_holds(x.root) && !cli->anyway) {
-        json_decref(x.root);
-        return refuse(CLIENT_REFUSED, "an import forgets pauses, maintenance, quarantines and doubts, so nothing was "
-                      "changed: import a copy of %s without the clusters and servers that have the key \"held\". If "
-                      "all their causes are over, add --anyway", cli->args[0]);
-    }
     /* A new group begins at the first version, and rises within seconds. */
     x.deadline = mono_add_ms(clock_mono(), VERSION_MS);
     x.version = await_number(&x, CLIENT_MEMBER_LIST, "", "group_version", FSM_VERSION_IMPORT);
