@@ -1,4 +1,4 @@
-/* Relay logs that a power cut may have shortened or torn (A10). PURE. */
+/* What a channel shows of its relay log, which a power cut may have shortened or torn (A10). PURE. */
 #ifndef REGENT_MODEL_RELAY_LOG_H
 #define REGENT_MODEL_RELAY_LOG_H
 
@@ -16,6 +16,19 @@ static inline bool relay_log_may_be_torn(const struct view_channel *channel)
 static inline bool relay_log_is_read(const struct view_channel *channel)
 {
     return strstr(channel->doing, "has read all relay log") != NULL;
+}
+
+/* MariaDB: as SALVAGE sets a channel up, to execute the relay log from before a restart. */
+static inline bool relay_log_is_salvaged(const struct view_channel *channel)
+{
+    return channel->io == VIEW_IO_NO && channel->applier && !channel->gtid && channel->received[0] == '\0';
+}
+
+/* True when no failover waits until this delayed replica has executed its relay log. */
+static inline bool relay_log_has_long_delay(const struct view_channel *channel)
+{
+    enum { AWAITED_S = 30 };
+    return channel->delay_s > AWAITED_S;
 }
 
 #endif

@@ -28,6 +28,7 @@
 #include "model/advice.h"
 #include "model/passing.h"
 #include "model/position.h"
+#include "model/relay_log.h"
 #include "plan/doubt.h"
 #include "plan/due/repair.h"
 #include "plan/errant.h"
@@ -155,6 +156,20 @@ static bool was_restarted(const struct work *w, const struct view_channel *ch)
     return stopped_by_restart(w->cluster->flavour, ch);
 }
 
+/* True when a plan has started its applier on the relay log from before its restart, and has ended meanwhile. */
+static bool is_left_salvaging(const struct work *w, uint8_t server)
+{
+    if (!relay_log_is_salvaged(only_channel(facts_of(w, server)))) return false;
+    return stopped_by_plan(w, server) || stopped_awaits_repointing(w, server);
+}
+
+/* No received position shows the end of that relay log, and parallel workers outlast its reader. */
+static bool has_ended_salvage(const struct view_facts *f)
+{
+    enum { QUIET_MS = 5000 };
+    return relay_log_is_read(only_channel(f)) && f->unmoved_ms >= QUIET_MS;
+}
+
 static bool has_error(const struct view_facts *f, const struct view_channel *ch)
 {
     bool is_refused = ch->io == VIEW_IO_NO && ch->io_errno != 0 && !passing_receiver_error(ch->io_errno);
@@ -272,7 +287,11 @@ static const char *refusal(const struct work *w, uint8_t server)
     if (has_error(f, ch) && !has_wrong_source) {
         return ADVICE(f, "it stopped on an error: correct its cause, then ", ADVICE_START, " there");
     }
-    if (!ch->gtid && !was_restarted(w, ch)) {
+    if (is_left_salvaging(w, server) && !has_ended_salvage(f)) {
+        return "it executes the relay log from before its restart, and Regent waits for that: leave its replication "
+               "alone, since a change would discard that log";
+    }
+    if (!ch->gtid && !was_restarted(w, ch) && !is_left_salvaging(w, server)) {
         return ADVICE(f, "it replicates without GTID: ", ADVICE_CHANGE_TO_GTID, " there");
     }
     if (stopped_by_hand(w, server) && has_quarantined_source(w, f)) {

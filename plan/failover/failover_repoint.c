@@ -5,6 +5,7 @@
  * lacks (it is quarantined). */
 #include "lib/base/mark.h"
 #include "model/position.h"
+#include "model/relay_log.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/failover/failover.h"
@@ -143,6 +144,8 @@ static bool may_follow(const struct work *w, uint8_t server)
     if (is_unread || !o->facts.set) return false;
     if (w->plan->kind != PLAN_FAILOVER) return true; /* No other plan leaves a tail. */
     if (w->plan->fence == FENCE_NOT_NEEDED && !w->plan->found[server].set) return false; /* It may be ahead. */
+    /* Its relay log may have acknowledged writes, and FOLLOW would discard it, since no position shows them. */
+    if (w->plan->fence != FENCE_F1_ACKS_REVOKED && relay_log_is_salvaged(&o->facts.channels[0])) return false;
     if (traits_of(w->cluster)->refuses_replica_ahead && !o->facts.ring.ignores_duplicates) return true;
     if (w->plan->found[server].set || work_outcome(w, server, VERB_FOLLOW) != NULL) return true;
     if (!evidence_ok(w->cluster, o) || !evidence_is_after(o, work_step_ms(w))) return false;
