@@ -12,6 +12,7 @@
     X(open_unapplied, "S2", "APPLY and PROMOTE do not wait for what was received (A4)")                                \
     X(choose_executed, "S2", "what counts is what a server executed, not what it received (A4)")                       \
     X(target_own, "S2", "the candidate's own position is the target, not the union (A4)")                              \
+    X(skips_slow_replica, "S2", "an async failover does not wait for a slow replica that has received most")           \
     X(trust_restarted, "S2", "an acker that restarted proves what it held before, and forgot (A4)")                    \
     X(reopen_behind, "S2", "a restarted master is opened again although an acker is ahead of it (A4)")                \
     X(behind_tear, "S2", "a restarted acker receives behind the torn end of its relay log (A10)")                      \

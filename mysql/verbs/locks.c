@@ -2,9 +2,9 @@
  *
  * Backup jobs and reports lock replicas: FLUSH TABLES WITH READ LOCK, BACKUP STAGE, LOCK TABLES, a transaction left
  * open. The applier then waits, and so does each write of Regent, the first of which stores the token of a plan. On the
- * candidate, on an acker without which it cannot open, and on a master that is being closed, the session that holds the
- * lock is ended when it has held up the server for LOCK_MS (verb.ends_locks). On all other servers the verb names the
- * session and waits.
+ * candidate, on a replica without which it cannot open, and on a master that is being closed, the session that holds
+ * the lock is ended when it has held up the server for LOCK_MS (verb.ends_locks). On all other servers the verb names
+ * the session and waits.
  *
  * Failure modes: an ended session takes its time: it is checked again before another one is ended; no session is left:
  * the verb fails and reports it. A session that waits itself is never ended, above all not one that waits for an ack

@@ -181,16 +181,20 @@ static bool is_holder_lost(const struct work *w)
     return work_step_ms(w) >= WORK_GIVE_UP_MS && !failover_is_moving(w);
 }
 
-/* Where filters leave gaps, the holder's binary log reaches the target only by the verb APPLY. */
-static bool has_logged_target(struct work *w)
+/* APPLY ends a lock on a holder that clients wait for. Where filters leave gaps, only that verb brings the holder's
+ * binary log to the target: false until then. */
+static bool prepare_holder(struct work *w)
 {
     uint8_t holder = w->plan->holder;
-    if (!fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour)) return true;
-    if (position_contains(w->cluster->flavour, facts_of(w, holder)->binlog, w->plan->target)) {
-        return true;
-    }
-    work_target(work_ask(w, holder, VERB_APPLY), w->plan->target);
-    return work_is_done(w, holder, VERB_APPLY);
+    const struct view_facts *f = facts_of(w, holder);
+    bool has_gaps = fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour);
+    bool may_be_locked = awaits_holder(w) && failover_is_applying(w, holder);
+    if (!has_gaps && !may_be_locked) return true;
+    if (position_contains(w->cluster->flavour, f->binlog, w->plan->target)) return true;
+    struct verb *v = work_ask(w, holder, VERB_APPLY);
+    work_target(v, w->plan->target);
+    if (v != NULL) v->ends_locks = may_be_locked;
+    return !has_gaps || work_is_done(w, holder, VERB_APPLY);
 }
 
 /* MariaDB: the old master of a switchover has no position as a replica until it has followed once. FOLLOW sets it. */
@@ -208,7 +212,7 @@ static bool lacks_replica_position(const struct work *w)
 
 static void ask_to_fetch(struct work *w)
 {
-    if (!has_logged_target(w)) return;
+    if (!prepare_holder(w)) return;
     if (lacks_replica_position(w)) {
         (void)work_ask_follow(w, w->plan->to, w->plan->holder, false);
         return;

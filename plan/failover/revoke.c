@@ -17,6 +17,7 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/position.h"
+#include "model/relay_log.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/failover/failover.h"
@@ -415,11 +416,18 @@ static bool is_fit_to_send(const struct work *w, const struct revoke *r, uint8_t
     return !has_written(w, server); /* Its own writes would be fetched in place of the master's. */
 }
 
+/* True when it will not execute its relay log in a time that clients can wait for. */
+static bool keeps_backlog(const struct work *w, const struct revoke *r, uint8_t server)
+{
+    if (fsm_set_has(r->stuck, server)) return true;
+    return !may_execute(w, server) && relay_log_has_long_delay(&facts_of(w, server)->channels[0]);
+}
+
 static bool can_hold(const struct work *w, const struct revoke *r, uint8_t server)
 {
     if (!has_target(w, r, server)) return false; /* A4: it may lack acknowledged transactions. */
     if (!is_fit_to_send(w, r, server)) return false;
-    return !fsm_set_has(r->stuck, server) || has_executed_target(w, r, server); /* It cannot send its relay log. */
+    return !keeps_backlog(w, r, server) || has_executed_target(w, r, server); /* It cannot send its relay log. */
 }
 
 /* MariaDB: what the candidate of a failed failover has fetched from other clusters (R2) is in their domains. The
@@ -551,6 +559,28 @@ static bool is_errant_by_switchover(const struct work *w, const struct revoke *r
     return choose_is_errant(w, r->found[server].received);
 }
 
+/* Sets aside those of 'sources' that have more than the 'kept' ones. False when these contradict each other. */
+static bool keep_only(const struct work *w, struct revoke *r, fsm_set sources, fsm_set kept)
+{
+    if (!add_found(w, r, kept)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(sources & ~kept, i)) continue;
+        if (position_contains(w->cluster->flavour, r->target, r->found[i].received)) continue;
+        MARK(revoke_sets_aside);
+        r->set_aside |= FSM_BIT(i);
+    }
+    return true;
+}
+
+static fsm_set find_senders(const struct work *w, const struct revoke *r, fsm_set among)
+{
+    fsm_set senders = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (fsm_set_has(among, i) && is_fit_to_send(w, r, i) && !keeps_backlog(w, r, i)) senders |= FSM_BIT(i);
+    }
+    return senders;
+}
+
 /* Fills r->target and the holder ('*holder' FSM_SERVER_NONE: the candidate has it all). Returns false when the received
  * positions contradict, so that no server has the union. */
 static bool choose_target(const struct work *w, struct revoke *r, enum fsm_fence fence, uint8_t to, uint8_t *holder)
@@ -573,15 +603,12 @@ static bool choose_target(const struct work *w, struct revoke *r, enum fsm_fence
     if (choose_among(w, r, sources, to, holder)) return true;
 
     MARK(revoke_contradiction);
-    /* No server has the union: a follower that proves nothing has transactions of its own. It is left behind. */
+    /* No server can send the union. Followers that prove nothing are left behind: first those that cannot send what
+     * they have, then all, since one of them has transactions of its own. */
     fsm_set kept = sources & (r->ackers | FSM_BIT(to) | FSM_BIT(old_master(w)));
-    if (!add_found(w, r, kept)) return false;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!fsm_set_has(sources & ~kept, i)) continue;
-        if (position_contains(w->cluster->flavour, r->target, r->found[i].received)) continue;
-        MARK(revoke_sets_aside);
-        r->set_aside |= FSM_BIT(i);
-    }
+    fsm_set senders = kept | find_senders(w, r, sources);
+    if (keep_only(w, r, sources, senders) && choose_among(w, r, senders, to, holder)) return true;
+    if (!keep_only(w, r, sources, kept)) return false;
     if (choose_among(w, r, kept, to, holder)) return true;
     /* No follower can send it: the closed master has at least what it acknowledged. */
     if (!r->is_closed) return false;
@@ -621,6 +648,7 @@ static void add_evidence(const struct work *w, const struct revoke *r, struct fs
     }
     if (r->unsaved != 0) WORK_SAY(w, &reason, relay_log_unsaved);
     else if ((step->set_aside & r->ackers & ~r->errant) != 0) WORK_SAY(w, &reason, ahead_of_master);
+    else if (async_is_unprotected(w->cluster)) WORK_SAY(w, &reason, not_fetched, work_name(w, step->to));
     else WORK_SAY(w, &reason, ahead_of_ackers);
 }
 
@@ -695,10 +723,10 @@ static void end_revoke(struct work *w, struct revoke *r, uint8_t to)
 
 /* --- the step --- */
 
-static void add_missing(const struct work *w, const struct revoke *r, struct text *t)
+static void add_missing(const struct work *w, fsm_set missing, struct text *t)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!fsm_set_has(r->ackers & ~r->done, i) || i == old_master(w)) continue;
+        if (!fsm_set_has(missing, i) || i == old_master(w)) continue;
         const struct verb_outcome *o = last_outcome(w, i);
         text_addf(t, "%s (%s); ", work_name(w, i), o != NULL && o->error[0] != '\0' ? o->error : "no answer yet");
     }
@@ -739,7 +767,7 @@ static void give_up(struct work *w, const struct revoke *r, uint8_t to)
     }
     MARK(revoke_ackers_away);
     WORK_SAY(w, &reason, ackers_missing);
-    add_missing(w, r, &reason);
+    add_missing(w, r->ackers & ~r->done, &reason);
     text_addf(&reason, "or the old master %s", work_name(w, old_master(w)));
 }
 
@@ -811,13 +839,26 @@ static bool may_have_last_copy(const struct work *w, const struct revoke *r, uin
     return !position_contains(w->cluster->flavour, r->found[to].received, f->channels[0].received);
 }
 
+/* True for a follower that is slow to stop, as under the lock of a backup, unless it has no more than the candidate. */
+static bool is_late_and_ahead(const struct work *w, const struct revoke *r, uint8_t server, uint8_t to)
+{
+    char received[FSM_GTID_SIZE];
+    if (fsm_set_has(r->done | r->stopped, server) || last_outcome(w, server) == NULL) return false;
+    if (!can_answer(w, server) || keeps_backlog(w, r, server)) return false;
+    (void)TEXT_COPY(received, choose_received(w, server));
+    errant_leave_out(w, received);
+    if (!position_contains(w->cluster->flavour, r->found[to].received, received)) return true;
+    return work_reads(w, server) && !work_is_read_after(w, server, work_step_ms(w)); /* It may have got more since. */
+}
+
 /* Where no acker proves the reign, any follower may alone have its last writes. */
 static bool awaits_relay_log(const struct work *w, const struct revoke *r, uint8_t to)
 {
-    if (!async_is_unprotected(w->cluster) || r->is_closed) return false;
+    if (!async_is_unprotected(w->cluster) || r->is_closed || MUTANT(skips_slow_replica)) return false;
     if (!w->plan->by_operator && work_step_ms(w) >= SALVAGE_MS) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (may_have_last_copy(w, r, i, to)) return true;
+        if (work_step_ms(w) < WORK_GIVE_UP_MS && is_late_and_ahead(w, r, i, to)) return true;
     }
     return false;
 }
@@ -833,9 +874,24 @@ static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
         return true;
     }
     fsm_set answered = r->done | (r->is_closed ? FSM_BIT(old_master(w)) : 0);
+    if (awaits_relay_log(w, r, to)) return false;
     if ((r->asked & ~answered) == 0) return true;
-    if (awaits_next_acker(w, r, to) || awaits_relay_log(w, r, to)) return false;
+    if (awaits_next_acker(w, r, to)) return false;
     return (r->last_ms == INT64_MAX ? work_step_ms(w) : r->last_ms) >= optional_ms(w, r, to, r->asked & ~answered);
+}
+
+/* A backup or a report gives way on a follower without which the failover would fail, or lose acknowledged writes. */
+static void end_locks_of_needed(struct work *w, const struct revoke *r, uint8_t to)
+{
+    if (to == FSM_SERVER_NONE) return;
+    bool is_unprotected = async_is_unprotected(w->cluster) && !r->is_closed;
+    bool lacks_proof = !is_unprotected && fence_of(w, r, to) == fsm_fence_none;
+    bool may_lose = is_unprotected || (lacks_proof && w->plan->accept_loss);
+    for (struct verb *v = w->update->verbs; v < w->update->verbs + w->update->verbs_n; v++) {
+        if (v->kind != VERB_REVOKE) continue;
+        if (lacks_proof && fsm_set_has(r->ackers, v->server)) v->ends_locks = true;
+        if (may_lose && is_late_and_ahead(w, r, v->server, to)) v->ends_locks = true;
+    }
 }
 
 /* Executing a relay log may take long. That of an acker is awaited without limit, unless the old master has come back:
@@ -904,6 +960,7 @@ void revoke_step(struct work *w)
     ask_followers(w, &r);
     find_all(w, &r);
     uint8_t to = candidate(w, &r);
+    end_locks_of_needed(w, &r, to);
     if (is_stopping(w, &r, to)) {
         const char *doing = r.stop.said[0] != '\0' ? r.stop.said : "it is being made read-only";
         WORK_WHY(w, "stopping %s: %s", work_name(w, old_master(w)), doing);
@@ -919,6 +976,6 @@ void revoke_step(struct work *w)
         struct text why = work_why(w);
         text_add(&why, "fencing ");
         text_addf(&why, "%s; missing: ", work_name(w, old_master(w)));
-        add_missing(w, &r, &why);
+        add_missing(w, ((r.ackers & ~r.done) != 0 ? r.ackers : r.asked) & ~r.done, &why);
     }
 }

@@ -4,6 +4,7 @@
 #include "fsm/fencing.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
+#include "model/relay_log.h"
 #include "plan/evidence.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/stop.h"
@@ -135,6 +136,7 @@ void plan_possible_loss(const struct fsm_cluster *cluster, const struct view *vi
         const struct view_observation *o = evidence_best(cluster, view, i);
         const struct fsm_server *s = &cluster->servers[i];
         if (i == cluster->master || o == NULL || s->state != SERVER_MEMBER || s->maintenance) continue;
+        if (relay_log_has_long_delay(&o->facts.channels[0])) continue; /* Nothing is fetched from it. */
         uint64_t lacks = position_lacks(cluster->flavour, received_by(&o->facts), master->facts.binlog);
         if (loss->server != FSM_SERVER_NONE && lacks >= loss->transactions) continue;
         *loss = (struct plan_loss){true, i, lacks, master->ok_age_ms};

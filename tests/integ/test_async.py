@@ -129,19 +129,28 @@ def test_cluster_becomes_lossless_when_declared_so(scene):
     lab.write()
 
 
-@pytest.mark.only_in_full
-def test_failover_waits_for_the_relay_log_of_a_restarted_replica(scene):
-    lab = Lab(scene)
+def prepare_notes(lab):
     lab.writer.stop()
     lab.db1.sql("CREATE TABLE shop.notes (id INT PRIMARY KEY, note TEXT)")
     lab.cluster.wait_caught_up(lab.db1, [lab.db2, lab.db3])
     lab.group.regent("cluster", "pause", "shop")
-    lab.db3.sql("STOP SLAVE IO_THREAD")
+
+
+def has_last_write_in_relay_log(server):
+    return any(b"the last write" in log.read_bytes() for log in pathlib.Path(server.data).glob("relay.0*"))
+
+
+def fail_over_while_db2_restarts(lab, backlog_s, is_ahead):
+    """Returns the new master."""
+    prepare_notes(lab)
+    if is_ahead:
+        lab.db3.sql("STOP SLAVE IO_THREAD")
     lab.db1.sql("SET binlog_format = STATEMENT",
-                f"INSERT INTO shop.notes VALUES (0, SLEEP(IF(@@port = {lab.db2.port}, 5, 0)))",
+                f"INSERT INTO shop.notes VALUES (0, SLEEP(IF(@@port = {lab.db2.port}, {backlog_s}, 0)))",
                 "INSERT INTO shop.notes VALUES (1, 'the last write')")
-    wait_for("db2 has received the rows", 10, lambda: any(
-        b"the last write" in log.read_bytes() for log in pathlib.Path(lab.db2.data).glob("relay.0*")))
+    wait_for("db2 has received the rows", 10, lambda: has_last_write_in_relay_log(lab.db2))
+    if not is_ahead:
+        lab.cluster.wait_caught_up(lab.db1, [lab.db3])
     for server in (lab.db1, lab.db2):
         server.kill()
         server.process.wait()
@@ -153,4 +162,77 @@ def test_failover_waits_for_the_relay_log_of_a_restarted_replica(scene):
         "failover", "shop", "--to", "db2", "--dry-run", check=False)[0] == 0)
     lab.group.regent("cluster", "resume", "shop")
     (promoted,) = wait_for("a new master", 40, lambda: [s for s in (lab.db2, lab.db3) if s.is_writable()])
+    return promoted
+
+
+@pytest.mark.only_in_full
+def test_failover_waits_for_the_relay_log_of_a_restarted_replica(scene):
+    promoted = fail_over_while_db2_restarts(Lab(scene), backlog_s=5, is_ahead=True)
     assert len(promoted.sql("SELECT id FROM shop.notes")) == 2
+
+
+@pytest.mark.parametrize("is_ahead", [True, False])
+@pytest.mark.only_in_full
+def test_relay_log_that_outlasts_the_failover_is_executed(scene, is_ahead):
+    lab = Lab(scene)
+    assert fail_over_while_db2_restarts(lab, backlog_s=45, is_ahead=is_ahead) is lab.db3
+    lab.group.wait_cluster(lambda c: not c["plan"], "the failover ends")
+    assert "CHANGE " not in lab.group.regent("status", check=False)[1]
+    wait_for("db2 has both rows", 60, lambda: len(lab.db2.sql("SELECT id FROM shop.notes")) == 2)
+    if is_ahead:
+        lab.group.wait_cluster(lambda c: "save" in (c["servers"][1]["reason"] or ""), "status advises to save them")
+    else:
+        wait_for("db2 follows db3", 40, lambda: lab.cluster.follows(lab.db2, lab.db3))
+
+
+def lose_master_with_db3_ahead(lab):
+    lab.db2.sql("STOP SLAVE IO_THREAD")
+    lab.db1.sql("INSERT INTO shop.notes VALUES (1, 'the last write')")
+    wait_for("db3 has received the row", 10, lambda: has_last_write_in_relay_log(lab.db3))
+    lab.db1.kill()
+    lab.db1.process.wait()
+    lab.db2.sql("START SLAVE IO_THREAD")
+    wait_for("db2 can be promoted", 20, lambda: lab.group.regent(
+        "failover", "shop", "--to", "db2", "--dry-run", check=False)[0] == 0)
+
+
+@pytest.mark.parametrize("lock", ["FLUSH TABLES WITH READ LOCK", "LOCK TABLES shop.notes READ"])
+@pytest.mark.parametrize("command", ["cluster resume shop", "failover shop --to db2 --yes"])
+@pytest.mark.only_in_full
+def test_job_locks_the_replica_with_the_last_write(scene, lock, command):
+    lab = Lab(scene)
+    prepare_notes(lab)
+    job = lab.db3.connect(timeout=60)
+    job.query(lock)
+    lose_master_with_db3_ahead(lab)
+    lab.group.regent(*command.split(), seconds=25)
+    (promoted,) = wait_for("a new master", 25, lambda: [s for s in (lab.db2, lab.db3) if s.is_writable()])
+    assert len(promoted.sql("SELECT id FROM shop.notes")) == 1
+    assert any(f"session {job.thread_id()} " in e["text"] for e in lab.group.events() if e["kind"] == "session.ended")
+
+
+@pytest.mark.only_in_full
+def test_job_on_a_replica_that_has_nothing_more_is_left_alone(scene):
+    lab = Lab(scene)
+    prepare_notes(lab)
+    lab.group.regent("cluster", "resume", "shop")
+    with lab.db3.connect(timeout=60) as job:
+        job.query("FLUSH TABLES WITH READ LOCK")
+        lab.db1.kill()
+        lab.group.wait_cluster(lambda c: c["master"] == "db2" and not c["plan"], "db1 is replaced")
+        job.ping(reconnect=False)
+    lab.cluster.wait_followers(lab.db2, [lab.db3])
+
+
+@pytest.mark.only_in_full
+def test_failover_does_not_wait_for_the_delay_of_a_replica(scene):
+    lab = Lab(scene)
+    prepare_notes(lab)
+    lab.db3.sql("STOP SLAVE", "CHANGE MASTER TO MASTER_DELAY = 3600", "START SLAVE")
+    lose_master_with_db3_ahead(lab)
+    lab.group.regent("cluster", "resume", "shop")
+    status = lab.group.wait_cluster(lambda c: c["master"] == "db2" and not c["plan"], "db1 is replaced", 20)
+    assert lab.db2.is_writable()
+    delayed = next(s for s in status["servers"] if s["name"] == "db3")
+    assert delayed["state"] == "quarantined" and "could not fetch" in delayed["reason"]
+    assert has_last_write_in_relay_log(lab.db3)

@@ -140,6 +140,24 @@ def test_job_locks_the_only_acker(scene):
     assert lost_rows(stage, new) == []
 
 
+@pytest.mark.parametrize("lock", ["FLUSH TABLES WITH READ LOCK", "LOCK TABLES shop.writes READ"])
+@pytest.mark.only_in_full
+def test_job_locks_the_acker_that_the_candidate_fetches_from(scene, lock):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    master, acker, candidate = stage.cluster.servers
+    stage.group.regent("cluster", "pause", "shop")
+    job = acker.connect(timeout=60)
+    job.query(lock)
+    candidate.sql("STOP SLAVE IO_THREAD")
+    stage.write(20)
+    master.kill()
+    stage.group.regent("failover", "shop", "--to", candidate.name, "--yes", seconds=25)
+    assert not is_alive(job)
+    stage.write(20)
+    assert lost_rows(stage, candidate) == []
+
+
 def wait_state(server, state, sessions_n=1):
     wait_for(f"{server.name}: {state}", BOUND_S,
              lambda: sum(p["State"] == state for p in server.sql("SHOW PROCESSLIST")) >= sessions_n)

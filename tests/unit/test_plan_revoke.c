@@ -741,6 +741,54 @@ static void an_unprotected_failover_waits_a_while_for_a_relay_log(void **state)
     (void)assert_goes_on(DB2, "0-11-1234");
 }
 
+static bool ends_locks_on(uint8_t server)
+{
+    assert_int_equal(asked(server), VERB_REVOKE);
+    const struct verb *v = update.verbs;
+    while (v->server != server) v++;
+    return v->ends_locks;
+}
+
+static void an_unprotected_failover_ends_a_lock_only_on_a_replica_that_has_more(void **state)
+{
+    (void)state;
+    cluster->durability = DURABILITY_ASYNC;
+    cluster->reigns[0].lossless = false;
+    for (uint8_t i = DB2; i <= DB4; i++) HANDMADE_FACTS(h, i, f->channels[0].io = VIEW_IO_CONNECTING);
+    HANDMADE_FACTS(h, DB3, TEXT_COPY(f->channels[0].received, "0-11-1235"));
+    step_ms = 2000;
+    (void)is_revoked(DB2, step_ms, "0-11-1234", "0-11-1234");
+    for (uint8_t i = DB3; i <= DB4; i++) (void)says(i, VERB_REVOKE, VERB_STATE_FAILED, 0);
+    assert_waits();
+    assert_true(ends_locks_on(DB3));
+    assert_false(ends_locks_on(DB4));
+    step_ms = WORK_GIVE_UP_MS;
+    (void)assert_goes_on(DB2, "0-11-1234");
+}
+
+static void a_lock_is_ended_on_the_acker_that_has_to_prove_the_reign(void **state)
+{
+    (void)state;
+    plan->to = DB3;
+    (void)is_revoked(DB3, LATE_MS, "0-11-1230", "0-11-1230");
+    assert_true(ends_locks_on(DB2));
+    assert_false(ends_locks_on(DB4));
+}
+
+static void a_replica_with_a_long_delay_is_left_behind_alone(void **state)
+{
+    (void)state;
+    (void)is_revoked(DB2, LATE_MS, "0-11-1234", "0-11-1234");
+    (void)is_revoked(DB3, LATE_MS, "0-11-1235", "0-11-1235");
+    (void)is_revoked(DB4, LATE_MS, "0-11-1236", "0-11-1000");
+    HANDMADE_FACTS(h, DB4, f->channels[0].delay_s = 5);
+    assert_int_equal(assert_goes_on(DB2, "0-11-1236")->holder, DB4);
+    HANDMADE_FACTS(h, DB4, f->channels[0].delay_s = 3600);
+    const struct fsm_cmd_plan_step *step = assert_goes_on(DB2, "0-11-1235");
+    assert_int_equal(step->holder, DB3);
+    assert_int_equal(step->set_aside, FSM_BIT(DB4));
+}
+
 /* As when the lock of a backup job holds its first attempt up. */
 static void no_loss_is_accepted_before_a_running_replica_has_had_its_time(void **state)
 {
@@ -927,6 +975,9 @@ int main(void)
         TEST(a_failover_does_not_fail_at_the_end_of_a_long_relay_log),
         TEST(one_failed_probe_gives_up_no_relay_log),
         TEST(an_unprotected_failover_waits_a_while_for_a_relay_log),
+        TEST(an_unprotected_failover_ends_a_lock_only_on_a_replica_that_has_more),
+        TEST(a_lock_is_ended_on_the_acker_that_has_to_prove_the_reign),
+        TEST(a_replica_with_a_long_delay_is_left_behind_alone),
         TEST(no_loss_is_accepted_before_a_running_replica_has_had_its_time),
         TEST(an_operator_can_give_up_a_closed_master_that_has_gone_apart),
         TEST(one_plan_waits_for_a_long_relay_log),
