@@ -174,6 +174,7 @@ static void check_open(struct check_site *cs)
             check_opening(cs, i);
             if (!opens_too_late(cs, i)) check_rows(cs, i, "as it opens");
             check_ring_opening(cs, i);
+            check_received_opening(cs, i);
         }
         cs->was_open[i] = is_open;
         if (!is_open && fsm_set_has(cs->promoted_by_hand, (uint8_t)i))
@@ -287,7 +288,7 @@ static void check_candidate(const struct check_site *cs, const struct fsm_plan *
                     name_of(cs, plan->to), name_of(cs, plan->from));
 }
 
-static void follow_begin(struct check_site *cs, const struct fsm_plan *plan)
+static void follow_begin(struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan)
 {
     bool has_epoch = fsm_kind_of(plan)->has_epoch;
     if (has_epoch && plan->epoch <= cs->epoch_given)
@@ -303,6 +304,7 @@ static void follow_begin(struct check_site *cs, const struct fsm_plan *plan)
     if (plan->accept_loss) cs->loss_accepted = cs->site->world->has_had_mistake = true;
     cs->has_failed_unproven |= !cs->is_lossless && cs->site->durability != DURABILITY_LOSSLESS;
     check_candidate(cs, plan);
+    check_received_begin(cs, c, plan);
     (void)TEXT_COPY(cs->verdict, plan->verdict);
     world_note_plan(cs->site->world, cs->site);
 }
@@ -403,7 +405,7 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
     if (c->master < CLUSTER_SERVERS_MAX) cs->was_master[c->master] = true;
     check_kept_follow(cs, state, c);
     check_live_follow(cs, state, c);
-    if (c->plan != 0 && c->plan != cs->plan) follow_begin(cs, fsm_plan_find(state, c->plan));
+    if (c->plan != 0 && c->plan != cs->plan) follow_begin(cs, c, fsm_plan_find(state, c->plan));
     cs->plan = c->plan;
     const struct fsm_plan *plan = c->plan != 0 ? fsm_plan_find(state, c->plan) : NULL;
     if (plan && plan->step != cs->step) world_note_step(cs->site->world, cs->site, plan);
@@ -416,6 +418,7 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
 
 void check_site_look(struct check_site *cs)
 {
+    check_received_look(cs);
     check_open(cs);
     check_sites_look(cs);
     check_lease_stopped(cs);
