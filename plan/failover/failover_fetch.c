@@ -2,7 +2,7 @@
  *
  * It executes what it received, then fetches the rest from the server that holds it. Failure modes: it executes nothing
  * (another candidate that has executed it is tried, or the old master if it is back); it is slow (that master too);
- * the holder is lost (the plan continues without it when the candidate proves everything by itself). */
+ * the holder is lost (the plan continues without it when the candidate proves everything, and has other ackers). */
 #include "fsm/filters.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
@@ -130,10 +130,19 @@ static bool has_hung_up(struct work *w)
     return false;
 }
 
+/* A holder that is left behind is quarantined, and a lossless cluster does not open without ackers. */
+static bool is_holder_needed(const struct work *w)
+{
+    if (!fsm_holder_is_dispensable(w->cluster, w->plan)) return true;
+    if (!ackers_are_too_few(w, w->plan->to, FSM_BIT(w->plan->holder) | choose_given_up(w))) return false;
+    MARK(holder_is_next_acker);
+    return true;
+}
+
 static void leave_holder(struct work *w)
 {
     uint8_t holder = w->plan->holder;
-    if (!fsm_holder_is_dispensable(w->cluster, w->plan) || holder == w->cluster->master) {
+    if (is_holder_needed(w) || holder == w->cluster->master) {
         MARK(holder_needed);
         struct text reason = work_fail(w);
         bool is_purged = failover_is_refused(w, w->plan->to, VERB_CATCH_UP);
@@ -164,11 +173,11 @@ static void fail_past(struct work *w)
     WORK_FAIL(w, fetched_other, to, fetched, holder, w->plan->target, work_name(w, w->plan->from));
 }
 
-/* The holder can send only what it has executed. Clients wait for that only if it may have been acknowledged. */
+/* The holder can send only what it has executed. Clients wait for that only if they must. */
 static bool awaits_holder(const struct work *w)
 {
     /* An operator has accepted only the loss that cannot be avoided. */
-    if (fsm_holder_is_dispensable(w->cluster, w->plan) && !w->plan->accept_loss) return false;
+    if (!is_holder_needed(w) && !w->plan->accept_loss) return false;
     return failover_is_busy(w, w->plan->holder) || failover_has_missed_probe(w, w->plan->holder);
 }
 
@@ -181,20 +190,40 @@ static bool is_holder_lost(const struct work *w)
     return work_step_ms(w) >= WORK_GIVE_UP_MS && !failover_is_moving(w);
 }
 
-/* APPLY ends a lock on a holder that clients wait for. Where filters leave gaps, only that verb brings the holder's
- * binary log to the target: false until then. */
+/* True when the holder is not needed, and its backlog takes, or has stalled, longer than it would be waited for. */
+static bool is_holder_too_slow(const struct work *w)
+{
+    if (!failover_is_applying(w, w->plan->holder) || awaits_holder(w)) return false;
+    const struct view_facts *f = facts_of(w, w->plan->holder);
+    bool is_stalled = f->unmoved_ms > WORK_GIVE_UP_MS && f->backlog.age_ms > WORK_GIVE_UP_MS;
+    return is_stalled || f->backlog.least_ms > WORK_GIVE_UP_MS;
+}
+
+/* MariaDB refuses a replica that has executed more than its source, with the error of purged logs. */
+static bool would_holder_refuse(const struct work *w)
+{
+    const struct fsm_plan *p = w->plan;
+    const struct fsm_finding *holder = &p->found[p->holder];
+    enum fsm_flavour flavour = w->cluster->flavour;
+    if (!traits_of(w->cluster)->refuses_replica_ahead) return false;
+    if (position_contains(flavour, holder->executed, holder->received)) return false; /* It has no backlog. */
+    if (position_contains(flavour, holder->executed, p->found[p->to].received)) return false;
+    return !position_contains(flavour, facts_of(w, p->holder)->executed, p->found[p->to].received);
+}
+
+/* False while nothing can be fetched from the holder. APPLY waits for its backlog, and ends a lock there if clients
+ * wait. Where filters leave gaps, only that verb brings its binary log to the target. */
 static bool prepare_holder(struct work *w)
 {
     uint8_t holder = w->plan->holder;
     const struct view_facts *f = facts_of(w, holder);
-    bool has_gaps = fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour);
-    bool may_be_locked = awaits_holder(w) && failover_is_applying(w, holder);
-    if (!has_gaps && !may_be_locked) return true;
+    bool must_apply = fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour) || would_holder_refuse(w);
+    if (!must_apply && !(awaits_holder(w) && failover_is_applying(w, holder))) return true;
     if (position_contains(w->cluster->flavour, f->binlog, w->plan->target)) return true;
     struct verb *v = work_ask(w, holder, VERB_APPLY);
     work_target(v, w->plan->target);
-    if (v != NULL) v->ends_locks = may_be_locked;
-    return !has_gaps || work_is_done(w, holder, VERB_APPLY);
+    if (v != NULL) v->ends_locks = awaits_holder(w);
+    return !must_apply || work_is_done(w, holder, VERB_APPLY);
 }
 
 /* MariaDB: the old master of a switchover has no position as a replica until it has followed once. FOLLOW sets it. */
@@ -236,7 +265,9 @@ void failover_catch_up(struct work *w)
         return;
     }
     if (failover_is_refused(w, to, VERB_CATCH_UP)) MARK(holder_has_purged);
-    bool is_useless = is_holder_lost(w) || failover_is_refused(w, to, VERB_CATCH_UP);
+    bool is_leaving = work_outcome(w, to, VERB_REVOKE) != NULL; /* That verb has replaced the refusal. */
+    bool is_useless =
+        is_leaving || is_holder_lost(w) || is_holder_too_slow(w) || failover_is_refused(w, to, VERB_CATCH_UP);
     if (is_useless && !work_is_lost(w, to, FAILOVER_LOST_MS)) {
         leave_holder(w);
         return;
@@ -245,6 +276,6 @@ void failover_catch_up(struct work *w)
     ask_to_fetch(w);
     if (advise_other(w, VERB_CATCH_UP)) return;
     if (work_is_lost(w, to, FAILOVER_LOST_MS)) (void)failover_fail_if_stuck(w, VERB_CATCH_UP);
-    else if (failover_is_moving(w) || !awaits_holder(w)) work_wait_for(w, to, VERB_CATCH_UP);
+    else if (!failover_is_busy(w, w->plan->holder)) work_wait_for(w, to, VERB_CATCH_UP);
     else WORK_WHY(w, "%s still executes what %s needs", work_name(w, w->plan->holder), work_name(w, to));
 }

@@ -1,4 +1,5 @@
 """Slow is not broken: servers that are late, locked or cut off for long take part again by themselves."""
+import pathlib
 from concurrent.futures import ThreadPoolExecutor
 
 from jepsen.stage import outage
@@ -156,6 +157,50 @@ def test_job_locks_the_acker_that_the_candidate_fetches_from(scene, lock):
     assert not is_alive(job)
     stage.write(20)
     assert lost_rows(stage, candidate) == []
+
+
+def lose_master_with_a_lagging_replica_ahead(stage, lag_s):
+    """The last replica lags, and alone receives the last commit, for which no client gets OK."""
+    master, *others, late = stage.cluster.servers
+    master.sql("CREATE TABLE shop.notes (id INT PRIMARY KEY, note TEXT)")
+    stage.write(20)
+    stage.writer.stop()
+    slow = f"INSERT INTO shop.notes VALUES ({{}}, SLEEP(IF(@@port = {late.port}, 0.2, 0)))"
+    master.sql("SET binlog_format = STATEMENT", *map(slow.format, range(5 * lag_s)))
+    stage.cluster.wait_caught_up(master, others)
+    wait_for("its speed shows", BOUND_S, lambda: len(late.sql("SELECT id FROM shop.notes")) >= 20)
+    stage.group.regent("cluster", "pause", "shop")
+    for server in others:
+        server.sql("STOP SLAVE IO_THREAD")
+    with ThreadPoolExecutor() as pool:
+        pool.submit(master.connect(timeout=30).query, "INSERT INTO shop.notes VALUES (-1, 'never acknowledged')")
+        wait_for("it has received the commit", BOUND_S, lambda: any(
+            b"never acknowledged" in log.read_bytes() for log in pathlib.Path(late.data).glob("relay.0*")))
+        master.kill()
+    for server in others:
+        server.sql("START SLAVE IO_THREAD")
+    stage.group.regent("cluster", "resume", "shop")
+
+
+@pytest.mark.only_in_full
+def test_only_possible_acker_lags_and_is_ahead(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    lose_master_with_a_lagging_replica_ahead(stage, lag_s=25)
+    new = stage.cluster.server("db2")
+    wait_for("db2 is writable", 3 * BOUND_S, new.is_writable)
+    assert not said(stage, "plan.failed") and lost_rows(stage, new) == []
+    new.sql("DELETE FROM shop.notes")
+
+
+@pytest.mark.only_in_full
+def test_clients_do_not_wait_for_a_long_backlog_that_they_do_not_need(scene):
+    stage = Stage(scene, servers_n=4)
+    stage.set_up(durability="lossless")
+    lose_master_with_a_lagging_replica_ahead(stage, lag_s=60)
+    new = stage.cluster.server("db2")
+    wait_for("db2 is writable, sooner than a step is given up", 9, new.is_writable)
+    assert lost_rows(stage, new) == []
 
 
 def wait_state(server, state, sessions_n=1):

@@ -42,9 +42,10 @@ struct check_lease {
     int64_t confirmable_us[CLUSTER_SERVERS_MAX]; /* Its confirmers have been able to renew its lease since. */
 };
 
-/* Of the running failover, where no acker proves what was acknowledged. */
+/* Of the running failover. */
 struct check_received {
     uint64_t token;
+    bool is_unproven;                             /* No acker proves what was acknowledged. */
     fsm_set sound;                                /* Replicas to which nothing has happened since it began; */
     uint32_t lives[CLUSTER_SERVERS_MAX];          /* their incarnations, */
     struct mysqld_trx last[CLUSTER_SERVERS_MAX];  /* and the old master's last transaction that they had then. */
@@ -147,9 +148,10 @@ void check_meddle_reported(struct check_site *cs, unsigned server);
 /* At the end: changes of long ago must have been reported. */
 void check_meddle_end(struct check_site *cs);
 
-/* check_received.c: S2 without a proof. As a failover begins; after a change of a server; when one has opened. */
+/* check_received.c: S2, L1. As a failover begins; after a change of a server; after a command; when one has opened. */
 void check_received_begin(struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan);
 void check_received_look(struct check_site *cs);
+void check_received_follow(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan);
 void check_received_opening(const struct check_site *cs, unsigned server);
 
 /* check_linked.c: R2. The server has just become writable. */

@@ -1,5 +1,7 @@
-/* S2 where no acker proves what was acknowledged: in an async cluster, and after --accept-loss. The new master still
- * opens with all that a sound replica had received of the old one when the failover began. */
+/* What a failover owes to a replica that stays sound throughout.
+ *
+ * S2, where no acker proves what was acknowledged (async, --accept-loss): the new master opens with all that this
+ * replica had received of the old one. L1: it is not quarantined if a lossless cluster cannot open without it. */
 #include "plan/evidence.h"
 #include "tests/sim/check_private.h"
 #include "tests/sim/site.h"
@@ -42,7 +44,7 @@ void check_received_begin(struct check_site *cs, const struct fsm_cluster *c, co
 {
     struct check_received *r = &cs->received;
     *r = (struct check_received){.token = plan->token};
-    if (c->durability != DURABILITY_ASYNC && !plan->accept_loss) return;
+    r->is_unproven = c->durability == DURABILITY_ASYNC || plan->accept_loss;
     for (uint8_t i = 0; i < c->servers_n; i++) {
         const struct mysqld *m = cs->site->servers[i];
         if (i == plan->from || c->servers[i].state != SERVER_MEMBER || c->servers[i].maintenance) continue;
@@ -62,12 +64,26 @@ void check_received_look(struct check_site *cs)
     }
 }
 
+void check_received_follow(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan)
+{
+    struct world *w = cs->site->world;
+    fsm_set members = 0;
+    if (!plan || plan->token != cs->received.token || !w->options.checks_live) return;
+    if (c->durability != DURABILITY_LOSSLESS || cs->stays_closed || w->has_had_mistake) return;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (c->servers[i].state == SERVER_MEMBER) members |= FSM_BIT(i);
+    }
+    unsigned ackers_n = fsm_set_count(members & ~FSM_BIT(plan->from) & ~FSM_BIT(plan->to));
+    if (ackers_n < cs->site->acks_n && (cs->received.sound & ~members) != 0)
+        world_break(w, WORLD_LIVENESS, "L1: %s has quarantined a sound replica, and is left without ackers", c->name);
+}
+
 void check_received_opening(const struct check_site *cs, unsigned server)
 {
     const struct check_received *r = &cs->received;
     const struct mysqld *opened = cs->site->servers[server];
     struct world *w = cs->site->world;
-    if (mysqld_fence(opened)->token != r->token) return;
+    if (!r->is_unproven || mysqld_fence(opened)->token != r->token) return;
     for (uint8_t i = 0; i < cs->site->servers_n; i++) {
         const struct mysqld *replica = cs->site->servers[i];
         if (!fsm_set_has(r->sound, i) || mysqld_holds(opened, &r->last[i])) continue;

@@ -414,6 +414,7 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
     if (opens && plan->to < CLUSTER_SERVERS_MAX) cs->opens[plan->to] = plan->token;
     if (plan && plan->step == STEP_UNDO) cs->opens[plan->from] = cs->undoes[plan->from] = plan->token;
     check_lease_follow(cs, c, plan);
+    check_received_follow(cs, c, plan);
 }
 
 void check_site_look(struct check_site *cs)

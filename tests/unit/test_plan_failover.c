@@ -370,6 +370,49 @@ static void no_loss_is_accepted_while_a_reader_sends_the_rest(void **state)
     assert_int_equal(kind_asked(DB2), VERB_UNLINK);
 }
 
+/* db4 alone has received the last transaction, which no client waits for, and has executed less than db2. */
+static struct view_facts *holder_lags(void)
+{
+    struct view_facts *f = &h->view.managers[0].servers[DB4].facts;
+    at_step(STEP_CATCH_UP);
+    plan->holder = DB4;
+    plan->ended_reigns_n = 1;
+    plan->ended_reigns[0] = cluster->reigns[0];
+    plan->found[DB2] = (struct fsm_finding){.set = true, .received = "0-11-1233", .executed = "0-11-1233"};
+    plan->found[DB4] = (struct fsm_finding){.set = true, .received = "0-11-1234", .executed = "0-11-1000"};
+    f->channels[0].io = VIEW_IO_NO;
+    TEXT_COPY(f->executed, "0-11-1000");
+    TEXT_COPY(f->binlog, "0-11-1000");
+    step_ms = 1000;
+    return f;
+}
+
+static void nothing_is_fetched_from_a_mariadb_that_would_refuse(void **state)
+{
+    (void)state;
+    struct view_facts *holder = holder_lags();
+    assert_int_equal(kind_asked(DB2), VERB_none);
+    assert_int_equal(kind_asked(DB4), VERB_APPLY);
+    assert_false(asked(DB4)->ends_locks);
+    TEXT_COPY(holder->executed, "0-11-1233");
+    assert_int_equal(kind_asked(DB2), VERB_CATCH_UP);
+}
+
+static void a_slow_holder_is_left_at_once_unless_it_is_the_next_acker(void **state)
+{
+    (void)state;
+    struct view_facts *holder = holder_lags();
+    cluster->durability = DURABILITY_LOSSLESS;
+    holder->backlog.least_ms = 60000;
+    assert_int_equal(kind_asked(DB2), VERB_REVOKE);
+    holder->backlog = (struct view_backlog){.age_ms = 60000};
+    holder->unmoved_ms = 60000;
+    assert_int_equal(kind_asked(DB2), VERB_REVOKE);
+    handmade_fails(h, DB3, VIEW_REFUSED);
+    assert_int_equal(kind_asked(DB2), VERB_none);
+    assert_true(asked(DB4)->ends_locks);
+}
+
 /* A4: it is left only when the candidate proves all by itself; then it is rebuilt, never repointed. */
 static void a_lost_holder_is_left_only_when_it_may_be(void **state)
 {
@@ -823,6 +866,8 @@ int main(void)
         TEST(sessions_ended_for_their_locks_are_events),
         TEST(what_the_candidate_lacks_is_fetched_from_the_holder),
         TEST(a_lost_holder_is_left_only_when_it_may_be),
+        TEST(nothing_is_fetched_from_a_mariadb_that_would_refuse),
+        TEST(a_slow_holder_is_left_at_once_unless_it_is_the_next_acker),
         TEST(a_long_statement_does_not_end_the_fetch),
         TEST(no_loss_is_accepted_while_a_reader_sends_the_rest),
         TEST(no_loss_is_accepted_while_the_holder_executes_a_long_statement),
