@@ -113,6 +113,13 @@ static bool has_number_of(const struct work *w, const char *position, const char
     return position_lacks(flavour, position, s->tail.until) < position_lacks(flavour, target, s->tail.until);
 }
 
+/* The time alone does not decide: the same servers may have been added again, and clocks may be wrong. */
+bool overrun_is_of_other_data(const struct fsm_cluster *cluster, const struct fsm_salvage *s, const char *position)
+{
+    bool is_before_enrolment = (uint64_t)s->time.us < cluster->history.id; /* fsm_history_begin() */
+    return is_before_enrolment && !position_contains(cluster->flavour, position, s->tail.after);
+}
+
 /* A server uses the GTIDs of its undone tail again, in the reign that plan 'p' begins. True when 'position' has one of
  * them, old or new. */
 static bool has_reused(const struct work *w, const char *position, const struct fsm_plan *p)
@@ -122,6 +129,7 @@ static bool has_reused(const struct work *w, const char *position, const struct 
     for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
         if (!s->is_undone || s->id > p->token || !text_equal(s->cluster, w->cluster->name)) continue;
         if (p->ended_reigns_n == 0 || !text_equal(s->server, work_name(w, p->to))) continue;
+        if (overrun_is_of_other_data(w->cluster, s, p->target)) continue;
         if (traits_of(w->cluster)->has_gtid_domains) {
             if (p->target[0] == '\0' || !has_number_of(w, position, p->target, s)) continue;
             MARK(overrun_reuses_numbers);
@@ -183,6 +191,7 @@ static bool has_skipped_opening(const struct work *w, const struct view_facts *f
     if (reign == NULL || reign->since[0] == '\0' || filter_has_reign(f, c->epoch)) return false;
     const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, c->master);
     if (saved == NULL || !saved->is_undone || !began_as_head(w)) return false;
+    if (overrun_is_of_other_data(c, saved, reign->since)) return false;
     if (!is_row_in_history(w, c->epoch) || !position_contains(c->flavour, f->executed, reign->since)) return false;
     MARK(overrun_skips_opening);
     return true;

@@ -17,6 +17,10 @@ bool overrun_set_aside(struct work *w);
 /* The failover that its quarantine names; NULL: it has another reason, or that plan is not listed any more. */
 const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server);
 
+/* Salvages outlive their cluster, and name it and its server. True for one of an earlier cluster of this name, with
+ * other data. 'position' is where its server began to write again. */
+bool overrun_is_of_other_data(const struct fsm_cluster *cluster, const struct fsm_salvage *s, const char *position);
+
 /* Quarantines for good a MySQL replica whose part of a tail Regent cannot undo, once the GTIDs are used again: it would
  * look sound then. True when it proposed. */
 bool overrun_keep_out(struct work *w);

@@ -17,6 +17,7 @@ static bool has_missed(const struct work *w, const struct work *from, const stru
     const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, promotion->to);
     if (w->cluster->ring.absence != ABSENCE_LOST || w->cluster->ring.since > promotion->token) return false;
     if (saved == NULL || saved->id > promotion->token) return false;
+    if (overrun_is_of_other_data(c, saved, promotion->target)) return false;
     return !position_is_ahead(c->flavour, has, saved->tail.until, c->servers[promotion->to].server_id);
 }
 

@@ -353,6 +353,35 @@ static void reign_rows_that_cannot_be_read_quarantine_no_replica(void **state)
     assert_true(overrun_set_aside(&work));
 }
 
+static void the_undo_of_a_removed_cluster_counts_only_for_the_same_data(void **state)
+{
+    static struct fsm_state copy;
+    static struct plan_update update;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    struct plan_input in;
+    (void)state;
+    begin(3);
+    world_write(&w->servers[DB2], 3);
+    world_run(w, 2000);
+    world_input(w, &in, outcomes);
+    copy = *w->state;
+    in.state = &copy;
+    struct work work = {.in = &in, .cluster = &copy.clusters[0], .update = &update};
+    struct view_observation *seen = w->view->managers[w->view->self].servers;
+    struct fsm_salvage *saved = &copy.salvages[copy.salvages_n++];
+    *saved = (struct fsm_salvage){.id = 1, .time = {1000}, .cluster = "shop", .server = "db2", .is_undone = true,
+                                  .tail = {.after = "0-2-9990", .until = "0-2-9999"}};
+    TEXT_FORMAT(seen[DB2].facts.reigns, "%llu", (unsigned long long)work.cluster->epoch);
+
+    copy.clusters[0].history.id = 999;
+    assert_non_null(overrun_problem(&work, DB3));
+    copy.clusters[0].history.id = 1001; /* It was enrolled after that undo. */
+    assert_false(overrun_set_aside(&work));
+    assert_null(overrun_problem(&work, DB3));
+    (void)TEXT_COPY(saved->tail.after, "0-1-1"); /* The same servers were added again. */
+    assert_true(overrun_set_aside(&work));
+}
+
 int main(void)
 {
 #define TEST(test) cmocka_unit_test_teardown(test, teardown)
@@ -372,6 +401,7 @@ int main(void)
         TEST(a_salvage_follows_a_new_name),
         TEST(a_member_is_rebuilt_only_beside_an_open_master),
         TEST(reign_rows_that_cannot_be_read_quarantine_no_replica),
+        TEST(the_undo_of_a_removed_cluster_counts_only_for_the_same_data),
     };
 
     return cmocka_run_group_tests_name("plan_rejoin", tests, NULL, NULL);
