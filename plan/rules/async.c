@@ -3,6 +3,7 @@
 
 #include "fsm/fencing.h"
 #include "lib/base/mark.h"
+#include "model/passing.h"
 #include "model/position.h"
 #include "model/relay_log.h"
 #include "plan/evidence.h"
@@ -126,6 +127,18 @@ static const char *received_by(const struct view_facts *f)
     return has_received ? f->channels[0].received : f->executed;
 }
 
+/* True when its position does not say what a failover would keep: it cannot execute what it has received, or its
+ * numbers are those of other transactions than the master's. */
+static bool has_diverged(const struct fsm_cluster *c, const struct view_facts *f, const struct view_facts *master)
+{
+    if (f->channels_n > 0 && passing_applier_problem(f, &f->channels[0]) != NULL) return true;
+    for (uint8_t i = 0; traits_of(c)->has_gtid_domains && i < c->servers_n; i++) {
+        uint32_t id = c->servers[i].server_id;
+        if (i != c->master && position_is_own(c->flavour, received_by(f), master->binlog, id)) return true;
+    }
+    return false;
+}
+
 void plan_possible_loss(const struct fsm_cluster *cluster, const struct view *view, struct plan_loss *loss)
 {
     *loss = (struct plan_loss){.server = FSM_SERVER_NONE};
@@ -137,6 +150,7 @@ void plan_possible_loss(const struct fsm_cluster *cluster, const struct view *vi
         const struct fsm_server *s = &cluster->servers[i];
         if (i == cluster->master || o == NULL || s->state != SERVER_MEMBER || s->maintenance) continue;
         if (relay_log_has_long_delay(&o->facts.channels[0])) continue; /* Nothing is fetched from it. */
+        if (has_diverged(cluster, &o->facts, &master->facts)) continue;
         uint64_t lacks = position_lacks(cluster->flavour, received_by(&o->facts), master->facts.binlog);
         if (loss->server != FSM_SERVER_NONE && lacks >= loss->transactions) continue;
         *loss = (struct plan_loss){true, i, lacks, master->ok_age_ms};

@@ -200,6 +200,30 @@ static void test_possible_loss(void **state)
     assert_int_equal(loss.transactions, 7);
 }
 
+static void test_possible_loss_leaves_out_a_diverged_replica(void **state)
+{
+    struct plan_loss loss;
+    (void)state;
+    async_world();
+    w->servers[DB2].receiving = w->servers[DB3].receiving = w->servers[DB4].receiving = false;
+    world_write(&w->servers[DB1], 7);
+    world_run(w, 100);
+    const char *all = w->view->managers[w->view->self].servers[DB1].facts.binlog;
+    for (int has_stopped = 0; has_stopped <= 1; has_stopped++) {
+        for (uint8_t m = 0; m < WORLD_MANAGERS; m++) {
+            struct view_channel *ch = &w->view->managers[m].servers[DB2].facts.channels[0];
+            TEXT_FORMAT(ch->received, "0-%u-9999", world_cluster(w)->servers[DB4].server_id); /* A former master. */
+            if (!has_stopped) continue;
+            (void)TEXT_COPY(ch->received, all);
+            ch->applier = false;
+            ch->sql_errno = 1062;
+        }
+        plan_possible_loss(world_cluster(w), w->view, &loss);
+        assert_int_equal(loss.server, DB3);
+        assert_int_equal(loss.transactions, 7);
+    }
+}
+
 /* Semi-sync that somebody switched on stays, until writes wait for it: they never do in an async cluster. */
 static void test_semi_sync_of_others(void **state)
 {
@@ -321,6 +345,7 @@ int main(void)
         TEST(test_silent_is_replaced_unfenced),
         TEST(test_unfenced_needs_version_2),
         TEST(test_possible_loss),
+        TEST(test_possible_loss_leaves_out_a_diverged_replica),
         TEST(test_semi_sync_of_others),
         TEST(test_most_received),
         TEST(test_back_while_replaced),

@@ -100,7 +100,7 @@ static void render_possible_loss(const struct style *s, json_t *cluster)
     double age_s = (double)json_integer_value(json_object_get(loss, "age_ms")) / 1000;
     if (!json_is_object(loss)) return;
     if (n[0] == '\0') {
-        fputs("  a failover now may lose writes: the positions of the replicas are not known\n", s->out);
+        fputs("  a failover now may lose writes: no working replica has a known position\n", s->out);
         return;
     }
     fprintf(s->out,
