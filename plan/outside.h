@@ -13,7 +13,7 @@
 #include "model/view.h"
 
 /* Separates, in fresh 'facts' of 'server', the channels that come from outside according to 'seen', a manager's view of
- * 'cluster'. Sources are recognised by server id or, before the first connection, by address. A channel of unknown
+ * 'cluster'. Sources are recognised by server id or, without a connection, also by address. A channel of unknown
  * origin counts as the cluster's own, unless the server has another one from the cluster. */
 void outside_set_apart(const struct fsm_cluster *cluster, const struct view_manager *seen, uint8_t server,
                        struct view_facts *facts);

@@ -28,11 +28,13 @@ static enum origin origin_of(const struct fsm_cluster *cluster, const struct vie
                              const struct view_channel *ch)
 {
     bool is_known = ch->source_server_id != 0;
+    /* Until it connects it shows the id of its last source, even after RESET SLAVE ALL. */
+    bool is_current = is_known && ch->io == VIEW_IO_YES;
     if (view_is_link(ch)) return ORIGIN_OUTSIDE;
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         uint32_t id = id_of(cluster, seen, i);
         if (ch->source_server_id != 0 && id == ch->source_server_id) return ORIGIN_CLUSTER;
-        if ((id == 0 || ch->source_server_id == 0) && is_at(ch, cluster->servers[i].address)) return ORIGIN_CLUSTER;
+        if ((id == 0 || !is_current) && is_at(ch, cluster->servers[i].address)) return ORIGIN_CLUSTER;
         is_known &= id != 0;
     }
     return is_known ? ORIGIN_OUTSIDE : ORIGIN_UNKNOWN;

@@ -77,6 +77,17 @@ static void addresses_tell_before_the_first_connection(void **arg)
     assert_int_equal(f.outside_n, 1);
 }
 
+/* CHANGE MASTER keeps the id of the last source, which may have left the cluster. */
+static void a_repointed_channel_is_known_by_its_address_until_it_connects(void **arg)
+{
+    (void)arg;
+    for (enum view_io io = VIEW_IO_NO; io <= VIEW_IO_YES; io++) {
+        struct view_channel own = channel("", "10.0.0.1", 9), billing = channel("billing", "10.0.9.9", BILLING_ID);
+        own.io = billing.io = io;
+        assert_int_equal(facts_of(BACKUP, own, billing).outside_n, io == VIEW_IO_YES ? 2 : 1);
+    }
+}
+
 static void domains_from_outside_are_left_out_of_positions(void **arg)
 {
     (void)arg;
@@ -162,6 +173,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(server_ids_tell_whose_a_channel_is, set_up),
         cmocka_unit_test_setup(addresses_tell_before_the_first_connection, set_up),
+        cmocka_unit_test_setup(a_repointed_channel_is_known_by_its_address_until_it_connects, set_up),
         cmocka_unit_test_setup(domains_from_outside_are_left_out_of_positions, set_up),
         cmocka_unit_test_setup(one_channel_is_as_ever, set_up),
         cmocka_unit_test_setup(enrolment_refuses_what_cannot_be_kept_apart, set_up),
