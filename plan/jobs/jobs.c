@@ -24,7 +24,7 @@ enum {
     SILENT_MS = 5000,     /* An agent reports every second. */
     FAILOVER_MS = 5000,   /* So long a dead master is left to its failover. */
     PROOF_MS = 2000,      /* And so long to the proof of the new reign, with which it may drop its tail. */
-    WATCHED_MS = 3000,    /* A command looks at its job ten times a second. */
+    WATCHED_MS = 3000,    /* A command looks at its job at least twice a second. */
     HELD_UP_MS = 1000,    /* Of a plan's step, before a backup gives way to it. */
     FIRST_PAUSE_MS = 500, /* Before the second start; then it doubles, */
     DOUBLINGS_MAX = 7,    /* up to a minute. */

@@ -108,6 +108,19 @@ static void new_channel_gets_time_for_retries(void **unused)
     assert_ended(CLIENT_FAILED, "does not work");
 }
 
+static void long_wait_asks_less_often(void **unused)
+{
+    (void)unused;
+    order(END_OF_PLAN, CLIENT_SWITCHOVER, 0);
+    answer(CLIENT_SWITCHOVER, CLIENT_OK, "{'token': 9}");
+    pass_s(1);
+    answer(CLIENT_PLAN_SHOW, CLIENT_OK, "{'state': 'running'}");
+    assert_int_equal(p.delay_ms, 50);
+    pass_s(60);
+    answer(CLIENT_PLAN_SHOW, CLIENT_OK, "{'state': 'running'}");
+    assert_int_equal(p.delay_ms, 500);
+}
+
 static void old_leader_gets_each_request(void **unused)
 {
     (void)unused;
@@ -340,6 +353,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(maintenance_and_pause_wait_for_the_lease),
         cmocka_unit_test(new_channel_gets_time_for_retries),
+        cmocka_unit_test(long_wait_asks_less_often),
         cmocka_unit_test(old_leader_gets_each_request),
         cmocka_unit_test(master_that_stays_loses_its_maintenance),
         cmocka_unit_test(next_leader_does_not_try_a_withdrawn_switchover),

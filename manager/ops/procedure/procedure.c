@@ -1,5 +1,6 @@
 /* Goes through the stages of a procedure: procedure.h. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "fsm/apply.h"
 #include "manager/ops/procedure/stages.h"
@@ -7,6 +8,8 @@
 
 enum {
     RETRY_MS = 100,
+    POLL_SHARE = 20,      /* A pause between readings is this part of the wait so far, */
+    POLL_MAX_MS = 500,    /* and at most so long. */
     REPAIR_MS = 5000,     /* For a plan that is in the way. */
     STAGE_SEQS = 1 << 20, /* Request ids of one stage. */
     KILLING_STEPS_N = 4,  /* So many steps of a switchover wait for kill_after_s. */
@@ -209,6 +212,12 @@ static void take_change(struct procedure *p, const struct client_answer *a, json
 
 /* --- waits --- */
 
+/* Each reading adds a barrier to the log of the group, so a long wait asks less often. */
+static int64_t pause_ms(const struct procedure *p, int64_t least_ms)
+{
+    return MAX(least_ms, MIN(mono_since_ms(p->now, p->stage_at) / POLL_SHARE, POLL_MAX_MS));
+}
+
 static bool is_leaderless(const struct client_answer *a)
 {
     return a->code == CLIENT_NO_LEADER || a->code == CLIENT_UNKNOWN;
@@ -253,7 +262,7 @@ static void take_reading(struct procedure *p, const struct client_answer *a, jso
     else if (code == CLIENT_OK) skip_to(p, l.then);
     else if (code != CLIENT_MORE) fail(p, code, text);
     else if (is_overdue(p)) fail(p, CLIENT_UNKNOWN, text);
-    else p->delay_ms = wait->poll_ms;
+    else p->delay_ms = pause_ms(p, wait->poll_ms);
 }
 
 /* --- in the leader --- */
@@ -313,7 +322,7 @@ static void take_report(struct procedure *p, json_t *report)
 
 static void take_from_leader(struct procedure *p, const struct client_answer *a, json_t *json)
 {
-    p->delay_ms = RETRY_MS;
+    p->delay_ms = pause_ms(p, RETRY_MS);
     if (a->code == CLIENT_OK) {
         take_report(p, json);
     } else if (a->code == CLIENT_USAGE && !p->is_taken) { /* It takes no procedures. */
