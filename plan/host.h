@@ -26,6 +26,7 @@ struct host_archive {
     uint64_t lag_ms;
     bool has_gap;         /* Transactions are missing between the newest backup and 'to'. */
     struct wall backed_up; /* The time of the newest backup that leads to 'to'. */
+    uint32_t release;      /* host_release() of that backup; 0: not known. */
     struct wall proven;    /* When a proof last passed, */
     uint64_t restore_ms;   /* and how long its restore took. */
     char problem[FSM_TEXT_SIZE]; /* Why the binary log is not archived now. */

@@ -11,12 +11,18 @@
 
 enum { EXPIRE_MAX_MS = 600000, EXPIRES_IN_KEEP = 10 };
 
-static bool is_outdated(const void *arg, const struct archive_backup *backup)
+/* 0: its manifest cannot be read, which its proof says. */
+static unsigned release_of(const struct archive_backup *backup)
 {
     static struct manifest m;
+    return stored_read_manifest(backup, &m, &(struct err){0}) == 0 ? host_release(m.version) : 0;
+}
+
+static bool is_outdated(const void *arg, const struct archive_backup *backup)
+{
     const struct archiver_question *question = arg;
-    if (stored_read_manifest(backup, &m, &(struct err){0}) != 0) return false; /* Its proof says so. */
-    return host_backup_is_outdated(!question->is_mariadb, host_release(m.version), question->release);
+    unsigned release = release_of(backup);
+    return release != 0 && host_backup_is_outdated(!question->is_mariadb, release, question->release);
 }
 
 static int summarise(struct archive *archive, const struct archiver_question *question, struct archiver_summary *answer,
@@ -35,6 +41,7 @@ static int summarise(struct archive *archive, const struct archiver_question *qu
     while (to->backups_n < HOST_BACKUPS_MAX && (backup = archive_backup_at(archive, to->backups_n)) != NULL) {
         struct host_backup *listed = &to->backups[to->backups_n++];
         (void)TEXT_COPY(listed->name, backup->name);
+        if (text_equal(backup->name, s.backup)) to->release = release_of(backup);
         listed->time = backup->time;
         listed->bytes = backup->bytes;
         listed->is_proven = backup->proof.has_passed;

@@ -2,6 +2,7 @@
 #include "plan/prove.h"
 
 #include "plan/backups.h"
+#include "plan/host_versions.h"
 #include "plan/jobs/jobs_private.h"
 
 enum { RETRY_MS = 10000, CANCELLED_MS = 3600000 };
@@ -16,6 +17,15 @@ const char *prove_find_obstacle(const struct work *w, uint8_t server)
     return needs_rebuild ? "the server of that host needs a rebuild" : NULL;
 }
 
+static bool has_fitting_version(const struct work *w, uint8_t server)
+{
+    const struct host_archive *archive = backups_archive(w->in);
+    const struct host_report *r = jobs_agent(w, server);
+    if (r == NULL) return false;
+    if (archive == NULL || archive->release == 0) return true;
+    return host_can_restore(traits_of(w->cluster)->has_clone, archive->release, host_release(r->version));
+}
+
 uint8_t prove_choose_server(const struct work *w)
 {
     fsm_set ackers = fsm_reign_awaited(w->cluster, fsm_reign_current(w->cluster));
@@ -27,6 +37,7 @@ uint8_t prove_choose_server(const struct work *w)
         if (!jobs_agent(w, i)->can_use_store || prove_find_obstacle(w, i) != NULL) continue;
         /* Commits wait for the disk of an acker, so the proof rather waits for a busy replica. */
         unsigned cost = 2u * fsm_set_has(ackers, i) + fsm_job_runs(&w->cluster->servers[i].job);
+        if (!has_fitting_version(w, i)) cost += 4;
         if (best != FSM_SERVER_NONE && cost >= best_cost) continue;
         best = i;
         best_cost = cost;
@@ -71,6 +82,8 @@ void prove_begin(struct work *w, uint8_t server)
     if (!fsm_has_store(w->cluster) || w->cluster->backup_prove_s == 0 || w->cluster->epoch == 0) return;
     if (!is_due(w) || has_to_wait(w) || prove_choose_server(w) != server) return;
     if (jobs_may_be_watched(w, server)) return;
+    /* It waits during an upgrade. When no host can restore the backup, the proof is to fail and say so. */
+    if (!has_fitting_version(w, server) && work_select(w, ~(fsm_set)0, has_fitting_version) != 0) return;
     struct fsm_cmd_job *c = jobs_propose(w, server, JOB_ACT_BEGIN);
     c->kind = JOB_PROVE;
     (void)TEXT_COPY(c->text, "by its schedule");

@@ -197,6 +197,29 @@ static void a_new_one_is_proven_at_once_when_no_proven_one_counts(void **state)
     assert_int_equal(job_of(DB3)->kind, JOB_PROVE);
 }
 
+static void a_proof_waits_for_a_host_of_its_version(void **state)
+{
+    (void)state;
+    world_cluster(w)->backup_prove_s = 7 * DAY_S;
+    store("new");
+    archive->release = 110803;
+    upgrade(DB1);
+    assert_int_equal(after(1), FSM_SERVER_NONE);
+    upgrade(DB2);
+    assert_int_equal(after(1), DB2);
+    assert_int_equal(job_of(DB2)->kind, JOB_PROVE);
+}
+
+static void a_backup_that_no_host_can_restore_gets_its_proof(void **state)
+{
+    (void)state;
+    world_cluster(w)->backup_prove_s = 7 * DAY_S;
+    store("new");
+    archive->release = 110803;
+    assert_int_equal(after(1), DB3);
+    assert_int_equal(job_of(DB3)->kind, JOB_PROVE);
+}
+
 static void a_later_mysql_restores_a_backup_with_its_own_redo_format(void **state)
 {
     (void)state;
@@ -345,6 +368,8 @@ int main(void)
         TEST(the_backup_master_steps_in_after_two_failures),
         TEST(after_an_upgrade_only_an_upgraded_server_takes_one_at_once),
         TEST(a_new_one_is_proven_at_once_when_no_proven_one_counts),
+        TEST(a_proof_waits_for_a_host_of_its_version),
+        TEST(a_backup_that_no_host_can_restore_gets_its_proof),
         TEST(a_later_mysql_restores_a_backup_with_its_own_redo_format),
         TEST(an_operator_holds_them_back),
         TEST(none_is_taken_without_the_archive),
