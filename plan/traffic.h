@@ -46,11 +46,11 @@ struct traffic_verdict traffic_judge(const struct traffic_question *q);
 /* The same for TRAFFIC_PRIMARY and a proxy that can hold new connections. */
 struct traffic_verdict traffic_judge_holding(const struct traffic_question *q);
 
-/* True when an agent of the cluster has told this leader of a virtual IP. */
+/* True when an agent of the cluster has reported a virtual IP to this leader. */
 bool traffic_is_vip_reported(const struct plan_input *input);
 /* True when one is reported, and no agent would put it on the host of that server. */
 bool traffic_lacks_vip(const struct plan_input *input, uint8_t server);
-/* The same for the master, which must exist; also when only an earlier leader was told of the address. */
+/* The same for the master, which must exist; also when the address was reported only to an earlier leader. */
 bool traffic_master_lacks_vip(const struct plan_input *input);
 
 #endif
