@@ -142,8 +142,8 @@ PHRASE(not_reopened, "plan.", "{master} was not made writable; check {subject}: 
 PHRASE(opened_by_hand, "plan.", "{master} was made writable by hand meanwhile", master)
 PHRASE(lost_transactions, "plan.", "{master} lost transactions and must be replaced; they are on ", master)
 PHRASE(works_again, "plan.", "the master works again: {count} of {total} managers reach {master}", count, total, master)
-PHRASE(evidence_gone, "plan.", "it is no longer certain that {master} is down ({diagnosis}); nothing was changed; "
-       "another failover begins when it is certain", master, diagnosis)
+PHRASE(evidence_gone, "plan.", "it is no longer certain that {master} is down ({diagnosis}); no server shows a "
+       "change so far; another failover begins when it is certain: see regent status", master, diagnosis)
 PHRASE(cannot_resume, "plan.", "{master} cannot resume as master: a semi-sync replica has transactions that it lacks. "
        "Bring back another replica, or the server that was master since", master)
 PHRASE(not_stopped, "plan.", "{master} was not stopped: {error}. Last resort: stop its host, then regent failover "

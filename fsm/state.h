@@ -437,6 +437,7 @@ struct fsm_cluster {
     uint64_t epoch; /* Of the current reign; 0 before enrolment. Never falls. */
     uint64_t epoch_used; /* Highest epoch ever given to a plan, also to a failed one; the next plan gets one more. */
     uint64_t epoch_undone; /* Of the last switchover or early failover that left the master open. Since version 2. */
+    uint64_t epoch_early;  /* The last of those that was an early failover. Since version 3. */
     uint8_t reigns_n;
     struct fsm_reign reigns[FSM_REIGNS_MAX];
     uint64_t removals; /* Servers ever deleted; each time the places change (fsm/renumber.c). Since version 2. */
@@ -522,6 +523,12 @@ static inline bool fsm_fences_by_acks(const struct fsm_cluster *cluster, uint8_t
 static inline bool fsm_has_unfinished_move(const struct fsm_cluster *cluster)
 {
     return cluster->epoch_used > cluster->epoch && cluster->epoch_used != cluster->epoch_undone;
+}
+
+/* True when a master with this 'fence_epoch' got a verb of an early failover after all, which may have closed it. */
+static inline bool fsm_has_late_verb(const struct fsm_cluster *cluster, uint64_t fence_epoch)
+{
+    return cluster->epoch_early > cluster->epoch && fence_epoch == cluster->epoch_early;
 }
 
 /* True when no other reign than the current one is listed, but for those that were given up. */

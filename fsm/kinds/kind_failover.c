@@ -394,9 +394,9 @@ static bool holds_reigns(const struct fsm_plan *plan)
 static void undo(struct fsm_cluster *cluster, struct fsm_plan *plan)
 {
     if (plan->step < STEP_REPOINT) fsm_reigns_restore(cluster, plan);
-    /* Its verdict has not come, so a master that is read-only later was not closed by it. */
+    /* Its verdict has not come, so it has not closed a master that is read-only later, unless fsm_has_late_verb(). */
     bool is_unneeded = phrase_has(plan->reason, PHRASE_works_again) || phrase_has(plan->reason, PHRASE_evidence_gone);
-    if (plan->is_early && is_unneeded) cluster->epoch_undone = plan->epoch;
+    if (plan->is_early && is_unneeded) cluster->epoch_undone = cluster->epoch_early = plan->epoch;
 }
 
 /* The candidate may have an acker, or be open. */

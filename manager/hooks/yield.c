@@ -25,7 +25,8 @@ static bool awaits_plan(const struct fsm_state *state, const struct fsm_cluster 
     const struct fsm_plan *plan = fsm_plan_running(state, fsm_cluster_index(state, c));
     if (o != NULL && !o->facts.read_only) return false;
     if (o != NULL && reign->started_s[c->master] != 0 && o->facts.started_s != reign->started_s[c->master]) return true;
-    return fsm_has_unfinished_move(c) && (plan == NULL || plan->kind != PLAN_SWITCHOVER);
+    bool is_unfinished = fsm_has_unfinished_move(c) || (o != NULL && fsm_has_late_verb(c, o->facts.fence_epoch));
+    return is_unfinished && (plan == NULL || plan->kind != PLAN_SWITCHOVER);
 }
 
 enum yield yield_judge(const struct fsm_state *state, const struct fsm_cluster *c, const struct view *view)

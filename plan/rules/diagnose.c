@@ -31,7 +31,7 @@ struct tally {
     unsigned alive;     /* Got an answer of any kind. */
     unsigned ok;        /* Read it. */
     unsigned read_only; /* Read it, and it was read-only. */
-    unsigned restarted; /* The same, and in another incarnation than the one that the reign rests on. */
+    unsigned restarted; /* The same, and in another incarnation than that of the reign, or closed by a late verb. */
     unsigned fails;     /* Got no answer. */
     unsigned refused;   /* Refused twice, far enough apart: refused_span_ms(). */
     unsigned silent;    /* No answer for the timeout, */
@@ -120,7 +120,7 @@ static void count(struct tally *t, const struct fsm_cluster *cluster, const stru
     t->ok++;
     if (!o->facts.read_only || (evidence_is_serving(cluster, &o->facts) && !needs_new_reign(cluster))) return;
     t->read_only++;
-    t->restarted += evidence_is_restarted(cluster, &o->facts);
+    t->restarted += evidence_is_restarted(cluster, &o->facts) || fsm_has_late_verb(cluster, o->facts.fence_epoch);
 }
 
 /* Managers that must have lost the master before it counts as lost. */

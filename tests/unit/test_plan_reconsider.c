@@ -350,6 +350,34 @@ static void a_false_beginning_leaves_no_unfinished_move(void **state)
     assert_false(fsm_has_unfinished_move(cluster));
 }
 
+static void a_master_that_a_late_verb_has_closed_is_not_closed_by_hand(void **state)
+{
+    struct diagnosis d;
+    (void)state;
+    h->state.version = 3;
+    cluster->epoch_used = plan->epoch = cluster->epoch + 1;
+    plan->is_early = true;
+    handmade_fails(h, DB2, VIEW_TIMED_OUT); /* It may have been stopped. */
+    step_ms = LATE_MS;
+    assert_int_equal(decide(), ENDS_UNDECIDED);
+    (void)TEXT_COPY(plan->reason, update.command.u.plan_end.reason);
+    assert_null(strstr(PHRASE_SHOWN(plan->reason), "nothing was changed"));
+    fsm_kind_of(plan)->undo(cluster, plan);
+    cluster->plan = 0;
+    cluster->reigns[0].started_s[DB1] = read_by(0, DB1)->facts.started_s;
+
+    HANDMADE_FACTS(h, DB1, f->read_only = true);
+    diagnose_verdict(cluster, &h->view, &d);
+    assert_int_equal(d.row, DIAGNOSIS_CLOSED);
+    HANDMADE_FACTS(h, DB1, f->fence_epoch = plan->epoch);
+    diagnose_verdict(cluster, &h->view, &d);
+    assert_int_equal(d.row, DIAGNOSIS_RESTARTED);
+    cluster->epoch_undone = ++cluster->epoch_used; /* An undone switchover has opened it since. */
+    HANDMADE_FACTS(h, DB1, f->fence_epoch = cluster->epoch_used);
+    diagnose_verdict(cluster, &h->view, &d);
+    assert_int_equal(d.row, DIAGNOSIS_CLOSED);
+}
+
 /* The leader is refused, and a far manager has lost its session. No plan has run. */
 static void kill_between_regions(void)
 {
@@ -419,6 +447,7 @@ int main(void)
         TEST(nobody_is_revoked_while_nobody_is_seen_who_could_prove_it),
         TEST(an_early_failover_needs_a_verdict_that_acts),
         TEST(a_false_beginning_leaves_no_unfinished_move),
+        TEST(a_master_that_a_late_verb_has_closed_is_not_closed_by_hand),
         TEST(only_a_plain_failover_begins_early),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
