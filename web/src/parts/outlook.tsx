@@ -25,7 +25,7 @@ function protection(cluster: Cluster): string {
             ? "The cluster is asynchronous"
             : "No semi-sync replica is known to have every commit";
     return loss.transactions === null
-        ? `${why}, and the positions of the replicas are not known.`
+        ? `${why}, and no working replica has a known position.`
         : `${why}: ${loss.server} lacks ${count(loss.transactions, "transaction")}, and may lack later ones.`;
 }
 
