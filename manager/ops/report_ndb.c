@@ -12,7 +12,8 @@ const char *report_sql_node_health(const struct report_cluster *c, uint8_t serve
     if (obstacle != NULL) text_add(text, obstacle);
     if (obstacle != NULL) return "attention";
     if (s->state == SERVER_MEMBER && text_equal(s->identity, facts->identity)) return "ok";
-    for (const struct fsm_plan *p = c->state->plans; p < c->state->plans + FSM_PLANS_MAX; p++) {
+    const struct fsm_plan *plans = fsm_plans_of(c->state, fsm_cluster_index(c->state, c->cluster));
+    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
         bool is_its = p->kind == PLAN_ENLIST && &c->state->clusters[p->cluster] == c->cluster && p->from == server;
         if (is_its && p->state != PLAN_STATE_RUNNING && (last == NULL || p->token > last->token)) last = p;
     }

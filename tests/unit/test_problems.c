@@ -574,6 +574,20 @@ static void older_managers_send_only_reasons(void **unused)
     free(h);
 }
 
+static void failed_registration_of_an_sql_node_shows_in_a_large_group(void **unused)
+{
+    char buffer[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+    (void)unused;
+    set_up();
+    struct report_cluster c = {.state = &h->state, .cluster = &h->state.clusters[FSM_BLOCK_PLACES]};
+    h->state.plans[fsm_plans_begin(FSM_BLOCK_PLACES)] = (struct fsm_plan){
+        .token = 7, .kind = PLAN_ENLIST, .cluster = FSM_BLOCK_PLACES, .state = PLAN_STATE_FAILED, .reason = "no grant"};
+    assert_string_equal(report_sql_node_health(&c, DB1, &h->view.managers[0].servers[DB1].facts, &text), "new");
+    assert_non_null(strstr(buffer, "no grant"));
+    free(h);
+}
+
 static void cut_text_is_marked(void **unused)
 {
     char text[8];
@@ -590,6 +604,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(situations), cmocka_unit_test(older_managers_send_only_reasons),
                                        cmocka_unit_test(old_site_stays_off_until_the_new_one_opens),
+                                       cmocka_unit_test(failed_registration_of_an_sql_node_shows_in_a_large_group),
                                        cmocka_unit_test(cut_text_is_marked)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
