@@ -60,7 +60,7 @@ static void add_tls(struct script *s, const char *name)
     text_add(&s->sql, "END IF;\n");
 }
 
-static const char *status_of(const struct script *s, const char *channel, const char *column)
+const char *maria_status_of(const struct script *s, const char *channel, const char *column)
 {
     struct db_reader in = db_reader_of(s->result, "Relay_Log_Space");
 
@@ -74,14 +74,14 @@ static const char *status_of(const struct script *s, const char *channel, const 
 bool maria_cannot_open_relay_log(const struct script *s, const struct view_channel *channel)
 {
     if (channel->io != VIEW_IO_NO || channel->applier || channel->received[0] != '\0') return false;
-    return text_equal(status_of(s, channel->name, "Relay_Log_Space"), "0");
+    return text_equal(maria_status_of(s, channel->name, "Relay_Log_Space"), "0");
 }
 
 /* Such a channel refuses each CHANGE and START until it is reset. One guard: no deadline loses what a reset clears. */
 static void reset_if_unopened(struct script *s, const struct view_channel *channel)
 {
     if (!maria_cannot_open_relay_log(s, channel)) return;
-    bool verifies = text_equal(status_of(s, channel->name, "Master_SSL_Verify_Server_Cert"), "Yes");
+    bool verifies = text_equal(maria_status_of(s, channel->name, "Master_SSL_Verify_Server_Cert"), "Yes");
     maria_on_channel(s, "RESET", channel->name, "");
     maria_add_statement(&s->sql, "CHANGE MASTER", channel->name, "TO");
     text_addf(&s->sql, " MASTER_DELAY=%u, MASTER_SSL_VERIFY_SERVER_CERT=%d;\n", channel->delay_s, (int)verifies);

@@ -41,12 +41,11 @@ enum {
 /* A relay log without a transaction has the header of its only file, 256 bytes, and that of one more after a restart.
  * With a single small transaction it has more than 1,100 bytes, since the source's own header precedes the transaction
  * (measured, 10.11). */
-static bool has_empty_relay_log(const struct script *s, unsigned c)
+static bool has_empty_relay_log(const struct script *s, const struct view_channel *channel)
 {
     uint64_t space = 0;
-    const char *text = script_cell(s->result, c, "Relay_Log_Space");
 
-    return text != NULL && text_to_u64(text, &space) && space <= EMPTY_MAX;
+    return text_to_u64(maria_status_of(s, channel->name, "Relay_Log_Space"), &space) && space <= EMPTY_MAX;
 }
 
 /* At its end mysqld loses the received position, which is then empty until a receiver is started again. The relay log
@@ -61,7 +60,7 @@ bool maria_has_forgotten(const struct script *s, unsigned c)
     if (MUTANT(trust_restarted)) return false;
     if (maria_cannot_open_relay_log(s, channel)) return true;
     return channel->io == VIEW_IO_NO && channel->received[0] == '\0' && s->facts->executed[0] != '\0' &&
-           !has_empty_relay_log(s, c);
+           !has_empty_relay_log(s, channel);
 }
 
 /* --- reading the relay log --- */

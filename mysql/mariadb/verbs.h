@@ -28,6 +28,8 @@ void maria_change_source(struct script *s, const char *name, const char *user, c
 void maria_point_link(struct script *s, const struct view_channel *link);
 void maria_stop_link(struct script *s, const struct view_channel *link);
 void maria_rotate_long_log(struct script *s);
+/* A column of SHOW ALL SLAVES STATUS; "": there is no such channel. */
+const char *maria_status_of(const struct script *s, const char *channel, const char *column);
 bool maria_cannot_open_relay_log(const struct script *s, const struct view_channel *channel);
 
 /* Questions about positions. */

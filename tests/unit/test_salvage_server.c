@@ -204,6 +204,30 @@ static void test_is_interrupted(void **state)
     check_salvaged("11");
 }
 
+/* The server lists its channels by name, so one with an empty relay log comes before the link of this head. */
+static void test_link_beside_another_channel(void **state)
+{
+    (void)state;
+    rig_sql(DB1, "SET GLOBAL rpl_semi_sync_master_enabled=0; CREATE USER link@'127.0.0.1';"
+                 " GRANT REPLICATION SLAVE ON *.* TO link@'127.0.0.1'");
+    rig_sql(DB2, "STOP SLAVE; RESET SLAVE ALL; CHANGE MASTER 'regent-site' TO MASTER_HOST='127.0.0.1', MASTER_PORT=%u,"
+                 " MASTER_USER='link', MASTER_USE_GTID=slave_pos; START SLAVE 'regent-site'", (unsigned)DB1->port);
+    rig_await(DB1, "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE USER = 'link'"
+                   " AND COMMAND = 'Binlog Dump'", "1");
+    rig_sql(DB1, "SET GLOBAL rpl_semi_sync_master_enabled=1");
+    block_applier();
+    insert_rows(DB1, KEPT_N);
+    rig_kill(DB1);
+    rig_kill(DB2);
+    session_end(&blocker);
+    rig_launch(DB2, "gtid_strict_mode=1\n");
+    rig_sql(DB2, "CHANGE MASTER 'other' TO MASTER_HOST='never-started.invalid'");
+    struct verb v = rig_verb(VERB_SALVAGE, DB2, RIG_TOKEN);
+    TEXT_COPY(v.link, "regent-site");
+    rig_do(DB2, &v);
+    assert_string_equal(rig_sql(DB2, "SELECT COUNT(*) FROM t.t"), "8");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -216,6 +240,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_applier_had_stopped_before, rig_start_enrolled, rig_stop),
         cmocka_unit_test_setup_teardown(test_is_interrupted, rig_start_enrolled, rig_stop),
     };
+    const struct CMUnitTest only_in_full[] = {
+        cmocka_unit_test_setup_teardown(test_link_beside_another_channel, rig_start_enrolled, rig_stop),
+    };
 
-    return cmocka_run_group_tests(tests, rig_setup_template, rig_remove_template);
+    int failed_n = cmocka_run_group_tests(tests, rig_setup_template, rig_remove_template);
+    if (getenv("REGENT_TEST_FULL") == NULL) return failed_n;
+    return failed_n + cmocka_run_group_tests(only_in_full, rig_setup_template, rig_remove_template);
 }
