@@ -80,9 +80,9 @@ static bool waits_for_head(struct work *w)
     if (!head_has_last_copy(w)) return false;
     MARK(failover_waits_for_head);
     struct text why = say_premise(w);
-    text_addf(&why, "only its relay log may have the last writes of %s, which is down: bring back %s (to give them "
-                    "up: regent failover %s)", w->cluster->site.primary, work_name(w, w->cluster->master),
-              w->cluster->name);
+    text_addf(&why, "only its relay log may have the last writes of %s, whose master the leader cannot reach: bring "
+                    "back %s (to give them up: regent failover %s)", w->cluster->site.primary,
+              work_name(w, w->cluster->master), w->cluster->name);
     w->update->about_why.brief = "the last writes of the primary site could be lost";
     return true;
 }

@@ -3,6 +3,7 @@
 
 #include "fsm/fork.h"
 #include "model/position.h"
+#include "plan/evidence.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/ring.h"
 
@@ -34,14 +35,50 @@ const struct view_channel *head_forgotten_link(const struct work *w)
     return link != NULL && link->io == VIEW_IO_NO && link->received[0] == '\0' ? link : NULL;
 }
 
+/* The site of w's set that the link is pointed at, and its server. That need not be the committed source. Where the
+ * server was removed: the site that the cluster reads now, or RING_NONE. */
+static uint8_t find_source(const struct work *w, const struct view_channel *link, uint8_t *server)
+{
+    const struct fsm_state *state = w->in->state;
+    const struct fsm_channel *channel = fsm_site_channel(w->cluster);
+    char host[FSM_ADDRESS_SIZE];
+    uint16_t port;
+    for (const struct fsm_cluster *c = state->clusters; c < state->clusters + fsm_places_end(state); c++) {
+        if (!c->used || !fsm_site_is_same_set(w->cluster, c)) continue;
+        for (*server = 0; *server < c->servers_n; ++*server) {
+            if (!evidence_address(c->servers[*server].address, host, &port)) continue;
+            if (link->source_port == port && text_equal(link->source_host, host)) return fsm_cluster_index(state, c);
+        }
+    }
+    *server = FSM_SERVER_NONE;
+    return channel != NULL ? ring_place(state, channel->spec.from) : RING_NONE;
+}
+
+/* True when the leader reads a server of that site which has what the link has received: its master, the sender, or
+ * one whose position shows it. */
+static bool is_at_source(const struct work *w, const struct view_channel *link)
+{
+    struct ring_other room;
+    uint8_t sender;
+    const struct work *from = ring_other(w, find_source(w, link, &sender), &room);
+    for (uint8_t i = 0; from != NULL && i < from->cluster->servers_n; i++) {
+        if (!work_reads(from, i)) continue;
+        if (i == from->cluster->master || i == sender) return true;
+        if (link->received[0] == '\0') continue;
+        if (position_contains(w->cluster->flavour, facts_of(from, i)->binlog, link->received)) return true;
+    }
+    return false;
+}
+
 bool head_has_last_copy(const struct work *w)
 {
     const struct fsm_cluster *c = w->cluster;
     if (!fsm_site_is_standby(c) || !head_lacks_source(w)) return false;
     if (fsm_is_forked(c)) return false; /* G5: its primary has gone on without those writes. */
-    if (head_forgotten_link(w) != NULL) return true;
     const struct view_channel *link = ring_link(facts_of(w, c->master), fsm_site_channel(c));
-    if (link == NULL || head_has(w, link->received)) return false; /* What it has executed is saved on its return. */
+    if (link == NULL || is_at_source(w, link)) return false;
+    if (head_forgotten_link(w) != NULL) return true;
+    if (head_has(w, link->received)) return false; /* What it has executed is saved on its return. */
     for (uint8_t i = 0; i < c->servers_n; i++) {
         char all[FSM_GTID_SIZE];
         if (!work_may_touch(w, i) || !work_reads(w, i)) continue;
