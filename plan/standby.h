@@ -15,5 +15,7 @@ bool standby_was_written_to(const struct plan_input *in, char own[FSM_GTID_SIZE]
 bool standby_is_refused(const struct plan_input *in);
 /* True when no server of its primary site has answered any manager for that site's detect.timeout. */
 bool standby_has_lost_primary(const struct plan_input *in);
+/* MariaDB: the head's stopped link, if its relay log has to be executed before the link is changed; else NULL. */
+const struct view_channel *standby_stranded_link(const struct plan_input *in);
 
 #endif

@@ -7,7 +7,6 @@
  * Failure modes: a follower is ahead, the master is lost again, the acker does not attach: the plan fails, and a
  * failover or the next attempt follows. An operator opens the master first: the plan ends. */
 #include "fsm/kind.h"
-#include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/position.h"
 #include "plan/due/received.h"
@@ -23,7 +22,6 @@
 enum {
     STEP_MS = 6000,  /* Of a step, beside the time for its probes. */
     SALVAGE_MS = 3000, /* For a restarted acker to execute its relay log. */
-    LINK_MS = 30000, /* For a restarted head to read its own. Its applier continues after the plan. */
     AHEAD_MS = 1000, /* A follower may only seem ahead: read_only does not stop every account from writing. */
 };
 
@@ -32,8 +30,7 @@ static void wait_for(struct work *w, uint8_t server, const char *what)
     enum diagnosis_row row = w->update->diagnosis.row;
     bool is_lost = row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT;
     WORK_WHY(w, "%s: waiting for %s (%s)", work_doing(w), work_name(w, server), what);
-    bool is_salvaged = text_equal(w->plan->verdict, FSM_SITE_PRIMARY) && head_forgotten_link(w) != NULL;
-    if (!is_lost && work_step_ms(w) < (is_salvaged ? LINK_MS : STEP_MS) + evidence_fresh_ms(w->cluster)) return;
+    if (!is_lost && (work_step_ms(w) < STEP_MS + evidence_fresh_ms(w->cluster) || head_needs_time(w))) return;
     if (is_lost) WORK_FAIL(w, lost_again, work_name(w, w->plan->to));
     else WORK_FAIL(w, not_reopened, work_name(w, w->plan->to), work_name(w, server), what);
 }
@@ -126,30 +123,14 @@ static void compare(struct work *w)
     }
 }
 
-/* G4: what a head had received of a lost site before its restart is still in its relay log. True while it executes
- * that. Without GTID mode an earlier attempt has begun to. */
-static bool is_salvaging_link(struct work *w)
-{
-    uint8_t head = w->plan->to;
-    const struct view_channel *link = head_forgotten_link(w);
-    const struct verb_outcome *o = work_outcome(w, head, VERB_SALVAGE);
-    char what[FSM_TEXT_SIZE];
-    if (link == NULL || work_is_done(w, head, VERB_SALVAGE) || work_outcome(w, head, VERB_UNLINK) != NULL) return false;
-    if (o == NULL && link->gtid && !head_lacks_source(w)) return false;
-    MARK(head_salvages_link);
-    struct verb *v = work_ask(w, head, VERB_SALVAGE);
-    if (v != NULL) (void)TEXT_COPY(v->link, link->name);
-    if (o == NULL || !o->stuck) (void)TEXT_COPY(what, "it executes its relay log");
-    else TEXT_FORMAT(what, "repair its relay log, or give that up with RESET SLAVE '%s' ALL: %s", link->name, o->error);
-    wait_for(w, head, what);
-    return true;
-}
-
 /* G1: its position no longer moves, and is judged once more. */
 static void leave_former_primary(struct work *w)
 {
     uint8_t head = w->plan->to;
-    if (is_salvaging_link(w)) return;
+    if (head_salvages_link(w)) {
+        wait_for(w, head, HEAD_SALVAGING);
+        return;
+    }
     (void)work_ask(w, head, VERB_UNLINK);
     if (!await(w, head, VERB_UNLINK)) return;
     const struct view_reading *r = work_reading(w, head, VERB_UNLINK);

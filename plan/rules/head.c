@@ -2,10 +2,18 @@
 #include "plan/rules/head.h"
 
 #include "fsm/fork.h"
+#include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/evidence.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/ring.h"
+#include "plan/standby.h"
+
+enum {
+    READ_MS = 1800000, /* For a head to read its relay log. Each attempt begins at its start. */
+    APPLY_MS = 30000,  /* Its applier continues after the plan, and may wait for one that replaces an acker. */
+    NEXT_MS = 1000,    /* For the next verb to begin. */
+};
 
 bool head_has(const struct work *w, const char *position)
 {
@@ -100,4 +108,60 @@ bool head_can_reach_due(const struct work *w, struct text *t)
     text_addf(t, "no replica has all transactions of the former primary site: bring back %s (last resort: regent "
                  "failover %s --accept-loss)", work_name(w, c->master), c->name);
     return false;
+}
+
+/* --- a relay log that MariaDB would discard (G4) --- */
+
+static const struct view_channel *find_stranded(const struct work *w)
+{
+    const struct fsm_channel *channel = fsm_site_channel(w->cluster);
+    uint8_t sender;
+    if (channel == NULL || !traits_of(w->cluster)->start_discards_relay_log) return NULL;
+    const struct view_channel *link = ring_link(facts_of(w, w->cluster->master), channel);
+    if (link == NULL || link->io != VIEW_IO_NO) return NULL;
+    if (link->received[0] != '\0' && (link->applier || head_has(w, link->received))) return NULL;
+    if (fsm_site_is_standby(w->cluster)) return is_at_source(w, link) ? NULL : link;
+    /* A new primary site has only its present source to ask. Without GTID mode an earlier attempt has begun. */
+    bool has_same_source = find_source(w, link, &sender) == ring_place(w->in->state, channel->spec.from);
+    return link->gtid && has_same_source && !head_lacks_source(w) ? NULL : link;
+}
+
+const struct view_channel *standby_stranded_link(const struct plan_input *in)
+{
+    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
+    return work_reads(&w, w.cluster->master) ? find_stranded(&w) : NULL;
+}
+
+/* Of the last verb that this step has asked of the head; NULL: there is none. */
+static const struct verb_outcome *find_outcome(const struct work *w)
+{
+    enum verb_kind kind = w->in->outcomes[w->cluster->master].kind;
+    return kind != VERB_none ? work_outcome(w, w->cluster->master, kind) : NULL;
+}
+
+bool head_salvages_link(struct work *w)
+{
+    const struct fsm_channel *channel = fsm_site_channel(w->cluster);
+    if (channel == NULL) return false;
+    const struct verb_outcome *o = find_outcome(w);
+    if (o != NULL ? o->kind != VERB_SALVAGE || o->state == VERB_STATE_DONE : find_stranded(w) == NULL) return false;
+    MARK(head_salvages_link);
+    struct verb *v = work_ask(w, w->cluster->master, VERB_SALVAGE);
+    work_wait_for(w, w->cluster->master, VERB_SALVAGE);
+    if (v == NULL) return true;
+    ring_link_name(channel->spec.name, v->link);
+    v->deadline_ms = READ_MS;
+    return true;
+}
+
+bool head_needs_time(const struct work *w)
+{
+    if (w->cluster->site.stage != SITE_CATCHING_UP || w->plan->step != STEP_REVOKE) return false;
+    const struct verb_outcome *o = find_outcome(w);
+    if (o == NULL || !work_reads(w, w->cluster->master)) return false;
+    bool is_first_try = o->state == VERB_STATE_RUNNING && o->attempts <= 1;
+    if (o->kind != VERB_SALVAGE) return is_first_try;
+    if (o->state == VERB_STATE_DONE) return o->age_ms < NEXT_MS;
+    const struct view_channel *link = find_stranded(w);
+    return work_step_ms(w) < APPLY_MS || (is_first_try && link != NULL && !link->applier);
 }

@@ -17,4 +17,11 @@ bool head_has_last_copy(const struct work *w);
 /* False when no other master of a new primary site could get what is due; 't' gets what to do. */
 bool head_can_reach_due(const struct work *w, struct text *t);
 
+#define HEAD_SALVAGING "its relay log is not executed yet: see regent status"
+/* First in a step that drops the head's link or points it elsewhere. Executes a relay log that this would discard, and
+ * that may be the last copy. True while that takes. */
+bool head_salvages_link(struct work *w);
+/* True while the plan of a new primary site must not give up, because of that. */
+bool head_needs_time(const struct work *w);
+
 #endif

@@ -20,6 +20,19 @@ void problem_of_head(const struct report_cluster *c, struct problem *p)
     if (problem_rows[p->code].severity == SEVERITY_CRITICAL) p->code = PROBLEM_STANDBY_DOWN;
 }
 
+static bool find_stranded(const struct report_cluster *c, struct problem *p)
+{
+    const struct view_channel *link = standby_stranded_link(c->input);
+    if (link == NULL) return false;
+    problem_doing(p, "Regent first executes its relay log, which may have the last copy of writes, and retries after "
+                     "an error.");
+    problem_next(p, "If this lasts, look for a lock or an SQL error on %s. Correct rows with sql_log_bin = 0, and do "
+                    "not start its replication. To give those writes up, copy its relay log files, then: STOP SLAVE "
+                    "'%s'; RESET SLAVE '%s' ALL;", p->subject, link->name, link->name);
+    TEXT_FORMAT(p->command, "SHOW SLAVE '%s' STATUS;", link->name);
+    return true;
+}
+
 bool problem_of_new_primary(const struct report_cluster *c, struct problem *p)
 {
     if (c->cluster->site.stage != SITE_CATCHING_UP) return false;
@@ -29,7 +42,7 @@ bool problem_of_new_primary(const struct report_cluster *c, struct problem *p)
     problem_doing(p, "Regent makes it writable as soon as that is safe.");
     problem_next(p, "Do not make it writable by hand. If this lasts, see what it still lacks.");
     (void)TEXT_COPY(p->command, "regent site status");
-    if (c->input == NULL || c->view == NULL || !standby_is_refused(c->input)) return true;
+    if (c->input == NULL || c->view == NULL || find_stranded(c, p) || !standby_is_refused(c->input)) return true;
     const char *source = fsm_site_channel(c->cluster)->spec.from;
     problem_doing(p, "Regent keeps asking %s, whose servers lack the binary logs that it needs.", source);
     problem_next(p, "Open it only if you can do without those transactions. %s keeps them, or a saved copy.", source);
