@@ -8,11 +8,13 @@
 #include "fsm/invariant.h"
 #include "fsm/kind.h"
 #include "fsm/words.h"
+#include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/broken.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
 #include "plan/relink.h"
+#include "plan/rules/head.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/ring.h"
 
@@ -149,12 +151,17 @@ static bool may_yield(const struct work *w)
     return w->cluster->ring.absence == fsm_absence_none && fsm_cluster_invariant(w->in->state, w->cluster) == NULL;
 }
 
+static bool is_overdue(const struct work *w)
+{
+    return work_step_ms(w) >= GIVE_UP_MS && !head_needs_time(w);
+}
+
 /* Asks for the verb, or ends the plan. Returns the verb to be filled, or NULL. */
 static struct verb *ask(struct work *w, enum verb_kind kind)
 {
     uint8_t server = w->plan->from;
     WORK_WHY(w, "%s on %s (%s)", words_verb(verb_name(kind)), work_name(w, server), repair_error(w, server, kind));
-    if (work_step_ms(w) >= GIVE_UP_MS || (kind == VERB_LINK && work_has_failed(w, server, kind))) {
+    if (is_overdue(w) || (kind == VERB_LINK && work_has_failed(w, server, kind))) {
         give_up(w, repair_error(w, server, kind));
         return NULL;
     }
@@ -185,9 +192,21 @@ static bool is_still_chosen(const struct work *w, const struct fsm_channel *chan
     return aim.source.server_id != 0 && fsm_source_equal(&aim.source, &w->plan->link.source);
 }
 
+/* G4: the donor of a new primary site may have less than the relay log of its head. */
+static bool salvages_first(struct work *w)
+{
+    if (w->cluster->site.stage != SITE_CATCHING_UP || w->plan->link.source.server_id == 0) return false;
+    if (!head_salvages_link(w)) return false;
+    MARK(link_salvages_first);
+    if (is_overdue(w)) give_up(w, HEAD_SALVAGING);
+    else if (may_yield(w)) (void)repair_yields(w);
+    return true;
+}
+
 static void cut(struct work *w, const struct fsm_channel *channel, const struct link_choice *choice)
 {
     const struct view_reading *r = work_reading(w, w->plan->from, VERB_CUT);
+    if (salvages_first(w)) return;
     if (!work_is_done(w, w->plan->from, VERB_CUT)) {
         struct verb *v = ask(w, VERB_CUT);
         if (v != NULL) v->patience_ms = DRAIN_MS;

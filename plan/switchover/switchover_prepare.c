@@ -9,6 +9,7 @@
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/rules/choose.h"
+#include "plan/rules/head.h"
 #include "plan/rules/proof.h"
 #include "plan/rules/stopped.h"
 #include "plan/switchover/switchover.h"
@@ -196,6 +197,7 @@ static bool attach_next_acker(struct work *w)
 static bool prepare_master(struct work *w)
 {
     if (w->cluster->channels_n == 0) return SWITCHOVER_PERFORM(w, w->plan->from, VERB_ROTATE, VERB_INSPECT, VERB_GRACE);
+    if (head_salvages_link(w)) return false;
     return SWITCHOVER_PERFORM(w, w->plan->from, VERB_UNLINK, VERB_ROTATE, VERB_INSPECT, VERB_GRACE);
 }
 
