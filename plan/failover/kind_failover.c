@@ -10,6 +10,7 @@
 #include "plan/due/neutralise.h"
 #include "plan/failover/failover.h"
 #include "plan/gate.h"
+#include "plan/restarted.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/head.h"
@@ -72,7 +73,7 @@ static bool is_fit(const struct work *w, uint8_t server)
     return choose_fitness_problem(w, server) == NULL;
 }
 
-/* S5: a former head loses its relay log. No client waits for a standby, so an operator decides. */
+/* G4: no successor gets its relay log. No client waits for a standby, so an operator decides. */
 static bool waits_for_head(struct work *w)
 {
     enum diagnosis_row row = w->update->diagnosis.row;
@@ -136,6 +137,17 @@ static bool replace_master(struct work *w)
     return true;
 }
 
+/* G4: no successor would get its relay log. restarted_begin_anyway() lets it continue. */
+static bool keeps_head(struct work *w)
+{
+    if (w->update->diagnosis.row != DIAGNOSIS_RESTARTED || !head_has_last_copy(w)) return false;
+    if (restarted_obstacle(w) != NULL) return false;
+    MARK(failover_keeps_head);
+    WORK_WHY(w, "%s stays the head: only its relay log may have the last writes of %s (to give them up: regent "
+                "failover %s)", work_name(w, w->cluster->master), w->cluster->site.primary, w->cluster->name);
+    return true;
+}
+
 void failover_begin(struct work *w)
 {
     bool is_by_facts = w->update->diagnosis.row == DIAGNOSIS_RESTARTED || !w->update->diagnosis.acts;
@@ -144,7 +156,7 @@ void failover_begin(struct work *w)
         WORK_WHY(w, "the last probe may be older than the last plan's end: waiting for a new one");
         return;
     }
-    if (reopen_is_due(w) && reopen_begin(w)) return;
+    if (keeps_head(w) || (reopen_is_due(w) && reopen_begin(w))) return;
     if (!replace_master(w)) (void)reopen_begin(w);
 }
 
