@@ -11,6 +11,7 @@
 #include "plan/due/returning.h"
 #include "plan/rules/head.h"
 #include "plan/rules/ring.h"
+#include "plan/standby.h"
 
 enum { RETRY_MS = 2000 };
 
@@ -228,7 +229,7 @@ static bool is_ready(const struct work *w, uint8_t server)
     if (!awaits_check(&s->fork) || !work_reads(w, server)) return false;
     if (s->maintenance || s->stopped != fsm_thread_none) return false; /* An operator wants it as it is. */
     if (fsm_job_holds(&s->job) || returning_is_being_rebuilt(s)) return false;
-    if (doubt_follow_problem(w, server) != NULL) return false;
+    if (doubt_follow_problem(w, server) != NULL || standby_kept_link(w->in, server) != NULL) return false;
     /* A replica that is ahead of its head would acknowledge what it has never received from there (A6). */
     if (has_followed_since_undo(w, server) && !head_has(w, facts_of(w, server)->binlog)) {
         MARK(fork_latecomer_followed_further);

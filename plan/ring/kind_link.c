@@ -17,6 +17,7 @@
 #include "plan/rules/head.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/ring.h"
+#include "plan/standby.h"
 
 enum {
     DRAIN_MS = 300,     /* For the applier, within the plan. */
@@ -79,6 +80,7 @@ static bool has_leftovers(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     if (!work_reads(w, server) || w->cluster->servers[server].maintenance) return false;
     if (server == w->cluster->master) return view_find_link(f, VIEW_TAIL_LINK) != NULL;
+    if (standby_kept_link(w->in, server) != NULL) return false;
     return view_first_link(f) != NULL && f->read_only && w->cluster->servers[server].identity[0] != '\0';
 }
 

@@ -1,6 +1,8 @@
 /* Questions about a head: head.h. PURE. */
 #include "plan/rules/head.h"
 
+#include <string.h>
+
 #include "fsm/fork.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
@@ -164,4 +166,40 @@ bool head_needs_time(const struct work *w)
     if (o->state == VERB_STATE_DONE) return o->age_ms < NEXT_MS;
     const struct view_channel *link = find_stranded(w);
     return work_step_ms(w) < APPLY_MS || (is_first_try && link != NULL && !link->applier);
+}
+
+/* --- the relay log of a former head (S5) --- */
+
+/* The last cluster of a set is in none, once the lost site is removed. */
+static bool is_of_site(const struct fsm_cluster *c, const struct view_channel *link)
+{
+    char prefix[FSM_NAME_SIZE];
+    if (fsm_site_is_in_set(c)) return !text_equal(link->name, VIEW_TAIL_LINK);
+    ring_link_name("site-", prefix);
+    return c->channels_n == 0 && strncmp(link->name, prefix, strlen(prefix)) == 0;
+}
+
+static bool may_have_backlog(const struct work *w, uint8_t server, const struct view_channel *link)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_fork *fork = &c->servers[server].fork;
+    char known[FSM_GTID_SIZE];
+    if (link->received[0] == '\0') return traits_of(c)->start_discards_relay_log && link->io == VIEW_IO_NO;
+    ring_executed(c, facts_of(w, server), known);
+    (void)position_add(c->flavour, known, fork->at);
+    if (position_contains(c->flavour, known, link->received)) return false;
+    /* G5: beyond a fork its successor has other transactions under these numbers. */
+    return fork->stage != fsm_fork_stage_none || !head_has(w, link->received);
+}
+
+const struct view_channel *standby_kept_link(const struct plan_input *in, uint8_t server)
+{
+    const struct work *w = &(struct work){.in = in, .cluster = &in->state->clusters[in->cluster]};
+    if (w->cluster->master == FSM_SERVER_NONE || server == w->cluster->master) return NULL;
+    if (w->cluster->servers[server].state != SERVER_QUARANTINED || !work_reads(w, server)) return NULL;
+    const struct view_channel *link = view_first_link(facts_of(w, server));
+    if (link == NULL || !is_of_site(w->cluster, link)) return NULL;
+    if (!may_have_backlog(w, server, link) || is_at_source(w, link)) return NULL;
+    MARK(former_head_keeps_link);
+    return link;
 }

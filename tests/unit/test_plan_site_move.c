@@ -12,6 +12,7 @@
 #include "plan/due/fork.h"
 #include "plan/jobs/jobs_private.h"
 #include "plan/restarted.h"
+#include "plan/rules/head.h"
 #include "plan/rules/ring.h"
 #include "plan/rules/stopped.h"
 #include "plan/site/move.h"
@@ -625,6 +626,98 @@ static void a_new_primary_ends_a_given_up_reign_by_a_failover(void **arg)
     assert_int_equal(update.command.u.plan_begin.kind, PLAN_FAILOVER);
 }
 
+/* --- the last copy in a relay log --- */
+
+/* That server of west has executed 0-1-10, and has read east's acker. East is lost. */
+static struct view_channel *lose_east(uint8_t server, const char *received)
+{
+    struct view_facts *f = facts(WEST, server);
+    f->channels_n = 0;
+    f->outside_n = 1;
+    f->channels[0] = (struct view_channel){.source_host = "east2", .source_port = 3306, .io = VIEW_IO_NO, .gtid = true};
+    (void)TEXT_COPY(east->servers[ACKER].address, "east2:3306");
+    (void)TEXT_COPY(f->channels[0].received, received);
+    ring_link_name("site-west", f->channels[0].name);
+    observe(EAST, ALL, VIEW_TIMED_OUT);
+    return &f->channels[0];
+}
+
+static void a_failover_names_a_locked_head(void **arg)
+{
+    struct view_channel *link = lose_east(MASTER, "0-1-12");
+    (void)arg;
+    link->applier = true;
+    (void)TEXT_COPY(link->doing, "Waiting for table metadata lock");
+    assert_int_equal(fail_over(true), FSM_OK);
+    advance(STEP_CATCH_UP);
+    fixture_ok(x);
+    in.step_ms = in.try_ms = 5000;
+    decide();
+    assert_non_null(strstr(update.why, "db1 of west applies its relay log (Waiting for table metadata lock): end any"));
+}
+
+static void a_replica_of_the_primary_site_may_have_the_backlog(void **arg)
+{
+    const struct work w = turn_to_west();
+    struct view_channel *link = lose_east(MASTER, "0-1-12");
+    (void)arg;
+    observe(EAST, FSM_BIT(DB4), VIEW_OK);
+    assert_true(head_has_last_copy(&w));
+    (void)TEXT_COPY(facts(EAST, DB4)->binlog, "0-1-12");
+    assert_false(head_has_last_copy(&w));
+    link->received[0] = '\0';
+    assert_true(head_has_last_copy(&w));
+    observe(EAST, FSM_BIT(ACKER), VIEW_OK);
+    assert_false(head_has_last_copy(&w));
+}
+
+static bool drops_link_of(uint8_t server)
+{
+    struct work w = turn_to_west();
+    return link_begin(&w) && update.command.u.plan_begin.from == server;
+}
+
+static void a_former_head_keeps_only_a_last_copy(void **arg)
+{
+    (void)arg;
+    west->servers[DB4].state = SERVER_QUARANTINED;
+    (void)lose_east(DB4, "0-1-12");
+    assert_false(drops_link_of(DB4));
+    (void)TEXT_COPY(facts(WEST, MASTER)->binlog, "0-1-12");
+    assert_true(drops_link_of(DB4));
+    west->servers[DB4].fork = (struct fsm_fork){.stage = FORK_UNCHECKED, .at = "0-1-11"};
+    assert_false(drops_link_of(DB4));
+    (void)lose_east(DB4, "");
+    assert_false(drops_link_of(DB4));
+    observe(EAST, FSM_BIT(MASTER), VIEW_OK);
+    assert_true(drops_link_of(DB4));
+    west->site = east->site = (struct fsm_site){0}; /* West has taken over, and east was removed. */
+    west->channels_n = 0;
+    assert_false(drops_link_of(DB4));
+}
+
+static void a_long_relay_log_is_read_to_its_end(void **arg)
+{
+    struct view_channel *link = lose_east(MASTER, "");
+    (void)arg;
+    west->durability = DURABILITY_PREFER_LOSSLESS;
+    assert_failover_records("had not sent");
+    (void)turn_to_west();
+    decide();
+    plan = fsm_plan_running(x->state, WEST);
+    decide();
+    const struct verb v = update.verbs[0];
+    assert_int_equal(v.kind, VERB_SALVAGE);
+    outcomes[MASTER] = (struct verb_outcome){v.kind, v.token, v.step, VERB_STATE_RUNNING, .attempts = 1};
+    in.step_ms = in.try_ms = LATE_MS;
+    decide();
+    assert_int_equal(plan->state, PLAN_STATE_RUNNING);
+    assert_true(v.deadline_ms > LATE_MS);
+    link->applier = true; /* It needs no plan, and may wait for one that replaces an acker. */
+    decide();
+    assert_int_equal(plan->state, PLAN_STATE_FAILED);
+}
+
 /* --- copies --- */
 
 static void assert_head_copies_from(const char *donor)
@@ -752,6 +845,10 @@ int main(void)
         TEST(a_relay_log_beyond_the_fork_is_executed_before_the_check),
         TEST(a_relay_log_that_may_still_grow_is_not_dropped),
         TEST(a_relay_log_that_cannot_be_executed_is_kept),
+        TEST(a_failover_names_a_locked_head),
+        TEST(a_replica_of_the_primary_site_may_have_the_backlog),
+        TEST(a_former_head_keeps_only_a_last_copy),
+        TEST(a_long_relay_log_is_read_to_its_end),
         TEST(a_former_primary_is_copied_from_a_donor_that_has_its_writes),
         TEST(a_site_with_data_of_its_own_is_rebuilt_only_on_command),
         TEST(a_new_primary_ends_a_given_up_reign_by_a_failover),

@@ -5,6 +5,7 @@
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/outlook.h"
+#include "plan/standby.h"
 
 #define KEPT_OUT "Regent neither promotes it nor sends it readers."
 
@@ -168,6 +169,32 @@ static void find_other(const struct report_cluster *c, uint8_t server, struct pr
     }
 }
 
+static bool find_kept_link(const struct report_cluster *c, uint8_t server, struct problem *p)
+{
+    const struct view_channel *link = c->input != NULL && c->view != NULL ? standby_kept_link(c->input, server) : NULL;
+    if (link == NULL) return false;
+    const struct view_facts *f = &evidence_self(c->view, server)->facts;
+    const char *replica = words_for(f, WORD_REPLICA), *channel = words_for_channel(f);
+    problem_is(p, PROBLEM_OLD_MASTER, "The relay log of the former head %s may have the last copy of writes of a lost "
+               "site (from %s:%u).", p->subject, link->source_host, (unsigned)link->source_port);
+    problem_doing(p, "Regent keeps that log, and makes the server a replica once that site answers.");
+    if (link->applier && f->wait_sessions > 0) { /* A STOP would hang. */
+        problem_next(p, "Bring that site back. Or let %s execute the log, which waits for a semi-sync replica.",
+                     p->subject);
+        TEXT_FORMAT(p->command, "SET GLOBAL %s = 0;", words_for(f, WORD_SOURCE_ENABLED));
+        return true;
+    }
+    problem_next(p, "Bring that site back. If you cannot, first copy the relay log files of %s, then delete them with "
+                    "this statement.", p->subject);
+    if (channel[0] == '\0') {
+        TEXT_FORMAT(p->command, "STOP %s '%s'; RESET %s '%s' ALL;", replica, link->name, replica, link->name);
+    } else {
+        TEXT_FORMAT(p->command, "STOP %s FOR CHANNEL '%s'; RESET %s ALL FOR CHANNEL '%s';", replica, link->name,
+                    replica, link->name);
+    }
+    return true;
+}
+
 static const char *find_quarantine(const struct report_cluster *c, uint8_t server, struct problem *p,
                                    struct text *detail)
 {
@@ -178,6 +205,11 @@ static const char *find_quarantine(const struct report_cluster *c, uint8_t serve
     }
     if (s->state != SERVER_QUARANTINED) return NULL;
     text_add(detail, PHRASE_SHOWN(s->reason));
+    if (find_kept_link(c, server, p)) {
+        text_addf(detail, "; its relay log may have the last copy of writes of a lost site");
+        add_step(p, detail);
+        return "quarantined";
+    }
     if (fsm_server_is_replaced(s) && c->state->version >= 2) {
         find_old_master(c, server, p, detail);
         return "quarantined";
