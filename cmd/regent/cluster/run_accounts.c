@@ -327,7 +327,9 @@ static void print_sql(const struct job *job)
         puts("-- The binary log gets only hashes. Where strict_password_validation refuses them, use --apply.");
     }
     bool is_ndb = job->spec.flavour == FLAVOUR_NDB;
-    printf("-- On %s\n%s", is_ndb ? "each SQL node:\nSET sql_log_bin = 0;" : "the master:", sql);
+    bool is_standby = job->spec.standby_of[0] != '\0';
+    const char *master = is_standby ? "the master of the primary site, for the accounts that it lacks:" : "the master:";
+    printf("-- On %s\n%s", is_ndb ? "each SQL node:\nSET sql_log_bin = 0;" : master, sql);
     explicit_bzero(sql, sizeof sql);
     explicit_bzero(file, sizeof file);
 }

@@ -75,6 +75,7 @@ PROBLEM(AGENT, "agent", WARNING, NONE, "server-needs-attention", "agent needs at
 PROBLEM(AGENT_CERTIFICATE, "agent_certificate", WARNING, AGENT_CERTIFICATE, "certificate-expires",
         "certificate of an agent expires")
 PROBLEM(OPTIONS, "options_differ", WARNING, NONE, "server-needs-attention", "options are not as declared")
+PROBLEM(SHARED_ACCOUNT, "shared_account", INFO, NONE, "server-needs-attention", "replica lacks its own account")
 PROBLEM(LAG, "lag", WARNING, LAG, "replica-is-lagging", "replica is lagging")
 PROBLEM(DISK_LOW, "disk_low", WARNING, DISK, "disk-is-full", "disk is nearly full")
 PROBLEM(REBUILDING, "rebuilding", INFO, SERVER, "replica-is-quarantined", "rebuild in progress")

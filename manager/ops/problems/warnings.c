@@ -4,6 +4,7 @@
 #include "fsm/site.h"
 #include "fsm/verify.h"
 #include "manager/ops/problems/private.h"
+#include "plan/evidence.h"
 #include "plan/foresee.h"
 #include "plan/host_times.h"
 #include "plan/options.h"
@@ -207,6 +208,36 @@ static void list_missing_vip(const struct problem_search *s, const struct report
     s->found(s->arg, &p);
 }
 
+/* The last plan that was to give the server its own account, if it has failed; else NULL. */
+static const struct fsm_plan *find_failed_account(const struct report_cluster *c, uint8_t server)
+{
+    uint8_t place = fsm_cluster_index(c->state, c->cluster);
+    const struct fsm_plan *plans = fsm_plans_of(c->state, place), *last = NULL;
+    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
+        if (p->token == 0 || p->cluster != place || p->kind != PLAN_ACCOUNT || p->from != server) continue;
+        if (p->state != PLAN_STATE_RUNNING && (last == NULL || p->token > last->token)) last = p;
+    }
+    return last != NULL && phrase_has(last->reason, PHRASE_no_account) ? last : NULL;
+}
+
+/* It replicates all the same, so only a failover would show this. */
+static void list_shared_account(const struct problem_search *s, const struct report_cluster *c, uint8_t server)
+{
+    struct problem p;
+    if (c->view == NULL || server == c->cluster->master || !evidence_reached(c->cluster, c->view, server)) return;
+    const struct view_facts *f = &evidence_self(c->view, server)->facts;
+    const char *own = c->view->own_users[server];
+    if (own[0] == '\0' || f->channels_n == 0 || text_equal(f->channels[0].user, own)) return;
+    const struct fsm_plan *failed = find_failed_account(c, server);
+    if (failed == NULL) return;
+    problem_clear(&p, c->cluster->servers[server].name);
+    problem_is(&p, PROBLEM_SHARED_ACCOUNT, "%s.", PHRASE_SHOWN(failed->reason));
+    problem_doing(&p, "Regent leaves it its present account, and cannot lock it out if it is lost.");
+    problem_next(&p, "Create or correct the account %s on the master%s. regent cluster accounts FILE --sql prints its "
+                     "statements.", own, fsm_site_is_standby(c->cluster) ? " of the primary site" : "");
+    s->found(s->arg, &p);
+}
+
 static bool has_host_name(const char *address)
 {
     return address[0] != '[' && address[strspn(address, "0123456789.:")] != '\0';
@@ -250,6 +281,7 @@ void problems_of_warnings(const struct problem_search *s, const struct report_cl
     problem_clear(&p, "");
     list_missing_vip(s, c);
     for (uint8_t i = 0; i < c->state->members_n; i++) list_unknown_manager(s, c, &c->state->members[i]);
+    for (uint8_t i = 0; i < c->cluster->servers_n; i++) list_shared_account(s, c, i);
     list_rotation(s, c);
     list_unverified(s, c);
     if (find_expiring_passwords(c, &p)) s->found(s->arg, &p);
