@@ -186,10 +186,11 @@ static bool may_have_backlog(const struct work *w, uint8_t server, const struct 
     char known[FSM_GTID_SIZE];
     if (link->received[0] == '\0') return traits_of(c)->start_discards_relay_log && link->io == VIEW_IO_NO;
     ring_executed(c, facts_of(w, server), known);
-    (void)position_add(c->flavour, known, fork->at);
+    bool is_forked = fork->stage != fsm_fork_stage_none, has_opened = !fsm_site_stays_closed(c);
+    if (is_forked || has_opened) (void)position_add(c->flavour, known, is_forked ? fork->at : c->site.due);
     if (position_contains(c->flavour, known, link->received)) return false;
-    /* G5: beyond a fork its successor has other transactions under these numbers. */
-    return fork->stage != fsm_fork_stage_none || !head_has(w, link->received);
+    /* G5: beyond that position its successor has other transactions under these numbers. */
+    return is_forked || has_opened || !head_has(w, link->received);
 }
 
 const struct view_channel *standby_kept_link(const struct plan_input *in, uint8_t server)

@@ -26,7 +26,7 @@ def wait_problem(sites: Sites, words: str) -> Any:
     return find(sites.group.wait_cluster(find, words, 60, "west"))
 
 
-def lose_east_and_head(sites: Sites) -> Any:
+def lose_east_and_head(sites: Sites, freezes: bool = False) -> Any:
     """Returns the rows that only the relay log of west's head has."""
     head = sites.master("west")
     with head.connect() as report:
@@ -41,8 +41,11 @@ def lose_east_and_head(sites: Sites) -> Any:
         wait_for("the head has received the rows", 30, lambda: has_backlog(head))
         sites.kill("east")
         wait_problem(sites, "primary_site_down")
-        head.kill()
-        head.process.wait()
+        if freezes:
+            head.freeze()
+        else:
+            head.kill()
+            head.process.wait()
     return rows
 
 
@@ -88,6 +91,20 @@ def test_a_replaced_head_keeps_it(scene: Scene, east_returns: bool) -> None:
     else:
         head.type(problem["command"])
     sites.wait_flowing()
+
+
+@pytest.mark.both_in_full
+def test_a_replaced_head_that_wakes_up_can_execute_it(scene: Scene) -> None:
+    sites = run(Sites(scene))
+    head = sites.master("west")
+    rows = lose_east_and_head(sites, freezes=True)
+    wait_for("the head is replaced", 60, lambda: sites.regent("failover", "west", "--yes", check=False)[0] == 0, 1)
+    sites.regent(*FAIL_OVER, "west", "--primary-is-down")
+    sites.burst("west", 200)  # On MariaDB these take the numbers of the backlog.
+    head.thaw()
+    head.type(wait_problem(sites, "execute the log")["command"])
+    wait_problem(sites, "cannot rejoin")
+    wait_for("it has the rows", 30, lambda: rows <= sites.rows(head))
 
 
 @pytest.mark.parametrize("repairs", [False, True])

@@ -685,6 +685,10 @@ static void a_former_head_keeps_only_a_last_copy(void **arg)
     assert_false(drops_link_of(DB4));
     (void)TEXT_COPY(facts(WEST, MASTER)->binlog, "0-1-12");
     assert_true(drops_link_of(DB4));
+    west->site = east->site = (struct fsm_site){.primary = "west", .due = "0-1-11"};
+    (void)TEXT_COPY(facts(WEST, MASTER)->binlog, "0-11-20");
+    assert_false(drops_link_of(DB4));
+    west->site = east->site = (struct fsm_site){.primary = "east"};
     west->servers[DB4].fork = (struct fsm_fork){.stage = FORK_UNCHECKED, .at = "0-1-11"};
     assert_false(drops_link_of(DB4));
     (void)lose_east(DB4, "");

@@ -179,8 +179,8 @@ static bool find_kept_link(const struct report_cluster *c, uint8_t server, struc
                "site (from %s:%u).", p->subject, link->source_host, (unsigned)link->source_port);
     problem_doing(p, "Regent keeps that log, and makes the server a replica once that site answers.");
     if (link->applier && f->wait_sessions > 0) { /* A STOP would hang. */
-        problem_next(p, "Bring that site back. Or let %s execute the log, which waits for a semi-sync replica.",
-                     p->subject);
+        problem_next(p, "Bring that site back. Or let %s execute the log without a semi-sync replica. It then has "
+                        "those writes, and may need a rebuild.", p->subject);
         TEXT_FORMAT(p->command, "SET GLOBAL %s = 0;", words_for(f, WORD_SOURCE_ENABLED));
         return true;
     }
