@@ -34,6 +34,7 @@
 #include "plan/rules/stopped.h"
 #include "plan/series.h"
 #include "plan/sick.h"
+#include "plan/standby.h"
 #include "plan/unit.h"
 #include "plan/zones.h"
 
@@ -939,6 +940,9 @@ static void close_old_master(struct work *w)
 {
     static const enum verb_kind of_head[] = {VERB_UNLINK, VERB_CLOSE, VERB_none};
     bool continues = fsm_site_stays_closed(w->cluster) && w->plan->to == old_master(w);
+    /* G4: a stopped link moves nothing, and its relay log may be the last copy. */
+    const struct view_channel *kept = continues ? standby_stranded_link(w->in) : NULL;
+    if (kept != NULL && !kept->applier) continues = false;
     if (continues) (void)work_perform(w, old_master(w), of_head, fill_unlink);
     else (void)work_ask(w, old_master(w), VERB_CLOSE);
 }
