@@ -119,6 +119,17 @@ static struct verb *ask(struct work *w, enum verb_kind kind)
     return v;
 }
 
+/* A reader can send only what it has executed. */
+static bool is_reader_applying(const struct work *w, const struct reader *r)
+{
+    const struct view_facts *master = ring_master(w, r->cluster);
+    const struct view_channel *link = ring_link(master, r->channel);
+    char executed[FSM_GTID_SIZE];
+    if (link == NULL || !link->applier) return false;
+    ring_executed(w->cluster, master, executed);
+    return !position_contains(w->cluster->flavour, executed, r->channel->received);
+}
+
 /* LINK, DRAIN and UNLINK on the candidate. Returns why it is not done yet. */
 static const char *fetch(struct work *w, const struct reader *r)
 {
@@ -136,7 +147,10 @@ static const char *fetch(struct work *w, const struct reader *r)
     if (work_is_done(w, to, VERB_LINK) || work_outcome(w, to, VERB_DRAIN) != NULL) {
         const struct view_channel *link = view_find_link(facts_of(w, to), VIEW_TAIL_LINK);
         work_target(ask(w, VERB_DRAIN), wanted);
-        return link != NULL && link->error[0] != '\0' ? link->error : "they are on their way";
+        if (link != NULL && link->error[0] != '\0') return link->error;
+        if (!is_reader_applying(w, r)) return "they are on their way";
+        MARK(collect_reader_lags);
+        return "that cluster's master lags: end any session that locks it; Regent retries";
     }
     struct verb *v = ask(w, VERB_LINK);
     ring_source(w, v, r->cluster, gateway->master);
@@ -194,6 +208,11 @@ bool collect_step(struct work *w)
     WORK_WHY(w, "%s needs the transactions that only %s may have (channel %s): %s", work_name(w, to), name,
              r.channel->spec.name, why);
     if (w->plan->accept_loss || work_step_ms(w) < WORK_GIVE_UP_MS || (r.is_cut && failover_is_moving(w))) return true;
+    /* The next plan would stop a long transaction, and begin it again. But only that plan can use the old master. */
+    if (r.is_cut && is_fetching(w) && !work_reads(w, w->plan->from)) {
+        MARK(collect_awaits_long_transaction);
+        return true;
+    }
     WORK_FAIL(w, not_collected, work_name(w, to), name, work_name(w, w->plan->from), w->cluster->name, why);
     return true;
 }
