@@ -151,6 +151,18 @@ static bool has_stuck_tail(const struct work *w)
     return work_has_failed(w, w->plan->from, VERB_UNLINK) && fork_has_stuck_tail(w);
 }
 
+/* The whole site would receive nothing while one server executes its relay log, which it does without a plan too. */
+static bool holds_up_channel(const struct work *w)
+{
+    const struct fsm_channel *channel = fsm_site_channel(w->cluster);
+    struct link_choice choice;
+    if (!is_latecomer(w) || channel == NULL || work_step_ms(w) < DRAIN_MS) return false;
+    if (work_outcome(w, w->plan->from, VERB_SALVAGE) == NULL) return false;
+    if (facts_of(w, w->plan->from)->backlog.age_ms < DRAIN_MS) return false;
+    link_choose(w, channel, &choice);
+    return choice.verdict != NULL;
+}
+
 static void shut(struct work *w)
 {
     if (is_latecomer(w) && is_delayed(w, w->plan->from)) {
@@ -160,6 +172,9 @@ static void shut(struct work *w)
                             "site lacks");
     } else if (is_shut(w, w->plan->from)) {
         (void)work_advance(w, is_undoing(w) ? STEP_APPLY : STEP_PREPARE);
+    } else if (holds_up_channel(w) && !is_hopeless(w, &w->in->outcomes[w->plan->from])) {
+        MARK(discard_yields_to_channel);
+        give_up(w, "it still executes its relay log; Regent connects the site's channel first, then retries");
     } else {
         await_master(w);
     }
