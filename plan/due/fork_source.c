@@ -4,6 +4,7 @@
 #include "lib/base/mark.h"
 #include "model/passing.h"
 #include "model/position.h"
+#include "plan/due/link_lag.h"
 #include "plan/fork.h"
 #include "plan/rules/ring.h"
 #include "plan/standby.h"
@@ -46,6 +47,13 @@ static bool has_next_source(const struct work *w, const struct fsm_channel *chan
     return w->in->state->clusters[choice.cluster].servers[choice.server].server_id != channel->source.server_id;
 }
 
+static bool is_source_behind(const struct work *w, const struct fsm_channel *channel)
+{
+    struct ring_other room;
+    const struct work *from = ring_other(w, ring_place(w->in->state, channel->source.cluster), &room);
+    return from != NULL && link_is_ahead_of(w, from, fsm_server_with_id(from->cluster, channel->source.server_id));
+}
+
 /* The channel tries all servers of its source, and stays with the last one. */
 bool fork_is_refused_by_all(const struct work *w, const struct fsm_channel *channel)
 {
@@ -54,6 +62,10 @@ bool fork_is_refused_by_all(const struct work *w, const struct fsm_channel *chan
     unsigned tries_n = 0;
     FOR_EACH_PLAN(w, p) tries_n += is_plan_of(p, channel) && p->state != PLAN_STATE_RUNNING && p->token > moved;
     if (tries_n < REFUSALS_N) return false;
+    if (is_source_behind(w, channel)) {
+        MARK(channel_is_refused_by_lagging_source);
+        return false;
+    }
     /* The earlier tries may have found no connection, so this can be the first refusal. */
     if (!has_next_source(w, channel)) return true;
     MARK(channel_is_refused_after_outage);

@@ -7,6 +7,7 @@
 #include "lib/base/mark.h"
 #include "model/passing.h"
 #include "model/position.h"
+#include "plan/due/link_lag.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
 #include "plan/rules/head.h"
@@ -20,7 +21,7 @@ struct choosing {
     const struct view_channel *link; /* NULL: it has none. */
     struct link_choice *choice;
     struct text problem;
-    bool needs_stand_in;
+    const char *stand_in; /* The verdict for another source than the usual one; else NULL. */
 };
 
 /* --- the cluster --- */
@@ -122,14 +123,19 @@ static uint8_t choose_server(const struct work *f, const char *declared, uint8_t
     return may_read_master && can_send(f, from->master) ? from->master : FSM_SERVER_NONE;
 }
 
-static uint8_t replace_if_purged(struct choosing *c, const struct work *f, uint8_t best)
+static uint8_t replace_if_unfit(struct choosing *c, const struct work *f, uint8_t now, uint8_t best)
 {
     fsm_set senders = 0;
     for (uint8_t i = 0; i < f->cluster->servers_n; i++) {
         if (can_send(f, i)) senders |= FSM_BIT(i);
     }
-    uint8_t server = link_find_stand_in(c->w, c->channel, f, best, senders);
-    c->needs_stand_in = server != best;
+    uint8_t server = now != FSM_SERVER_NONE ? link_find_stand_in(c->w, c->channel, f, best, senders) : best;
+    if (server != best) {
+        c->stand_in = LINK_SOURCE_REFUSES;
+        return server;
+    }
+    server = link_avoid_lag(c->w, f, now, best, senders);
+    if (server != best && server != now) c->stand_in = LINK_SOURCE_LAGS;
     return server;
 }
 
@@ -169,7 +175,7 @@ static void choose_source(struct choosing *c)
     bool is_refused = c->link != NULL && passing_source_refuses(c->link->io_errno);
     uint8_t kept = is_refused && f != NULL && can_send(f, server) ? FSM_SERVER_NONE : server;
     uint8_t best = is_settled ? choose_server(f, is_declared ? c->channel->spec.source : "", kept) : FSM_SERVER_NONE;
-    if (best != FSM_SERVER_NONE && server != FSM_SERVER_NONE) best = replace_if_purged(c, f, best);
+    if (best != FSM_SERVER_NONE) best = replace_if_unfit(c, f, server, best);
     if (best != FSM_SERVER_NONE && (best == server || !ring_has_lost_tail(c->w, f, &c->problem))) server = best;
     else if (server != FSM_SERVER_NONE && from->servers[server].state != SERVER_MEMBER) server = FSM_SERVER_NONE;
     if (best == FSM_SERVER_NONE && is_settled)
@@ -340,7 +346,7 @@ static const char *judge(struct choosing *c)
     const char *verdict = is_same ? judge_link(c) : "source-changed";
     if (!is_same && !text_equal(c->channel->spec.from, from->name))
         verdict = c->choice->until[0] != '\0' ? "catch-up" : "detour";
-    if (verdict != NULL && c->needs_stand_in && c->choice->until[0] == '\0') verdict = LINK_SOURCE_REFUSES;
+    if (verdict != NULL && c->stand_in != NULL && c->choice->until[0] == '\0') verdict = c->stand_in;
     if (verdict == NULL || can_point(c)) return verdict;
     c->choice->cluster = c->choice->server = RING_NONE;
     return !is_same && (now->server_id != 0 || is_receiving) ? "no-source" : NULL;

@@ -1,0 +1,81 @@
+/* A standby site keeps receiving while a server lags: link_lag.h. PURE. G5.
+ *
+ * What it has not received is lost with the primary site. An acker sends only what it has executed, so the master
+ * stands in for one that lags. A head gets a new source only after its whole relay log, so one that lags keeps the old.
+ * A ring does neither: there a failover has to wait for a reader of the master (R2). */
+#include "plan/due/link_lag.h"
+
+#include "fsm/fork.h"
+#include "lib/base/mark.h"
+#include "model/passing.h"
+#include "model/position.h"
+#include "plan/rules/head.h"
+
+enum {
+    LAG_MS = 5000,    /* Of a source that is left. */
+    CLOSE_MS = 1000,  /* Of a server that has caught up. */
+    AGAIN_MS = 30000, /* Between two moves to the master, which may refuse the head or be out of its reach. */
+};
+
+bool link_is_ahead_of(const struct work *w, const struct work *from, uint8_t source)
+{
+    const struct view_facts *reader = ring_master(w, w->in->cluster), *master = ring_master(w, from->in->cluster);
+    enum fsm_flavour flavour = w->cluster->flavour;
+    char has[FSM_GTID_SIZE], foreign[FSM_GTID_SIZE], its[FSM_GTID_SIZE];
+    if (!traits_of(w->cluster)->refuses_replica_ahead || reader == NULL || master == NULL) return false;
+    if (reader->ring.ignores_duplicates || source == FSM_SERVER_NONE || !work_reads(from, source)) return false;
+    ring_executed(w->cluster, reader, has);
+    ring_executed(from->cluster, master, its);
+    if (!ring_rest(w->in->state, ring_one(w->in->cluster), has, foreign)) return false;
+    if (!position_contains(flavour, its, foreign) || !position_intersect(flavour, has, its)) return false;
+    ring_executed(from->cluster, facts_of(from, source), its);
+    (void)position_add(flavour, its, facts_of(from, source)->executed); /* The log of a copy lacks idle domains. */
+    return !position_contains(flavour, its, has);
+}
+
+static bool lags(const struct work *from, uint8_t server, int64_t limit_ms)
+{
+    return server != from->cluster->master && facts_of(from, server)->backlog.age_ms > limit_ms;
+}
+
+static bool has_tried_master(const struct work *w)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_LINK || p->state == PLAN_STATE_RUNNING || p->step_at[STEP_REPOINT].us == 0) continue;
+        if (text_equal(p->verdict, LINK_SOURCE_LAGS) && work_since_ms(w, p) < AGAIN_MS) return true;
+    }
+    return false;
+}
+
+/* A new source would start it. A running plan has stopped the receiver itself. */
+static bool is_stopped(const struct work *w, const struct view_channel *link)
+{
+    return w->plan == NULL && link != NULL && link->io_errno == 0 && (!link->applier || link->io == VIEW_IO_NO);
+}
+
+/* A site failover gives up within seconds what has not arrived. */
+static int64_t lag_limit_ms(const struct work *from)
+{
+    const struct fsm_plan *plan = fsm_plan_find(from->in->state, from->cluster->plan);
+    return plan != NULL && plan->kind == PLAN_SITE_FAILOVER ? CLOSE_MS : LAG_MS;
+}
+
+uint8_t link_avoid_lag(const struct work *w, const struct work *from, uint8_t now, uint8_t best, fsm_set senders)
+{
+    const struct fsm_channel *channel = fsm_site_channel(w->cluster);
+    if (channel == NULL || !fsm_site_is_same_set(w->cluster, from->cluster)) return best;
+    const struct view_channel *link = ring_link(ring_master(w, w->in->cluster), channel);
+    uint8_t master = from->cluster->master;
+    bool works = link != NULL && link->io_errno == 0 && fsm_set_has(senders, now);
+    if (works && link->io == VIEW_IO_YES && link->applier && link->lag_ms > CLOSE_MS && !head_has(w, link->received)) {
+        if (now != best) MARK(lagging_head_keeps_source);
+        return now;
+    }
+    if (works && lags(from, best, CLOSE_MS) && (!lags(from, now, lag_limit_ms(from)) || is_stopped(w, link)))
+        return now;
+    if (now == master || !fsm_set_has(senders, master) || has_tried_master(w)) return best;
+    bool is_refused = now == best && link != NULL && passing_source_refuses(link->io_errno);
+    if (is_refused ? !link_is_ahead_of(w, from, best) : !lags(from, best, lag_limit_ms(from))) return best;
+    MARK(standby_passes_lagging_acker);
+    return master;
+}
