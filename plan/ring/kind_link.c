@@ -205,6 +205,15 @@ static bool salvages_first(struct work *w)
     return true;
 }
 
+/* R2: the state takes no source in a cluster that fails over, not even the present one. */
+static bool is_source_failing_over(const struct work *w, const struct link_choice *choice)
+{
+    const struct fsm_state *state = w->in->state;
+    if (!fsm_plan_holds_reigns(fsm_plan_find(state, state->clusters[choice->cluster].plan))) return false;
+    MARK(link_source_fails_over);
+    return true;
+}
+
 static void cut(struct work *w, const struct fsm_channel *channel, const struct link_choice *choice)
 {
     const struct view_reading *r = work_reading(w, w->plan->from, VERB_CUT);
@@ -217,7 +226,7 @@ static void cut(struct work *w, const struct fsm_channel *channel, const struct 
     const struct view_channel *link = ring_link(ring_master(w, w->in->cluster), channel);
     bool is_drained = position_contains(w->cluster->flavour, r->executed, r->received);
     bool may_point = is_drained || (choice->may_refetch && link != NULL && !link->applier);
-    bool is_due = may_point && is_still_chosen(w, channel, choice);
+    bool is_due = may_point && is_still_chosen(w, channel, choice) && !is_source_failing_over(w, choice);
     struct fsm_cmd_plan_step *step = work_advance(w, is_due ? STEP_REPOINT : STEP_DONE);
     (void)TEXT_COPY(step->target, r->received);
     TEXT_FORMAT(step->evidence, "%s: received %s, executed %s\n", work_name(w, w->plan->from),
