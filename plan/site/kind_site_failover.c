@@ -35,6 +35,17 @@ static bool is_being_linked(const struct work *w, const struct work *its)
     return work_step_ms(w) < STILL_MS + WORK_GIVE_UP_MS; /* That end may bear the time of a clock that is ahead. */
 }
 
+/* True when the new primary has executed all that another standby has received, and no more comes. */
+static bool has_nothing_to_give(const struct work *w, uint8_t place, const struct view_channel *link)
+{
+    char executed[FSM_GTID_SIZE];
+    uint8_t to = move_target(w);
+    if (place == to) return false;
+    ring_executed(w->cluster, ring_master(w, to), executed);
+    if (!position_contains(w->cluster->flavour, executed, link->received)) return false;
+    return link->io != VIEW_IO_YES || site_measure_gap(w->in, to).unreceived_n == 0;
+}
+
 static bool is_catching_up(const struct work *w, const struct fsm_cluster *standby)
 {
     uint8_t place = fsm_cluster_index(w->in->state, standby);
@@ -46,7 +57,11 @@ static bool is_catching_up(const struct work *w, const struct fsm_cluster *stand
     const struct view_channel *link = move_link(w, place);
     if (link == NULL || !link->applier) return false;
     ring_executed(standby, ring_master(w, place), executed);
-    if (!position_contains(standby->flavour, executed, link->received)) return true;
+    if (!position_contains(standby->flavour, executed, link->received)) {
+        if (!has_nothing_to_give(w, place, link)) return true;
+        MARK(site_failover_passes_lagging_standby);
+        return false;
+    }
     struct site_gap gap = site_measure_gap(w->in, place);
     if (link->io != VIEW_IO_YES || gap.seen_ms < 0 || gap.unreceived_n == 0) return false;
     return work_step_ms(w) < STILL_MS || ring_master(w, place)->unmoved_ms < STILL_MS;
