@@ -2,7 +2,7 @@
  *
  * Failure modes: the acker does not attach (another acker is listed and tried, then none, unless the cluster is
  * lossless); the candidate was restarted (it must be promoted again); no acker ever reaches it (another candidate is
- * tried). */
+ * tried); its only ackers lag (the old master continues, if it is back). */
 #include "fsm/channel.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
@@ -22,6 +22,7 @@ enum {
     ACKER_LOST_MS = 200,   /* Instead of both, when its process is known to be gone. */
     NO_ACKER_MS = 8000,    /* Before a reign begins without one, where that is allowed. */
     UNFOLLOWED_MS = 20000, /* Of ackers that fail to attach one after the other, until another candidate is tried. */
+    BACKLOG_MS = 15000,    /* Of waiting for the backlog of an acker, until the old master may continue instead. */
     OWN_MS = 1000,         /* A leader elected this long before the step drove all of it. */
 };
 
@@ -363,6 +364,45 @@ static bool fail_unfollowed(struct work *w)
     return true;
 }
 
+static bool has_long_backlog(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    return failover_is_applying(w, server) && (f->backlog.least_ms >= BACKLOG_MS || f->unmoved_ms >= BACKLOG_MS);
+}
+
+/* True when the old master was only away, and is back with all its data: restarted, or still open. */
+static bool can_master_continue(const struct work *w)
+{
+    const struct fsm_plan *p = w->plan;
+    const struct view_facts *f = facts_of(w, p->from);
+    bool was_away = text_equal(p->verdict, diagnosis_name(DIAGNOSIS_GONE)) ||
+                    text_equal(p->verdict, diagnosis_name(DIAGNOSIS_SILENT));
+    if (!was_away || !work_reads(w, p->from)) return false;
+    if (!f->durable || !position_contains(w->cluster->flavour, f->binlog, p->target)) return false; /* A4 */
+    if (ackers_are_too_few(w, p->from, choose_given_up(w))) return false;
+    if (f->read_only) return reopen_is_fit(w, p->from);
+    return p->fence == FENCE_F1_ACKS_REVOKED && f->source_on; /* Its commits only wait for an acker. */
+}
+
+/* A replica acknowledges for a new source only after its backlog, but for the old master at once. */
+static bool fail_lagging_ackers(struct work *w)
+{
+    uint8_t to = w->plan->to, acker = awaited_acker(w);
+    if (!needs_acker(w) || w->plan->by_operator) return false;
+    if (w->cluster->paused) return false; /* No further plan would begin. */
+    if (work_outcome(w, to, VERB_REIGN_ROW) != NULL) return false; /* The old master would lack that row. */
+    if (!position_contains(w->cluster->flavour, w->plan->target, facts_of(w, to)->binlog)) return false; /* Likewise. */
+    /* The step begins again with each acker that is tried, so the plan's age counts. */
+    if ((w->in->wall.us - w->plan->started.us) / 1000 < BACKLOG_MS) return false;
+    fsm_set lagging = work_select(w, ~FSM_BIT(to), has_long_backlog);
+    if (!fsm_set_has(lagging, acker) || !ackers_are_too_few(w, to, lagging | choose_given_up(w))) return false;
+    if (!can_master_continue(w)) return false;
+    MARK(lagging_acker_yields_to_master);
+    WORK_FAIL(w, none_attaches, work_name(w, to), work_name(w, acker),
+              "it still executes its relay log, and the old master is back");
+    return true;
+}
+
 /* Also says why its acker does not attach: an operator needs the cause to repair it. */
 static void wait_for_acker(struct work *w, enum verb_kind kind)
 {
@@ -411,7 +451,7 @@ void failover_establish(struct work *w)
         if (MUTANT(act_uncommitted)) failover_ask_open(w);
         return;
     }
-    if (failover_fail_restarted(w) || fail_unfollowed(w)) return;
+    if (failover_fail_restarted(w) || fail_lagging_ackers(w) || fail_unfollowed(w)) return;
     revoke_replaced(w);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(fsm_plan_ackers(w->plan), i)) ask_acker(w, i);

@@ -249,6 +249,33 @@ static void a_slow_candidate_yields_only_to_a_master_that_can_open(void **state)
     assert_stays();
 }
 
+static void lagging_ackers_yield_only_to_a_master_that_has_everything(void **state)
+{
+    (void)state;
+    h->state.version = 3;
+    cluster->durability = DURABILITY_LOSSLESS;
+    at_step(STEP_ESTABLISH);
+    TEXT_COPY(plan->verdict, "gone");
+    plan->started.us = HANDMADE_TIME - 15000000;
+    handmade_fails(h, DB1, VIEW_OK);
+    HANDMADE_FACTS(h, DB1, f->read_only = true);
+    for (uint8_t i = DB3; i <= DB4; i++) {
+        assert_stays(); /* That one can acknowledge soon. */
+        HANDMADE_FACTS(h, i, (f->channels[0].io = VIEW_IO_NO, f->backlog.least_ms = 60000));
+        HANDMADE_FACTS(h, i, TEXT_COPY(f->executed, "0-11-1000"));
+    }
+    assert_fails();
+    cluster->paused = true;
+    assert_stays();
+    cluster->paused = false;
+    HANDMADE_FACTS(h, DB1, TEXT_COPY(f->binlog, "0-11-1233"));
+    assert_stays();
+    HANDMADE_FACTS(h, DB1, TEXT_COPY(f->binlog, "0-11-1234"));
+    assert_fails();
+    HANDMADE_FACTS(h, DB2, TEXT_COPY(f->binlog, "0-12-1235")); /* An earlier leader has written the reign row. */
+    assert_stays();
+}
+
 static bool is_master_tried_first(void)
 {
     struct plan_input in = {.state = &h->state, .view = &h->view, .outcomes = h->outcomes, .wall = {HANDMADE_TIME}};
@@ -862,6 +889,7 @@ int main(void)
         TEST(all_that_was_received_is_applied_first),
         TEST(a_candidate_that_progresses_is_waited_for),
         TEST(a_slow_candidate_yields_only_to_a_master_that_can_open),
+        TEST(lagging_ackers_yield_only_to_a_master_that_has_everything),
         TEST(a_master_that_keeps_crashing_continues_only_when_the_candidate_has_yielded),
         TEST(sessions_ended_for_their_locks_are_events),
         TEST(what_the_candidate_lacks_is_fetched_from_the_holder),
