@@ -371,6 +371,25 @@ uint8_t choose_preferred(const struct work *w, uint8_t chosen, fsm_set among)
     return best;
 }
 
+/* In a running failover, 'chosen' gives way for its long backlog to a server that needs nothing from it. Until the
+ * master is lost, it is not known who will have its last commit. */
+static uint8_t find_faster(const struct work *w, uint8_t chosen, fsm_set among)
+{
+    enum { GAIN_MS = 15000 };
+    if (chosen == FSM_SERVER_NONE || w->plan == NULL || w->plan->kind != PLAN_FAILOVER) return chosen;
+    if (fsm_site_stays_closed(w->cluster)) return chosen; /* No client waits. */
+    uint8_t best = chosen;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == chosen || !fsm_set_has(among, i) || zones_is_preferred(w->cluster, chosen, i)) continue;
+        if (facts_of(w, best)->backlog.least_ms - facts_of(w, i)->backlog.most_ms < GAIN_MS) continue;
+        if (has_more(w, chosen, i) || ackers_are_too_few(w, i, FSM_BIT(chosen))) continue; /* It would wait as long. */
+        if (!may_displace(w, i, chosen)) continue;
+        MARK(choose_faster_candidate);
+        best = i;
+    }
+    return best;
+}
+
 /* The ackers of that reign that are known to prove it no longer (A4). */
 static fsm_set find_restarted(const struct work *w, const struct fsm_reign *reign)
 {
@@ -407,14 +426,14 @@ uint8_t choose_candidate(const struct work *w, uint8_t prefer, fsm_set among)
     if (fsm_set_has(among, needed) && choose_problem(w, needed) == NULL) return needed;
     bool is_preferred = fsm_set_has(among, prefer) && choose_problem(w, prefer) == NULL;
     if (is_preferred && !has_failed(w, prefer) && !async_is_unprotected(w->cluster)) {
-        return choose_preferred(w, find_sounder(w, prefer, among), among);
+        return find_faster(w, choose_preferred(w, find_sounder(w, prefer, among), among), among);
     }
     if (is_preferred) best = prefer;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(among, i) || choose_problem(w, i) != NULL) continue;
         if (best == FSM_SERVER_NONE || is_better(w, i, best, ackers)) best = i;
     }
-    return choose_preferred(w, find_sounder(w, best, among), among);
+    return find_faster(w, choose_preferred(w, find_sounder(w, best, among), among), among);
 }
 
 static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
