@@ -17,6 +17,9 @@ struct outlook_return {
 /* False unless it is a former master that this manager reads, closed. 'view' may be NULL. */
 bool outlook_of_return(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
                        uint8_t server, struct outlook_return *out);
+/* The former master after which this quarantined replica rejoins by itself; FSM_SERVER_NONE: it does not. */
+uint8_t outlook_rejoins_after(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
+                              uint8_t server);
 /* True while its errant transactions are still to be read, and may turn out to be harmless. '*failed': the last
  * attempt if that failed, else NULL. */
 bool outlook_reads_errant(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,

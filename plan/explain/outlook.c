@@ -3,6 +3,7 @@
 
 #include "plan/due/neutralise.h"
 #include "plan/due/returning.h"
+#include "plan/rules/overrun.h"
 
 bool outlook_of_return(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
                        uint8_t server, struct outlook_return *out)
@@ -19,6 +20,14 @@ bool outlook_of_return(const struct fsm_state *state, const struct fsm_cluster *
     if (r.needs != RETURNING_NOTHING) text_addf(&obstacle, "%s%s", r.obstacle, PHRASE_SHOWN(r.detail));
     text_mark_cut(&obstacle);
     return true;
+}
+
+uint8_t outlook_rejoins_after(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,
+                              uint8_t server)
+{
+    const struct plan_input in = {.state = state, .cluster = fsm_cluster_index(state, cluster), .view = view};
+    const struct work w = {.in = &in, .cluster = cluster};
+    return view != NULL ? overrun_find_awaited(&w, server) : FSM_SERVER_NONE;
 }
 
 bool outlook_reads_errant(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct view *view,

@@ -8,6 +8,7 @@
 #include "fsm/site.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
+#include "plan/due/returning.h"
 #include "plan/evidence.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
@@ -315,15 +316,47 @@ bool overrun_keep_out(struct work *w)
     return false;
 }
 
+/* The failover that has quarantined it only because it was too slow to send its part of the tail; NULL: none. After an
+ * unprotected reign that reason may have replaced a graver one, and a client may have received OK. */
+static const struct fsm_plan *find_impatient(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct fsm_plan *last = NULL;
+    if (s->state != SERVER_QUARANTINED || !phrase_has(s->reason, PHRASE_not_fetched)) return NULL;
+    if (s->maintenance || fsm_job_runs(&s->job)) return NULL;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind == PLAN_FAILOVER && p->found[server].set && (last == NULL || p->token > last->token)) last = p;
+    }
+    return last != NULL && has_replaced(last) && returning_find_lossless_end(w, last->from) == last ? last : NULL;
+}
+
+uint8_t overrun_find_awaited(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *end = find_impatient(w, server);
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = &f->channels[0];
+    if (end == NULL || w->in->state->version < 2 || !work_reads(w, server)) return FSM_SERVER_NONE;
+    if (f->channels_n != 1 || ch->delay_s > 0) return FSM_SERVER_NONE;
+    bool is_applying = ch->applier && !position_contains(w->cluster->flavour, f->executed, ch->received);
+    if (!is_applying && overrun_find(w, server) != end) return FSM_SERVER_NONE;
+    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, w->cluster, end->from);
+    if (saved == NULL || saved->id < end->token) {
+        return fsm_server_is_replaced(&w->cluster->servers[end->from]) ? end->from : FSM_SERVER_NONE;
+    }
+    return saved->is_undone && (is_applying || overrun_is_undone(w, server, end)) ? end->from : FSM_SERVER_NONE;
+}
+
 bool overrun_set_aside(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
-        if (!work_may_touch(w, i)) continue;
+        bool is_left = find_impatient(w, i) != NULL;
+        if (!work_may_touch(w, i) && !is_left) continue;
         if (set_aside_for_good(w, i)) return true;
         const struct fsm_plan *end = fsm_rejoin_is_listed(w->cluster, i, true) ? NULL : overrun_find(w, i);
         if (end == NULL || !work_reads(w, i) || !work_is_read_since(w, i)) continue;
         if (facts_of(w, i)->channels[0].io == VIEW_IO_YES || !overrun_is_undone(w, i, end)) continue;
+        if (is_left) MARK(overrun_takes_back_holder);
         if (!has_replaced(end)) MARK(overrun_past_first_attempt);
         struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
         WORK_SAY(w, &reason, overrun, PHRASE_NUMBER(end->token));

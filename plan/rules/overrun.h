@@ -14,6 +14,9 @@ const struct fsm_plan *overrun_find(const struct work *w, uint8_t server);
 bool overrun_is_undone(const struct work *w, uint8_t server, const struct fsm_plan *end);
 /* Quarantines such a replica, so that it rejoins; or for a rebuild, when it is too late. True when it proposed. */
 bool overrun_set_aside(struct work *w);
+/* A replica that a failover has quarantined for lagging with a part of the tail takes that way too. Returns the former
+ * master, whose undo it needs; none for any other server, and when it needs a rebuild. */
+uint8_t overrun_find_awaited(const struct work *w, uint8_t server);
 /* The failover that its quarantine names; NULL: it has another reason, or that plan is not listed any more. */
 const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server);
 

@@ -139,6 +139,19 @@ static void find_old_master(const struct report_cluster *c, uint8_t server, stru
     }
 }
 
+static void advise_left_behind(const struct report_cluster *c, uint8_t server, struct problem *p)
+{
+    uint8_t old = outlook_rejoins_after(c->state, c->cluster, c->view, server);
+    if (old == FSM_SERVER_NONE || !observed_master_is_writable(c)) {
+        problem_advise_rebuild(c, server, p);
+        return;
+    }
+    problem_doing(p, "Regent makes it a replica again once it has applied its relay log and %s has rejoined.",
+                  name_of(c->cluster, old));
+    if (!fsm_server_is_replaced(&c->cluster->servers[old])) return;
+    problem_next(p, "Bring back %s. Only if that server is lost, rebuild %s.", name_of(c->cluster, old), p->subject);
+}
+
 static void find_other(const struct report_cluster *c, uint8_t server, struct problem *p)
 {
     const struct fsm_server *s = &c->cluster->servers[server];
@@ -158,6 +171,8 @@ static void find_other(const struct report_cluster *c, uint8_t server, struct pr
         problem_next(p, "Finish its rebuild%s. The command prints the steps again.",
                      is_refused ? ", with the shared replication account, as its own may be locked" : "");
         TEXT_FORMAT(p->command, "regent server rejoin %s %s --rebuild", c->cluster->name, s->name);
+    } else if (phrase_has(s->reason, PHRASE_not_fetched)) {
+        advise_left_behind(c, server, p);
     } else if (phrase_has(s->reason, PHRASE_not_checked)) {
         problem_of_latecomer(c, server, p);
     } else if (phrase_has(s->reason, PHRASE_leaves_data_out)) {
