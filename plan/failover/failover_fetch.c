@@ -173,11 +173,23 @@ static void fail_past(struct work *w)
     WORK_FAIL(w, fetched_other, to, fetched, holder, w->plan->target, work_name(w, w->plan->from));
 }
 
+static bool has_backlog(const struct work *w, uint8_t server)
+{
+    return facts_of(w, server)->backlog.transactions_n > 0;
+}
+
+/* True while the other possible ackers have backlogs too: the holder may be ready before them. */
+static bool awaits_other_acker(const struct work *w)
+{
+    fsm_set unready = FSM_BIT(w->plan->holder) | work_select(w, ~(fsm_set)0, has_backlog);
+    return ackers_are_too_few(w, w->plan->to, unready | choose_given_up(w));
+}
+
 /* The holder can send only what it has executed. Clients wait for that only if they must. */
 static bool awaits_holder(const struct work *w)
 {
     /* An operator has accepted only the loss that cannot be avoided. */
-    if (!is_holder_needed(w) && !w->plan->accept_loss) return false;
+    if (!is_holder_needed(w) && !awaits_other_acker(w) && !w->plan->accept_loss) return false;
     return failover_is_busy(w, w->plan->holder) || failover_has_missed_probe(w, w->plan->holder);
 }
 

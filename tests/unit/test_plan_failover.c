@@ -435,6 +435,9 @@ static void a_slow_holder_is_left_at_once_unless_it_is_the_next_acker(void **sta
     holder->backlog = (struct view_backlog){.age_ms = 60000};
     holder->unmoved_ms = 60000;
     assert_int_equal(kind_asked(DB2), VERB_REVOKE);
+    HANDMADE_FACTS(h, DB3, f->backlog.transactions_n = 500); /* The holder may be ready before that one. */
+    assert_int_equal(kind_asked(DB2), VERB_none);
+    HANDMADE_FACTS(h, DB3, f->backlog.transactions_n = 0);
     handmade_fails(h, DB3, VIEW_REFUSED);
     assert_int_equal(kind_asked(DB2), VERB_none);
     assert_true(asked(DB4)->ends_locks);
