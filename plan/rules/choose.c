@@ -260,6 +260,18 @@ fsm_set choose_given_up(const struct work *w)
     return fsm_given_up_ackers(w->cluster, w->plan, w->plan != NULL ? w->plan->revoked : 0);
 }
 
+/* Plans of these kinds succeed only with a master that works. */
+static bool has_master_continued(const struct work *w, const struct fsm_plan *failover)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (p->token <= failover->token || p->state != PLAN_STATE_FINISHED) continue;
+        if (p->kind != PLAN_FOLLOW && p->kind != PLAN_REOPEN) continue;
+        MARK(choose_forgets_failure);
+        return true;
+    }
+    return false;
+}
+
 /* True when the last failover failed with this candidate before it was asked to open: it applied nothing, could not
  * fetch from a server that is newer or must not be promoted, or no acker attached to it. Other candidates are tried
  * first, then this one again. */
@@ -267,6 +279,7 @@ static bool has_failed(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
     if (last == NULL || last->state != PLAN_STATE_FAILED || last->to != server) return false;
+    if (has_master_continued(w, last)) return false; /* That was another outage. */
     if (last->step != STEP_CATCH_UP) return last->step == STEP_APPLY || last->step == STEP_ESTABLISH;
     if (last->holder != FSM_SERVER_NONE && choose_rule_problem(w, last->holder, false) != NULL) return true;
     return series_is_older(w->in->view, server, last->holder);
