@@ -699,6 +699,21 @@ static void wait_for_target(struct work *w, const struct revoke *r)
     else if (!is_restarting_applier(w, r)) fail_diverged(w, r);
 }
 
+/* Lost replicas that were last seen with acknowledged writes beyond the target in their relay logs. After a restart
+ * MariaDB does not show those, and would discard them as it follows. */
+static fsm_set find_lost_with_backlog(const struct work *w, const struct revoke *r)
+{
+    enum fsm_flavour flavour = w->cluster->flavour;
+    fsm_set lost = 0;
+    if (!async_is_unprotected(w->cluster) || r->is_closed || !traits_of(w->cluster)->restart_forgets_received) return 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == old_master(w) || r->found[i].set || !work_may_touch(w, i) || work_reads(w, i)) continue;
+        if (position_contains(flavour, r->target, choose_received(w, i))) continue;
+        if (!position_contains(flavour, facts_of(w, i)->executed, choose_received(w, i))) lost |= FSM_BIT(i);
+    }
+    return lost;
+}
+
 /* Ends the step: all evidence is there. */
 static void end_revoke(struct work *w, struct revoke *r, uint8_t to)
 {
@@ -708,6 +723,7 @@ static void end_revoke(struct work *w, struct revoke *r, uint8_t to)
         wait_for_target(w, r);
         return;
     }
+    r->unsaved |= find_lost_with_backlog(w, r);
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_APPLY);
     step->to = to;
     step->holder = holder;
@@ -887,11 +903,11 @@ static void end_locks_of_needed(struct work *w, const struct revoke *r, uint8_t 
     if (to == FSM_SERVER_NONE) return;
     bool is_unprotected = async_is_unprotected(w->cluster) && !r->is_closed;
     bool lacks_proof = !is_unprotected && fence_of(w, r, to) == fsm_fence_none;
-    bool may_lose = is_unprotected || (lacks_proof && w->plan->accept_loss);
+    bool needs_rest = is_unprotected || (lacks_proof && w->plan->accept_loss) || awaits_next_acker(w, r, to);
     for (struct verb *v = w->update->verbs; v < w->update->verbs + w->update->verbs_n; v++) {
         if (v->kind != VERB_REVOKE) continue;
         if (lacks_proof && fsm_set_has(r->ackers, v->server)) v->ends_locks = true;
-        if (may_lose && is_late_and_ahead(w, r, v->server, to)) v->ends_locks = true;
+        if (needs_rest && is_late_and_ahead(w, r, v->server, to)) v->ends_locks = true;
     }
 }
 

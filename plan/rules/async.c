@@ -48,6 +48,15 @@ void plan_report_silent(const struct fsm_cluster *cluster, struct text *t)
               cluster->servers[cluster->master].name, cluster->name);
 }
 
+/* Of two servers that have received the same. */
+static bool opens_sooner(const struct work *w, const struct fsm_finding *found, uint8_t server, uint8_t than)
+{
+    enum { LAG_MS = 2000 }; /* A busy replica always has a rest to execute. */
+    if (series_is_older(w->in->view, than, server)) return false; /* The other one could not follow it. */
+    if (position_contains(w->cluster->flavour, found[than].executed, found[than].received)) return false;
+    return facts_of(w, than)->backlog.age_ms - facts_of(w, server)->backlog.age_ms >= LAG_MS;
+}
+
 uint8_t async_best_received(const struct work *w, const struct fsm_finding found[FSM_SERVERS_MAX], fsm_set among,
                             uint8_t to)
 {
@@ -60,7 +69,7 @@ uint8_t async_best_received(const struct work *w, const struct fsm_finding found
         if (zones_is_preferred(w->cluster, best, i)) continue; /* That one fetches the rest. */
         const char *its = found[i].received, *most = found[best].received;
         if (!position_contains(flavour, its, most)) continue;
-        bool wins_tie = best != to && series_is_older(w->in->view, i, best);
+        bool wins_tie = (best != to && series_is_older(w->in->view, i, best)) || opens_sooner(w, found, i, best);
         if (position_contains(flavour, most, its) && !wins_tie) continue;
         MARK(async_other_received_more);
         best = i;

@@ -236,3 +236,22 @@ def test_failover_does_not_wait_for_the_delay_of_a_replica(scene):
     delayed = next(s for s in status["servers"] if s["name"] == "db3")
     assert delayed["state"] == "quarantined" and "could not fetch" in delayed["reason"]
     assert has_last_write_in_relay_log(lab.db3)
+
+
+@pytest.mark.only_in_full
+def test_replica_that_dies_with_the_last_write_keeps_it(scene):
+    lab = Lab(scene)
+    prepare_notes(lab)
+    lab.db3.append_option("skip_slave_start=1")
+    job = lab.db3.connect(timeout=60)
+    job.query("LOCK TABLES shop.notes READ")
+    lose_master_with_db3_ahead(lab)
+    lab.db3.kill()
+    lab.db3.process.wait()
+    lab.group.regent("cluster", "resume", "shop")
+    lab.group.wait_cluster(lambda c: c["master"] == "db2" and not c["plan"], "db1 is replaced", 30)
+    lab.db3.start()
+    lab.db3.wait_ready()
+    lab.group.wait_cluster(lambda c: re.search("save its data|keep its old data", c["servers"][2]["reason"] or ""),
+                           "status advises to keep its data")
+    assert has_last_write_in_relay_log(lab.db3)

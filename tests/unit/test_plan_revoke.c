@@ -749,12 +749,52 @@ static bool ends_locks_on(uint8_t server)
     return v->ends_locks;
 }
 
-static void an_unprotected_failover_ends_a_lock_only_on_a_replica_that_has_more(void **state)
+static void async_master_is_gone(void)
 {
-    (void)state;
     cluster->durability = DURABILITY_ASYNC;
     cluster->reigns[0].lossless = false;
     for (uint8_t i = DB2; i <= DB4; i++) HANDMADE_FACTS(h, i, f->channels[0].io = VIEW_IO_CONNECTING);
+}
+
+static void a_lost_replica_with_the_last_writes_in_its_relay_log_is_quarantined(void **state)
+{
+    (void)state;
+    async_master_is_gone();
+    for (uint8_t i = DB2; i <= DB3; i++) (void)is_revoked(i, LATE_MS, "0-11-1234", "0-11-1234");
+    HANDMADE_FACTS(h, DB4, TEXT_COPY(f->executed, "0-11-1000"));
+    handmade_fails(h, DB4, VIEW_REFUSED);
+    assert_int_equal(assert_goes_on(DB2, "0-11-1234")->set_aside, 0);
+    HANDMADE_FACTS(h, DB4, TEXT_COPY(f->channels[0].received, "0-11-1239"));
+    assert_int_equal(assert_goes_on(DB2, "0-11-1234")->set_aside, FSM_BIT(DB4));
+}
+
+static void a_lagging_candidate_that_only_seemed_ahead_gives_way(void **state)
+{
+    (void)state;
+    async_master_is_gone();
+    plan->to = DB4;
+    for (uint8_t i = DB2; i <= DB3; i++) (void)is_revoked(i, LATE_MS, "0-11-1234", "0-11-1234");
+    (void)is_revoked(DB4, LATE_MS, "0-11-1234", "0-11-1000");
+    (void)assert_goes_on(DB4, "0-11-1234");
+    HANDMADE_FACTS(h, DB4, f->backlog.age_ms = 5000);
+    (void)assert_goes_on(DB2, "0-11-1234");
+}
+
+static void a_lock_is_ended_on_the_only_next_acker_when_it_has_more(void **state)
+{
+    (void)state;
+    cluster->durability = DURABILITY_LOSSLESS;
+    HANDMADE_FACTS(h, DB4, TEXT_COPY(f->channels[0].received, "0-11-1235"));
+    (void)is_revoked(DB2, LATE_MS, "0-11-1234", "0-11-1234");
+    (void)says(DB4, VERB_REVOKE, VERB_STATE_FAILED, 0);
+    handmade_fails(h, DB3, VIEW_REFUSED);
+    assert_true(ends_locks_on(DB4));
+}
+
+static void an_unprotected_failover_ends_a_lock_only_on_a_replica_that_has_more(void **state)
+{
+    (void)state;
+    async_master_is_gone();
     HANDMADE_FACTS(h, DB3, TEXT_COPY(f->channels[0].received, "0-11-1235"));
     step_ms = 2000;
     (void)is_revoked(DB2, step_ms, "0-11-1234", "0-11-1234");
@@ -975,6 +1015,9 @@ int main(void)
         TEST(a_failover_does_not_fail_at_the_end_of_a_long_relay_log),
         TEST(one_failed_probe_gives_up_no_relay_log),
         TEST(an_unprotected_failover_waits_a_while_for_a_relay_log),
+        TEST(a_lost_replica_with_the_last_writes_in_its_relay_log_is_quarantined),
+        TEST(a_lagging_candidate_that_only_seemed_ahead_gives_way),
+        TEST(a_lock_is_ended_on_the_only_next_acker_when_it_has_more),
         TEST(an_unprotected_failover_ends_a_lock_only_on_a_replica_that_has_more),
         TEST(a_lock_is_ended_on_the_acker_that_has_to_prove_the_reign),
         TEST(a_replica_with_a_long_delay_is_left_behind_alone),
