@@ -54,7 +54,8 @@ static void on_drop(void *arg, struct mysqld *m, const struct mysqld_trx *trx)
         for (unsigned i = 0; i < site->servers_n; i++)
             if (site->servers[i] != m && mysqld_holds(site->servers[i], trx)) return;
     if (topology_is_linked(w) && (is_saved_at_origin(cs->check, trx) || is_in_old_data(cs->check, trx))) return;
-    if (was_undone(cs, trx)) return;
+    for (unsigned i = 0; i < w->sites_n; i++)
+        if (was_undone(&cs->check->sites[i], trx)) return; /* A former head has it from the site that has saved it. */
     world_break(w, WORLD_SAFETY, "S5: %s discarded the only copy of %u-%u-%llu with its relay log",
                 sim_node_name(w->sim, mysqld_node(m)), trx->domain, trx->server, (unsigned long long)trx->seq);
 }
