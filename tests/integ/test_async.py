@@ -221,7 +221,7 @@ def test_job_on_a_replica_that_has_nothing_more_is_left_alone(scene):
         lab.db1.kill()
         lab.group.wait_cluster(lambda c: c["master"] == "db2" and not c["plan"], "db1 is replaced")
         job.ping(reconnect=False)
-    lab.cluster.wait_followers(lab.db2, [lab.db3])
+    wait_for("db3 follows, after the pause of a failed plan", 45, lambda: lab.cluster.follows(lab.db3, lab.db2))
 
 
 @pytest.mark.only_in_full
