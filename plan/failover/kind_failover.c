@@ -141,7 +141,8 @@ static bool replace_master(struct work *w)
 static bool keeps_head(struct work *w)
 {
     if (w->update->diagnosis.row != DIAGNOSIS_RESTARTED || !head_has_last_copy(w)) return false;
-    if (restarted_obstacle(w) != NULL) return false;
+    /* The other managers may have read it before the leader. */
+    if (work_reads(w, w->cluster->master) && restarted_obstacle(w) != NULL) return false;
     MARK(failover_keeps_head);
     WORK_WHY(w, "%s stays the head: only its relay log may have the last writes of %s (to give them up: regent "
                 "failover %s)", work_name(w, w->cluster->master), w->cluster->site.primary, w->cluster->name);

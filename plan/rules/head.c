@@ -179,12 +179,34 @@ static bool is_of_site(const struct fsm_cluster *c, const struct view_channel *l
     return c->channels_n == 0 && strncmp(link->name, prefix, strlen(prefix)) == 0;
 }
 
+/* True when a lossless site could not open without its former head. */
+static bool is_needed_as_acker(const struct fsm_cluster *c)
+{
+    unsigned replicas_n = 0;
+    for (uint8_t i = 0; i < c->servers_n; i++) replicas_n += i != c->master && c->servers[i].state == SERVER_MEMBER;
+    return c->durability == DURABILITY_LOSSLESS && replicas_n < fsm_acks(c->acks_n);
+}
+
+/* Only an operator replaces a head that was seen with the last copy. */
+static bool was_replaced_by_operator(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *last = NULL;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind == PLAN_FAILOVER && p->from == server && (last == NULL || p->token > last->token)) last = p;
+    }
+    return last != NULL && last->by_operator;
+}
+
 static bool may_have_backlog(const struct work *w, uint8_t server, const struct view_channel *link)
 {
     const struct fsm_cluster *c = w->cluster;
     const struct fsm_fork *fork = &c->servers[server].fork;
     char known[FSM_GTID_SIZE];
-    if (link->received[0] == '\0') return traits_of(c)->start_discards_relay_log && link->io == VIEW_IO_NO;
+    if (link->received[0] == '\0') {
+        /* Every restarted MariaDB looks like this, so that alone keeps no site closed. */
+        if (is_needed_as_acker(c) && !was_replaced_by_operator(w, server)) return false;
+        return traits_of(c)->start_discards_relay_log && link->io == VIEW_IO_NO;
+    }
     ring_executed(c, facts_of(w, server), known);
     bool is_forked = fork->stage != fsm_fork_stage_none, has_opened = !fsm_site_stays_closed(c);
     if (is_forked || has_opened) (void)position_add(c->flavour, known, is_forked ? fork->at : c->site.due);

@@ -16,6 +16,7 @@
 #include "plan/rules/ring.h"
 #include "plan/rules/stopped.h"
 #include "plan/site/move.h"
+#include "plan/standby.h"
 #include "plan/site_move.h"
 #include "plan/traffic.h"
 #include "tests/unit/proto_fixture.h"
@@ -700,6 +701,30 @@ static void a_former_head_keeps_only_a_last_copy(void **arg)
     assert_false(drops_link_of(DB4));
 }
 
+static void a_restart_of_the_former_head_alone_keeps_no_site_closed(void **arg)
+{
+    (void)arg;
+    west->durability = DURABILITY_LOSSLESS;
+    for (uint8_t i = ACKER; i < west->servers_n; i++) west->servers[i].state = SERVER_QUARANTINED;
+    (void)lose_east(DB4, "");
+    assert_true(drops_link_of(DB4));
+    x->state->plans[FSM_PLANS_MAX - 1] = (struct fsm_plan){.token = 1, .cluster = WEST, .kind = PLAN_FAILOVER,
+        .state = PLAN_STATE_FINISHED, .from = DB4, .by_operator = true};
+    assert_non_null(standby_kept_link(&in, DB4));
+}
+
+static void a_head_is_kept_while_only_other_managers_have_seen_its_restart(void **arg)
+{
+    struct work w = turn_to_west();
+    (void)arg;
+    (void)lose_east(MASTER, "0-1-12");
+    observe(WEST, FSM_BIT(MASTER), VIEW_REFUSED);
+    update.diagnosis = (struct diagnosis){.row = DIAGNOSIS_RESTARTED, .acts = true};
+    failover_begin(&w);
+    assert_false(update.propose);
+    assert_non_null(strstr(update.why, "stays the head"));
+}
+
 static void a_long_relay_log_is_read_to_its_end(void **arg)
 {
     struct view_channel *link = lose_east(MASTER, "");
@@ -852,6 +877,8 @@ int main(void)
         TEST(a_failover_names_a_locked_head),
         TEST(a_replica_of_the_primary_site_may_have_the_backlog),
         TEST(a_former_head_keeps_only_a_last_copy),
+        TEST(a_restart_of_the_former_head_alone_keeps_no_site_closed),
+        TEST(a_head_is_kept_while_only_other_managers_have_seen_its_restart),
         TEST(a_long_relay_log_is_read_to_its_end),
         TEST(a_former_primary_is_copied_from_a_donor_that_has_its_writes),
         TEST(a_site_with_data_of_its_own_is_rebuilt_only_on_command),
