@@ -139,6 +139,15 @@ static void slot_cancel(struct verb_slot *s)
     *busy_of(s) &= (fsm_set)~FSM_BIT(s->task.server);
 }
 
+static void begin_sql(struct verb_slot *s)
+{
+    bool is_awaited = s->task.verb.kind == VERB_REVOKE; /* Clients wait for it, and it asks what a probe asks. */
+    struct db_result *probed = NULL;
+    if (is_awaited) probed = observe_take_answer(s->owner->observe, s->task.cluster, s->task.server);
+    party_sql_begin(s->sql, probed);
+    free(probed);
+}
+
 static void slot_begin(struct verb_slot *s, const struct verb *verb)
 {
     const struct ports *p = s->owner->ports;
@@ -154,7 +163,7 @@ static void slot_begin(struct verb_slot *s, const struct verb *verb)
     s->outcome->stale = false;
     *busy_of(s) |= FSM_BIT(s->task.server);
     if (s->task.verb.kind == VERB_POWER_OFF) party_device_begin(&s->task);
-    else party_sql_begin(s->sql);
+    else begin_sql(s);
 }
 
 /* True during the pause after a failed attempt. It doubles each time, to spare a dead server a flood of retries. */

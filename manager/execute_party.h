@@ -33,8 +33,9 @@ struct sql_party;
 /* Borrows 'task' for its life. Never NULL. */
 struct sql_party *party_sql_new(const struct party_task *task);
 void party_sql_free(struct sql_party *s);
-/* Begins task->verb. Not called while a verb runs, nor while one is ending. */
-void party_sql_begin(struct sql_party *s);
+/* Begins task->verb. Not called while a verb runs, nor while one is ending. 'probed' is borrowed: the answer
+ * to a probe that has just arrived, or NULL. */
+void party_sql_begin(struct sql_party *s, const struct db_result *probed);
 /* One round while a verb runs: does what is due, sets the next wake time. */
 void party_sql_run(struct sql_party *s, struct mono now);
 /* Cancels the running verb. A statement that was sent may still act; until its answer comes, the verb is ending. */

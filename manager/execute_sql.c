@@ -8,14 +8,11 @@
 
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
-#include "manager/execute_answer.h"
+#include "manager/answer.h"
 #include "manager/execute_party.h"
 #include "mysql/verb.h"
 
-enum {
-    WARM_MS = 1000,
-    SHARED_MS = 50, /* For so long after its arrival, the last answer of a verb can be the first one of the next. */
-};
+enum { WARM_MS = 1000 };
 
 struct sql_party {
     const struct party_task *task;
@@ -107,7 +104,7 @@ static void keep_answer(struct sql_party *s, const struct db_result *result)
     MUST(s->answer == NULL);
     if (result == NULL || s->run->outcome.state != VERB_STATE_DONE) return;
     if (s->lock_token != s->task->verb.token || !verb_shares_answer(s->task->verb.kind, VERB_none)) return;
-    s->answer = execute_copy_answer(result);
+    s->answer = answer_copy(result);
     s->answered = s->task->verb.kind;
     s->answered_at = now_of(s);
 }
@@ -193,7 +190,7 @@ static void warm_reign_session(const struct sql_party *s)
     char error[VIEW_ERROR_SIZE] = "";
     struct port_request request = {task->cluster, task->server, PORT_REIGN, "SELECT 1", WARM_MS, warmed, NULL, error};
     bool attaches = task->verb.kind == VERB_ATTACHED && task->verb.step == STEP_ESTABLISH;
-    bool promotes = task->verb.kind == VERB_PROMOTE && task->verb.step == STEP_PROMOTE;
+    bool promotes = task->verb.kind == VERB_PROMOTE;
     if ((!attaches && !promotes) || task->verb.k == 0) return;
     if (s->run->locked) (void)task->ports->servers.query(task->ports->ctx, &request);
 }
@@ -208,14 +205,17 @@ static void prepare_run(struct sql_party *s, const char *user, const char *passw
     s->run->cascades_started_s = s->cascades_started_s;
 }
 
-/* No other leader has changed the server since, or the guard will say so (S3). */
-static bool has_fresh_answer(const struct sql_party *s)
+/* An answer that can replace the verb's first reading, or NULL. No other leader has changed the server since, or the
+ * guard will say so (S3). Without the lock the answer leads only to the takeover, which reads the server again. */
+static const struct db_result *find_first_answer(const struct sql_party *s, const struct db_result *probed)
 {
-    if (s->answer == NULL || s->lock_token != s->task->verb.token) return false;
-    return verb_shares_answer(s->answered, s->task->verb.kind) && mono_since_ms(now_of(s), s->answered_at) < SHARED_MS;
+    if (!s->run->locked && s->session == PORT_CONTROL) return probed;
+    if (s->answer == NULL || s->lock_token != s->task->verb.token) return NULL;
+    if (mono_since_ms(now_of(s), s->answered_at) >= ANSWER_FRESH_MS) return NULL;
+    return verb_shares_answer(s->answered, s->task->verb.kind) ? s->answer : NULL;
 }
 
-void party_sql_begin(struct sql_party *s)
+void party_sql_begin(struct sql_party *s, const struct db_result *probed)
 {
     const struct verb *verb = &s->task->verb;
     const struct ports *p = s->task->ports;
@@ -233,8 +233,9 @@ void party_sql_begin(struct sql_party *s)
     }
     prepare_run(s, user, password);
     warm_reign_session(s);
-    bool is_shared = has_fresh_answer(s);
-    s->send = is_shared && verb_start_from(s->run, s->answer);
+    const struct db_result *first = find_first_answer(s, probed);
+    bool is_shared = first != NULL;
+    s->send = is_shared && verb_start_from(s->run, first);
     forget_answer(s);
     if (s->send) {
         s->cascades_started_s = s->run->cascades_started_s;

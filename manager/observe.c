@@ -8,6 +8,7 @@
 #include "fsm/kind.h"
 #include "fsm/site.h"
 #include "lib/base/mark.h"
+#include "manager/answer.h"
 #include "manager/sparse.h"
 #include "model/position.h"
 #include "mysql/probe.h"
@@ -26,6 +27,7 @@ struct observe *observe_new(const struct ports *ports, observe_changed_fn *chang
 
 static void cluster_forget(struct observe *o, uint8_t c)
 {
+    for (uint8_t i = 0; o->clusters[c] && i < o->clusters[c]->servers_n; i++) free(o->clusters[c]->servers[i].answer);
     free(o->clusters[c]);
     o->clusters[c] = NULL;
 }
@@ -397,6 +399,28 @@ static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcom
     return is_costly && ms < OBSERVE_IN_PLAN_MS ? OBSERVE_IN_PLAN_MS : ms;
 }
 
+/* The probes that bring a verdict also spare the failover its first reading of each replica. */
+static void keep_answer(struct observe_server *s, const struct db_result *result, enum view_outcome outcome)
+{
+    const struct ports *ports = s->owner->ports;
+    const struct observe_cluster *cl = s->owner->clusters[s->cluster];
+    free(s->answer);
+    s->answer = NULL;
+    if (outcome != VIEW_OK || !cl->suspected_by_leader || s->server == cl->master) return;
+    const struct fsm_plan *plan = fsm_plan_running(ports->consensus.state(ports->ctx), s->cluster);
+    if (is_before_verdict(plan)) s->answer = answer_copy(result);
+}
+
+struct db_result *observe_take_answer(struct observe *observe, uint8_t cluster, uint8_t server)
+{
+    if (observe_view(observe, cluster) == NULL) return NULL; /* Its servers may have other places now. */
+    struct observe_server *s = &observe->clusters[cluster]->servers[server];
+    struct db_result *answer = s->answer;
+    if (answer == NULL || mono_since_ms(now_of(observe), s->ok_at) >= ANSWER_FRESH_MS) return NULL;
+    s->answer = NULL;
+    return answer;
+}
+
 void observe_probe_answered(void *arg, const struct db_result *result)
 {
     struct observe_server *s = arg;
@@ -430,6 +454,7 @@ void observe_probe_answered(void *arg, const struct db_result *result)
     if (outcome == VIEW_OK) observe_set_outside(o, cl, cl->view.self, s->server, facts);
     if (outcome == VIEW_OK) cl->view.managers[cl->view.self].servers[s->server].far_ms = result->far_ms;
     if (outcome == VIEW_OK) readers_read(result, s->server, &cl->view.readers);
+    keep_answer(s, result, outcome);
     probe_note_refusal(result, &cl->view.managers[cl->view.self].servers[s->server]);
     note_attempt(o, s, outcome, error_base, outcome == VIEW_OK ? facts : NULL);
     s->due_at = observe_due_at(o, s->ended_at, lost ? 0 : pause_ms(s, outcome));

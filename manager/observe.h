@@ -61,6 +61,10 @@ void observe_note_proxy(struct observe *observe, uint8_t cluster, uint8_t server
  * until the next verb has read the server, or the declaration changes, which it cannot while a plan runs. */
 void observe_note_reading(struct observe *observe, uint8_t cluster, uint8_t server, const struct view_reading *reading);
 
+/* The answer to the last probe of a replica, if it has just arrived and the master is suspected; else NULL. The caller
+ * frees it. */
+struct db_result *observe_take_answer(struct observe *observe, uint8_t cluster, uint8_t server);
+
 /* That part of a cluster's view, to be filled in; NULL when the cluster is not observed. */
 struct view_writers *observe_writers(struct observe *observe, uint8_t cluster);
 

@@ -62,6 +62,7 @@ struct observe_server {
     int64_t ping_took_ms;
     int64_t slowest_ms; /* Of its recent answers. */
     struct backlog_meter backlog;
+    struct db_result *answer; /* Of the last probe, while a failover may be about to begin; else NULL. */
 };
 
 /* Ages of a pushed observation as of its arrival. */

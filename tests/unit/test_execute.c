@@ -498,6 +498,50 @@ static void no_verb_ends_by_the_answer_of_another(void **state)
     assert_false(promotes_at_once("0-1-999"));
 }
 
+/* True when the first request of REVOKE takes the session over, 'age_ms' after a probe was answered. */
+static bool takes_over_at_once(bool is_suspected, int64_t age_ms, const char *token)
+{
+    struct answer_server a = answer_replica();
+    struct db_result answer;
+    a.identity = "identity-1";
+    a.token = token;
+    answer_make(&a, &answer);
+    observe_run(observer);
+    observe_suspect(observer, 0, is_suspected);
+    assert_true(fake_fail(f, 1, PORT_PROBE, answer));
+    fake_pass(f, age_ms);
+    ask(verb_of(VERB_REVOKE, 1, 20));
+    assert_int_equal(outcome(1)->state, VERB_STATE_RUNNING);
+    return strstr(f->requests[f->requests_n - 1].sql, "GET_LOCK") != NULL;
+}
+
+static void the_probe_of_a_verdict_spares_revoke_its_first_reading(void **state)
+{
+    (void)state;
+    assert_true(takes_over_at_once(true, 49, "10"));
+    assert_int_equal(play("20"), 1);
+    assert_int_equal(outcome(1)->state, VERB_STATE_DONE);
+}
+
+static void an_old_probe_does_not(void **state)
+{
+    (void)state;
+    assert_false(takes_over_at_once(true, 50, "10"));
+}
+
+static void nor_does_an_ordinary_probe(void **state)
+{
+    (void)state;
+    assert_false(takes_over_at_once(false, 1, "10"));
+}
+
+/* That probe shows a newer plan. */
+static void no_verb_ends_by_the_answer_of_a_probe(void **state)
+{
+    (void)state;
+    assert_false(takes_over_at_once(true, 1, "21"));
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -518,6 +562,10 @@ int main(void)
         T(a_fresh_answer_serves_the_next_verb),
         T(an_old_answer_does_not),
         T(no_verb_ends_by_the_answer_of_another),
+        T(the_probe_of_a_verdict_spares_revoke_its_first_reading),
+        T(an_old_probe_does_not),
+        T(nor_does_an_ordinary_probe),
+        T(no_verb_ends_by_the_answer_of_a_probe),
         T(a_verb_that_is_done_is_not_done_again),
         T(a_lock_whose_session_hung_up_is_taken_again),
         T(a_lock_of_a_lost_session_is_taken_again),

@@ -1,5 +1,5 @@
-/* Copies an answer: execute_answer.h. */
-#include "manager/execute_answer.h"
+/* Copies an answer: answer.h. */
+#include "manager/answer.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -34,7 +34,7 @@ static const char *const *copy_texts(struct room *room, const char *const *texts
     return copy;
 }
 
-struct db_result *execute_copy_answer(const struct db_result *result)
+struct db_result *answer_copy(const struct db_result *result)
 {
     size_t pointers_n = 0, texts_size = 0;
     if (result->status != DB_OK || result->cut) return NULL;
