@@ -121,6 +121,16 @@ const char *script_cell(const struct db_result *result, unsigned row, const char
     return NULL;
 }
 
+const char *script_status(const struct db_result *result, const char *name)
+{
+    struct db_reader in = db_reader_of(result, "status_name");
+
+    for (uint32_t r = 0; in.set != NULL && r < in.set->rows_n; r++) {
+        if (db_is_name(db_text(&in, r, "status_name"), name)) return db_text(&in, r, "status_value");
+    }
+    return NULL;
+}
+
 unsigned script_channels(const struct view_facts *facts)
 {
     return facts->channels_n < VIEW_CHANNELS_MAX ? facts->channels_n : (unsigned)VIEW_CHANNELS_MAX;

@@ -50,6 +50,8 @@ bool script_is_stored(const struct script *s);
 bool script_needs_events(const struct verb_run *run);
 /* The cell in row 'row' of the first set that has the column and a value there; NULL when there is none. */
 const char *script_cell(const struct db_result *result, unsigned row, const char *column);
+/* The value of a status variable that the reading asks for; NULL when the answer lacks it. */
+const char *script_status(const struct db_result *result, const char *name);
 unsigned script_channels(const struct view_facts *facts); /* Number of channels that 'facts' describes. */
 bool script_is_receiving(const struct view_facts *facts); /* True when the receiver of any channel is not stopped. */
 bool script_is_applying(const struct view_facts *facts);  /* True when the applier of any channel runs. */

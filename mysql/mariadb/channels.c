@@ -132,8 +132,11 @@ void maria_point_link(struct script *s, const struct view_channel *link)
  * clients wait. In a new file it finds an acker that has all at once. Later versions have an index. */
 void maria_rotate_long_log(struct script *s)
 {
+    enum { LONG_LOG_BYTES = 2000000 };
+    const char *position = script_status(s->result, "BINLOG_SNAPSHOT_POSITION");
+    uint64_t bytes = 0;
+
     if (s->run->verb.is_async || strncmp(s->facts->version, "10.", 3) != 0) return;
-    text_add(&s->sql, "IF (SELECT COUNT(*) FROM information_schema.GLOBAL_STATUS WHERE VARIABLE_NAME ="
-                      " 'BINLOG_SNAPSHOT_POSITION' AND VARIABLE_VALUE + 0 > 2000000) = 1 THEN\n");
-    script_statement(s, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\nEND IF;\n");
+    if (position == NULL || !text_to_u64(position, &bytes) || bytes <= LONG_LOG_BYTES) return;
+    script_statement(s, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS;\n");
 }

@@ -98,12 +98,9 @@ static void ask_coordinates(struct script *s)
 
 static const char *find_value(const struct script *s, const char *status_name, const char *column)
 {
-    struct db_reader in = db_reader_of(s->result, "status_name");
+    const char *value = script_status(s->result, status_name);
 
-    for (uint32_t r = 0; in.set != NULL && r < in.set->rows_n; r++) {
-        if (db_is_name(db_text(&in, r, "status_name"), status_name)) return db_text(&in, r, "status_value");
-    }
-    return script_cell(s->result, 0, column);
+    return value != NULL ? value : script_cell(s->result, 0, column);
 }
 
 static void keep_coordinates(struct script *s)

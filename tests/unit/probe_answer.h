@@ -9,7 +9,7 @@
 #include "lib/base/text.h"
 #include "mysql/result.h"
 
-enum { ANSWER_STATUS_N = 8, ANSWER_COLUMNS_N = 21, ANSWER_CHANNELS_MAX = 6 };
+enum { ANSWER_STATUS_N = 9, ANSWER_COLUMNS_N = 21, ANSWER_CHANNELS_MAX = 6 };
 
 /* Cells as the server writes them. */
 struct answer_channel {
@@ -25,7 +25,8 @@ struct answer_server {
     const char *source_enabled, *replica_enabled, *timeout, *wait_point, *wait_no_replica, *kill_conn, *skip_names;
     const char *skip_errors, *skip_marked;
     const char *source_on, *replica_on, *clients, *no_tx, *yes_tx, *waiting;
-    const char *running; /* NULL: no such row. */
+    const char *running;      /* NULL: no such row. */
+    const char *binlog_bytes; /* Likewise. */
     const char *identity, *token, *epoch, *term;
     unsigned channels_n;
     struct answer_channel channels[ANSWER_CHANNELS_MAX];
@@ -91,11 +92,11 @@ static void answer_make(struct answer_server *s, struct db_result *result)
                             "RPL_SEMI_SYNC_MASTER_NO_TX", s->no_tx, s->at_s,
                             "RPL_SEMI_SYNC_MASTER_YES_TX", s->yes_tx, s->at_s,
                             "RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS", s->waiting, s->at_s,
-                            "THREADS_RUNNING", s->running, s->at_s};
+                            "THREADS_RUNNING", s->running, s->at_s,
+                            "BINLOG_SNAPSHOT_POSITION", s->binlog_bytes, s->at_s};
     _Static_assert(sizeof(variables) <= sizeof(s->variables), "room");
     _Static_assert(sizeof(status) == sizeof(s->status), "room");
     memcpy(s->variables, variables, sizeof(variables));
-    memcpy(s->status, status, sizeof(status));
     for (unsigned c = 0; c < s->channels_n; c++) {
         memcpy(&s->cells[c * ANSWER_COLUMNS_N], &s->channels[c], sizeof(s->channels[c]));
     }
@@ -115,7 +116,11 @@ static void answer_make(struct answer_server *s, struct db_result *result)
     result->sets_n++; /* SET SESSION: no columns. */
     answer_add(result, answer_names_version, 1, &s->version, 1);
     answer_add(result, answer_names_variables, ARRAY_LEN(answer_names_variables), s->variables, 1);
-    answer_add(result, answer_names_status, 3, s->status, ANSWER_STATUS_N - (s->running == NULL));
+    unsigned status_n = 0;
+    for (unsigned i = 0; i < ANSWER_STATUS_N; i++) {
+        if (status[3 * i + 1] != NULL) memcpy(&s->status[3 * status_n++], &status[3 * i], 3 * sizeof(status[0]));
+    }
+    answer_add(result, answer_names_status, 3, s->status, status_n);
     answer_add(result, answer_names_channels, ANSWER_COLUMNS_N, s->cells, s->channels_n);
     answer_add(result, answer_names_fence, 4, s->fence, 1);
 }

@@ -55,6 +55,20 @@ static void promote_sets_what_makes_commits_wait(void **state)
     assert_int_equal(model.blocks, 0);
 }
 
+/* MariaDB 10 would search all of that file for its acker's position. */
+static void promote_ends_a_long_binary_log(void **state)
+{
+    struct verb v = a_verb(VERB_PROMOTE);
+    (void)state;
+    for (int is_long = 0; is_long < 2; is_long++) {
+        as_promoted();
+        model.s.source_enabled = "0";
+        model.s.binlog_bytes = is_long ? "2000001" : "2000000";
+        expect("", &v, VERB_STATE_DONE);
+        assert_int_equal(strstr(model.log, "FLUSH NO_WRITE_TO_BINLOG BINARY LOGS") != NULL, is_long);
+    }
+}
+
 /* Nobody is to acknowledge there: what was on by its files or before is switched off, the rest is left as it is. */
 static void promote_of_an_async_cluster_sets_no_semi_sync(void **state)
 {
@@ -218,6 +232,7 @@ int main(void)
 #define T(name) cmocka_unit_test_setup(name, begin)
     const struct CMUnitTest tests[] = {
         T(promote_sets_what_makes_commits_wait),
+        T(promote_ends_a_long_binary_log),
         T(promote_of_an_async_cluster_sets_no_semi_sync),
         T(promote_leaves_no_replica),
         T(attached_needs_a_master_whose_commits_wait),
