@@ -23,6 +23,7 @@ enum {
     NO_ACKER_MS = 8000,    /* Before a reign begins without one, where that is allowed. */
     UNFOLLOWED_MS = 20000, /* Of ackers that fail to attach one after the other, until another candidate is tried. */
     BACKLOG_MS = 15000,    /* Of waiting for the backlog of an acker, until the old master may continue instead. */
+    FOLLOW_MS = 100,       /* Of an acker that is being pointed at the candidate, before that one is polled too. */
     OWN_MS = 1000,         /* A leader elected this long before the step drove all of it. */
 };
 
@@ -67,6 +68,7 @@ static bool is_promoted(struct work *w)
     work_target(v, w->plan->target);
     if (v != NULL) {
         v->is_async = w->cluster->durability == DURABILITY_ASYNC;
+        v->k = w->plan->step == STEP_ESTABLISH ? failover_acks(w) : 0; /* Before that step the ackers may change. */
         v->ends_dumps = has_stopped_followers(w);
     }
     if (work_is_done(w, to, VERB_PROMOTE)) return true;
@@ -438,6 +440,21 @@ enum verb_kind failover_ask_reign_row(struct work *w)
     return kind;
 }
 
+/* True while an acker is being pointed at the candidate. Polls of the candidate could not find it yet, and would slow
+ * it down where both share their processors. */
+static bool awaits_follow(struct work *w)
+{
+    if (failover_acks(w) == 0 || work_step_ms(w) >= FOLLOW_MS) return false;
+    if (work_outcome(w, w->plan->to, VERB_ATTACHED) != NULL) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct verb_outcome *o = work_outcome(w, i, VERB_FOLLOW);
+        if (!fsm_set_has(fsm_plan_ackers(w->plan), i) || (o != NULL && o->state != VERB_STATE_RUNNING)) continue;
+        work_wait_for(w, i, VERB_FOLLOW);
+        return true;
+    }
+    return false;
+}
+
 void failover_establish(struct work *w)
 {
     MUST(w->plan->step == STEP_ESTABLISH);
@@ -456,6 +473,7 @@ void failover_establish(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(fsm_plan_ackers(w->plan), i)) ask_acker(w, i);
     }
+    if (awaits_follow(w)) return;
     enum verb_kind kind = failover_ask_reign_row(w);
     if (failover_replace_acker(w) || work_is_lost(w, to, FAILOVER_LOST_MS)) {
         if (!w->update->propose) (void)failover_fail_if_stuck(w, kind);
