@@ -7,6 +7,7 @@
  * Failure modes: a follower is ahead, the master is lost again, the acker does not attach: the plan fails, and a
  * failover or the next attempt follows. An operator opens the master first: the plan ends. */
 #include "fsm/kind.h"
+#include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/position.h"
 #include "plan/due/received.h"
@@ -154,9 +155,35 @@ static void leave_former_primary(struct work *w)
     TEXT_FORMAT(next->evidence, "%s: read-only, at %s\n", work_name(w, head), r->executed);
 }
 
+/* True when the master was restarted before the plan that promoted it had dropped its channel. Nothing else would do
+ * that, and after the next failover the channel would count as an operator's. */
+static bool has_old_channel(const struct work *w)
+{
+    const struct fsm_plan *promotion = work_find_plan(w, w->cluster->reigns[0].token);
+    if (promotion == NULL || !fsm_plan_moves_master(promotion) || promotion->to != w->plan->to) return false;
+    const struct view_facts *f = facts_of(w, w->plan->to);
+    uint8_t source = promotion->holder != FSM_SERVER_NONE ? promotion->holder : promotion->from;
+    return f->channels_n == 1 && evidence_channel_from(w->cluster, f, source) != NULL;
+}
+
+/* One attempt, since clients wait. True while it lasts. */
+static bool drops_old_channel(struct work *w)
+{
+    const struct verb_outcome *cleared = work_outcome(w, w->plan->to, VERB_CLEAR);
+    if (cleared != NULL) return cleared->state == VERB_STATE_RUNNING;
+    if (work_outcome(w, w->plan->to, VERB_PROMOTE) != NULL || !has_old_channel(w)) return false;
+    MARK(reopen_drops_old_channel);
+    (void)work_ask(w, w->plan->to, VERB_CLEAR);
+    return true;
+}
+
 static void promote(struct work *w)
 {
     if (end_if_open(w)) return;
+    if (drops_old_channel(w)) {
+        work_wait_for(w, w->plan->to, VERB_CLEAR);
+        return;
+    }
     struct verb *v = work_ask(w, w->plan->to, VERB_PROMOTE);
     if (v != NULL) v->is_async = w->plan->acker == FSM_SERVER_NONE;
     if (await(w, w->plan->to, VERB_PROMOTE)) (void)work_advance(w, STEP_ESTABLISH);
