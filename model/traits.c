@@ -37,6 +37,7 @@ static const struct traits flavours[fsm_flavour_count] = {
         MYSQL_SERVER,
         .has_gtid_sets = true,
         .restart_keeps_relay_log = true,
+        .repoints_with_backlog = true,
         .has_ack_count = true,
         .hears_new_acker_late = true,
         .counts_acker_twice = true,

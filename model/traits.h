@@ -16,6 +16,7 @@ struct traits {
     bool start_discards_relay_log; /* When a thread is started while both are stopped. */
     bool restart_keeps_relay_log;  /* The receiver appends to it, also behind a torn event. */
     bool restart_forgets_received; /* The received position is empty then. */
+    bool repoints_with_backlog;    /* A change of the source keeps the relay log while the applier runs. */
     bool can_cut_binlog_at_start;  /* Crash recovery can drop the transactions that were not acknowledged. */
     bool refuses_replica_ahead;    /* A source does, unless the replica has gtid_ignore_duplicates. */
     bool keeps_stopped_receiver;   /* A source keeps its connection until there is something to send. */

@@ -155,6 +155,8 @@ struct verb {
     bool may_refetch; /* FOLLOW: a stopped relay log may be discarded, if 'target', which the source has, covers it.
                          CLEAR: the channel is stopped, and its relay log, which a salvage has too, is discarded.
                          LINK, UNLINK: the relay log may be discarded. */
+    bool keeps_backlog;            /* FOLLOW: the new source has all of the relay log, so it need not be executed
+                                      first where the server keeps it. */
     bool has_new_password;         /* FOLLOW: a channel that works is set up again, too. */
     bool resumes;                  /* FORGET_OWN: the applier is to run afterwards. DETACH: the receiver is. */
     bool has_events;               /* CLEAR: scheduled events that are parked are to run, */

@@ -2,10 +2,10 @@
  *
  * MariaDB discards the relay log when either thread of a channel is started while both are stopped, and on every CHANGE
  * MASTER (RP-4, RP-9); MySQL on every CHANGE while both are stopped.
- * So only the receiver is stopped, and the applier keeps running until all that was received is
- * executed. Only then is anything else stopped or started. A stopped applier is started only while the receiver still
- * runs. Failure mode: the applier has stopped with an error before it executed all that was received: the verb fails
- * and reports that, and the relay log stays. */
+ * So only the receiver is stopped, and the applier keeps running until all that was received is executed. Only then is
+ * anything else stopped or started; but MySQL can take a new source meanwhile (MR-8). A stopped applier is started only
+ * while the receiver still runs. Failure mode: the applier has stopped with an error before it executed all that was
+ * received: the verb fails and reports that, and the relay log stays. */
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/passing.h"
@@ -358,6 +358,19 @@ static enum verb_next restart_receiver(struct script *s, const char *flag)
     return script_send(s);
 }
 
+/* True when the relay log outlasts the change of the source. */
+static bool keeps_backlog(const struct script *s)
+{
+    const struct view_channel *channel = the_channel(s);
+
+    if (!s->run->verb.keeps_backlog || !s->dialect->keeps_relay_log || channel == NULL) return false;
+    if (!channel->applier) return false; /* With both threads stopped, CHANGE discards it. */
+    if (!channel->gtid) return false;    /* Auto-position is set only while both are stopped. */
+    if (may_be_torn(s)) return false;    /* A10 */
+    /* After a restart the relay log is fetched again, and a new source may lack the binary logs of a long delay. */
+    return channel->delay_s == 0;
+}
+
 /* Points the server's only channel at the verb's source. Called until the channel follows it. */
 static enum verb_next point(struct script *s, bool is_acker)
 {
@@ -386,7 +399,8 @@ static enum verb_next point(struct script *s, bool is_acker)
     if (refetches) MARK(verb_refetches_relay_log);
     /* A delayed replica would receive nothing until its delay is over. The plan knows that its source has it all. */
     refetches |= s->run->verb.has_new_password && s->run->verb.may_refetch;
-    if (!script_has_all_received(s) && !refetches) {
+    if (!script_has_all_received(s) && keeps_backlog(s)) MARK(verb_keeps_backlog);
+    if (!script_has_all_received(s) && !refetches && !keeps_backlog(s)) {
         const char *awaited = "the SQL thread to execute what was received";
         if (script_is_applying(facts) && is_acker && s->run->verb.ends_locks) return await_applier(s, awaited);
         if (may_be_torn(s)) return s->dialect->execute_relay_log(s);

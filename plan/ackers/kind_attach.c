@@ -59,7 +59,8 @@ static void establish(struct work *w)
     } else if (work_step_ms(w) >= ESTABLISH_MS || repair_is_lost(w, server)) {
         give_up(w, repair_error(w, server, VERB_FOLLOW));
     } else if (repair_may_act(w)) {
-        (void)work_ask_follow(w, server, w->plan->to, true);
+        struct verb *v = work_ask_follow(w, server, w->plan->to, true);
+        if (v != NULL) v->keeps_backlog = true; /* If it followed the backup, all of that came from the master. */
         WORK_WHY(w, "%s is to acknowledge for %s", work_name(w, server), work_name(w, w->plan->to));
     }
 }

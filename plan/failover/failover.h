@@ -42,6 +42,8 @@ void failover_take_short_cut(const struct work *w, struct fsm_cmd_plan_step *ste
 uint8_t failover_acks(const struct work *w);
 /* True when the receiver of 'server' is stopped, and it still executes what it received before. */
 bool failover_is_applying(const struct work *w, uint8_t server);
+/* Asks 'server' to follow the plan's new master. Returns the verb, as work_ask() does. */
+struct verb *failover_ask_follow(struct work *w, uint8_t server, bool is_acker);
 /* When the acker does not attach: lists another one, or none where that is allowed. True when it proposed. */
 bool failover_replace_acker(struct work *w);
 /* When the candidate was restarted after PROMOTE: proposes to end the plan, and returns true. */

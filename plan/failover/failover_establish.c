@@ -235,6 +235,17 @@ static bool has_written_target(const struct work *w, uint8_t acker)
     return position_is_own(w->cluster->flavour, w->plan->target, "", w->cluster->servers[acker].server_id);
 }
 
+struct verb *failover_ask_follow(struct work *w, uint8_t server, bool is_acker)
+{
+    const struct fsm_finding *f = &w->plan->found[server];
+    struct verb *v = work_ask_follow(w, server, w->plan->to, is_acker);
+    if (v == NULL) return NULL;
+    /* A switchover leaves no transaction behind. After a failover only REVOKE shows what a relay log holds. */
+    bool is_covered = f->set && position_contains(w->cluster->flavour, w->plan->target, f->received);
+    v->keeps_backlog = w->plan->kind == PLAN_SWITCHOVER || is_covered;
+    return v;
+}
+
 /* Asks the acker to follow. An acker that followed and was restarted since has stopped receiving: it is asked again
  * after a REVOKE, because a verb that is done is not repeated. */
 static void ask_acker(struct work *w, uint8_t acker)
@@ -248,7 +259,7 @@ static void ask_acker(struct work *w, uint8_t acker)
         (void)work_ask(w, acker, VERB_REVOKE);
     }
     if (is_over || (r != NULL && r->state == VERB_STATE_RUNNING)) return;
-    struct verb *follow = work_ask_follow(w, acker, w->plan->to, true);
+    struct verb *follow = failover_ask_follow(w, acker, true);
     if (follow == NULL) return;
     if (has_written_target(w, acker)) work_target(follow, w->plan->target);
     /* Without this acker no client can write, so a report that locks it has to give way. */

@@ -173,15 +173,10 @@ static void fail_past(struct work *w)
     WORK_FAIL(w, fetched_other, to, fetched, holder, w->plan->target, work_name(w, w->plan->from));
 }
 
-static bool has_backlog(const struct work *w, uint8_t server)
-{
-    return facts_of(w, server)->backlog.transactions_n > 0;
-}
-
-/* True while the other possible ackers have backlogs too: the holder may be ready before them. */
+/* True while the other possible ackers wait for their backlogs too: the holder may be ready before them. */
 static bool awaits_other_acker(const struct work *w)
 {
-    fsm_set unready = FSM_BIT(w->plan->holder) | work_select(w, ~(fsm_set)0, has_backlog);
+    fsm_set unready = FSM_BIT(w->plan->holder) | work_select(w, ~(fsm_set)0, choose_attaches_late);
     return ackers_are_too_few(w, w->plan->to, unready | choose_given_up(w));
 }
 

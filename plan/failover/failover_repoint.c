@@ -160,7 +160,7 @@ bool failover_repoint_others(struct work *w)
     events_hand_over(w, work_ask(w, w->plan->to, VERB_CLEAR));
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (stopped_is_spared(w, i)) awaited &= ~FSM_BIT(i);
-        if (fsm_set_has(awaited, i) && may_follow(w, i)) (void)work_ask_follow(w, i, w->plan->to, false);
+        if (fsm_set_has(awaited, i) && may_follow(w, i)) (void)failover_ask_follow(w, i, false);
     }
     if (work_step_ms(w) >= APPLYING_MS) awaited &= ~work_select(w, awaited, failover_is_applying);
     WORK_WHY(w, "%s is %s; the other replicas are repointed to it", work_name(w, w->plan->to),

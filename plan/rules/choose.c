@@ -395,7 +395,8 @@ static uint8_t find_faster(const struct work *w, uint8_t chosen, fsm_set among)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == chosen || !fsm_set_has(among, i) || zones_is_preferred(w->cluster, chosen, i)) continue;
         if (facts_of(w, best)->backlog.least_ms - facts_of(w, i)->backlog.most_ms < GAIN_MS) continue;
-        if (has_more(w, chosen, i) || ackers_are_too_few(w, i, FSM_BIT(chosen))) continue; /* It would wait as long. */
+        if (has_more(w, chosen, i)) continue; /* It would wait as long, to fetch that, */
+        if (ackers_are_too_few(w, i, choose_attaches_late(w, chosen) ? FSM_BIT(chosen) : 0)) continue; /* or an acker. */
         if (!may_displace(w, i, chosen)) continue;
         MARK(choose_faster_candidate);
         best = i;
@@ -460,7 +461,7 @@ static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
     if (sick_replica_problem(w, server) != NULL || errant_hinders(w, choose_received(w, server))) return false;
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = first_channel(f);
-    /* An acker attaches only after it has executed all that it received. */
+    /* It would attach late or never, and no failover could fetch what it acknowledges. */
     if (ch != NULL && (ch->delay_s > 0 || passing_applier_problem(f, ch) != NULL)) return false;
     if (ch != NULL && ch->picks_source) return false; /* F1: it could go back to the old master, and acknowledge. */
     if (evidence_lacks_plugin(w->cluster, f) || view_first_link(f) != NULL) return false; /* A6 */
@@ -476,13 +477,18 @@ static bool is_healthy_acker(const struct work *w, uint8_t server)
     return !choose_is_errant(w, f->executed) && !choose_is_errant(w, f->binlog);
 }
 
-/* An acker attaches only after it has executed all that it received. 0: that is too short to choose by. */
+/* An acker is the next successor, and on MariaDB attaches only after its backlog. 0: that is too short to choose by. */
 static int64_t backlog_ms(const struct work *w, uint8_t server)
 {
     enum { SHORT_MS = 1000 }; /* A busy replica always has a rest to execute, but its position moves. */
     const struct view_facts *f = facts_of(w, server);
     if (f->unmoved_ms < SHORT_MS) return f->backlog.least_ms >= SHORT_MS ? f->backlog.least_ms : 0;
     return position_contains(w->cluster->flavour, f->executed, choose_received(w, server)) ? 0 : VIEW_UNBOUNDED_MS;
+}
+
+bool choose_attaches_late(const struct work *w, uint8_t server)
+{
+    return !traits_of(w->cluster)->repoints_with_backlog && backlog_ms(w, server) > 0;
 }
 
 /* The declared backup is meant to acknowledge, whatever its rank as a candidate. */

@@ -9,7 +9,7 @@ Prints one line for each scenario and backlog (in seconds). The goal is a ratio 
     running     the load lasts until the kill
     ended       it has ended some seconds before
     blocked     the backlog has built up behind a lock, which was released some seconds before
-    acker       the candidate keeps up, and the next acker of a lossless cluster does not
+    acker       the candidate keeps up, and the next acker of a lossless cluster does not; only MariaDB waits for that
     leader      the forecast is that of a manager that has just become leader
     sysbench    as blocked, with the load and the parallel appliers of sysbench_load.py
 
@@ -105,7 +105,7 @@ def run(scenario, backlog_s):
 
 def main():
     require(WRITER, flavour=FLAVOUR)
-    for scenario in words("SCENARIO", SCENARIOS):
+    for scenario in words("SCENARIO", [name for name in SCENARIOS if name != "acker" or FLAVOUR == "mariadb"]):
         for backlog_s in numbers("BACKLOGS", "2,10,30"):
             with part():
                 lacks_tool = scenario == "sysbench" and not shutil.which("sysbench")

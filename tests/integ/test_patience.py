@@ -60,9 +60,13 @@ def test_report_holds_a_replica(stage):
     stage.write(50)
     stage.fault("kill")
     new = wait_master(stage, ["db2"])
-    status = stage.group.wait_cluster(lambda c: server_of(c, late)["health"] == "applying", "db4 is told to apply")
-    assert server_of(status, late)["state"] == "member"
-    assert "Regent makes it follow db2" in server_of(status, late)["reason"], server_of(status, late)
+    if stage.scene.flavour == "mariadb":
+        status = stage.group.wait_cluster(lambda c: server_of(c, late)["health"] == "applying", "db4 is told to apply")
+        assert "Regent makes it follow db2" in server_of(status, late)["reason"], server_of(status, late)
+    else:  # It keeps its relay log beside a new source.
+        wait_for("db4 follows db2 at once", BOUND_S, lambda: stage.cluster.follows(late, new))
+        status = stage.group.wait_cluster(lambda c: not c["plan"], "no plan runs")
+    assert server_of(status, late)["state"] == "member" and is_alive(report)
     report.cursor().execute("UNLOCK TABLES")
     wait_for("db4 follows db2", BOUND_S, lambda: stage.cluster.follows(late, new))
     new.kill()
@@ -126,7 +130,7 @@ def test_job_locks_the_candidate(stage, lock):
 
 
 def test_job_locks_the_only_acker(scene):
-    """Without it a lossless cluster cannot open. The first failover ends the lock, and promotes the backup."""
+    """Without it a lossless cluster cannot open. The first failover promotes the backup."""
     stage = Stage(scene, servers_n=3)
     stage.set_up(durability="lossless")
     stage.write(20)
@@ -135,8 +139,9 @@ def test_job_locks_the_only_acker(scene):
     stage.write(20)
     stage.fault("kill")
     new = wait_master(stage, ["db2"])
-    assert any(text.startswith("db3: ") for text in said(stage, "session.ended")), stage.describe()
-    assert not is_alive(job) and not said(stage, "plan.failed")
+    must_end = scene.flavour == "mariadb"  # MySQL acknowledges for a new master beside its backlog.
+    assert any(text.startswith("db3: ") for text in said(stage, "session.ended")) == must_end, stage.describe()
+    assert is_alive(job) != must_end and not said(stage, "plan.failed")
     stage.write(20)
     assert lost_rows(stage, new) == []
 
@@ -159,16 +164,49 @@ def test_job_locks_the_acker_that_the_candidate_fetches_from(scene, lock):
     assert lost_rows(stage, candidate) == []
 
 
+def build_backlog(stage, late, lag_s):
+    """Only 'late' needs that long for the rows of shop.notes. Returns their number."""
+    master = stage.cluster.master
+    master.sql("CREATE TABLE shop.notes (id INT PRIMARY KEY, note TEXT)")
+    slow = f"INSERT INTO shop.notes VALUES ({{}}, SLEEP(IF(@@port = {late.port}, 0.2, 0)))"
+    master.sql("SET binlog_format = STATEMENT", *map(slow.format, range(5 * lag_s)))
+    stage.cluster.wait_caught_up(master, [s for s in stage.cluster.servers if s not in (master, late)])
+    wait_for("its speed shows", BOUND_S, lambda: notes_n(late) >= 20)
+    return 5 * lag_s
+
+
+def notes_n(server):
+    return len(server.sql("SELECT id FROM shop.notes"))
+
+
+@pytest.mark.parametrize("late_name, new_name", [("db3", "db2"), ("db2", "db3")], ids=["replica", "backup"])
+@pytest.mark.mysql_in_full  # MariaDB discards the relay log with each change of the source.
+@pytest.mark.also_on_8_0
+def test_only_possible_acker_acknowledges_beside_its_backlog(scene, late_name, new_name):
+    """It keeps that backlog, which the new master could not send again."""
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    late, new = stage.cluster.server(late_name), stage.cluster.server(new_name)
+    stage.write(20)
+    stage.writer.stop()
+    written_n = build_backlog(stage, late, lag_s=15 if late_name == "db3" else 40)
+    new.sql("FLUSH BINARY LOGS", logged=False)
+    new.sql(f"PURGE BINARY LOGS TO '{new.sql('SHOW BINARY LOGS')[-1]['Log_name']}'", logged=False)
+    stage.fault("kill")
+    assert wait_master(stage, [new_name]) is new
+    new.sql("DELETE FROM shop.notes WHERE id = 0")  # Its commit needs an acknowledgement.
+    assert notes_n(late) < written_n - 1 and not said(stage, "plan.failed")
+    stage.cluster.wait_caught_up(new, [late], seconds=4 * BOUND_S)
+    assert notes_n(late) == written_n - 1 and lost_rows(stage, late) == []
+    wait_for("no account writes there", BOUND_S, lambda: late.sql("SELECT @@super_read_only AS v")[0]["v"])
+
+
 def lose_master_with_a_lagging_replica_ahead(stage, lag_s):
     """The last replica lags, and alone receives the last commit, for which no client gets OK."""
     master, *others, late = stage.cluster.servers
-    master.sql("CREATE TABLE shop.notes (id INT PRIMARY KEY, note TEXT)")
     stage.write(20)
     stage.writer.stop()
-    slow = f"INSERT INTO shop.notes VALUES ({{}}, SLEEP(IF(@@port = {late.port}, 0.2, 0)))"
-    master.sql("SET binlog_format = STATEMENT", *map(slow.format, range(5 * lag_s)))
-    stage.cluster.wait_caught_up(master, others)
-    wait_for("its speed shows", BOUND_S, lambda: len(late.sql("SELECT id FROM shop.notes")) >= 20)
+    build_backlog(stage, late, lag_s)
     stage.group.regent("cluster", "pause", "shop")
     for server in others:
         server.sql("STOP SLAVE IO_THREAD")

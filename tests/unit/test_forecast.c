@@ -102,6 +102,18 @@ static void failover_waits_for_candidate_and_next_acker(void **state)
     assert_int_equal(forecast_failover(&seen.input, DB2).outage_ms, 12200);
 }
 
+static void a_mysql_acker_is_not_waited_for(void **state)
+{
+    (void)state;
+    shop->durability = DURABILITY_LOSSLESS;
+    set_backlog(DB2, 12000);
+    set_backlog(DB3, 60000);
+    set_backlog(DB4, 60000);
+    assert_string_equal(describe(), "about 60 s: db3 has 7 transactions to execute");
+    shop->flavour = FLAVOUR_MYSQL;
+    assert_int_equal(forecast_failover(&seen.input, DB2).outage_ms, 12200);
+}
+
 static void unknown_alarms_only_when_the_backlog_is_old(void **state)
 {
     (void)state;
@@ -213,6 +225,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(failover_waits_for_candidate_and_next_acker),
+        TEST(a_mysql_acker_is_not_waited_for),
         TEST(unknown_alarms_only_when_the_backlog_is_old),
         TEST(alarm_ends_well_below_the_budget),
         TEST(only_replicas_that_can_catch_up_throttle),

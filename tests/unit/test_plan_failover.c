@@ -435,9 +435,11 @@ static void a_slow_holder_is_left_at_once_unless_it_is_the_next_acker(void **sta
     holder->backlog = (struct view_backlog){.age_ms = 60000};
     holder->unmoved_ms = 60000;
     assert_int_equal(kind_asked(DB2), VERB_REVOKE);
-    HANDMADE_FACTS(h, DB3, f->backlog.transactions_n = 500); /* The holder may be ready before that one. */
+    HANDMADE_FACTS(h, DB3, f->backlog = ((struct view_backlog){.transactions_n = 5, .least_ms = 10}));
+    assert_int_equal(kind_asked(DB2), VERB_REVOKE); /* A busy replica always has a rest to execute. */
+    HANDMADE_FACTS(h, DB3, f->backlog.least_ms = 60000); /* The holder may be ready before that one. */
     assert_int_equal(kind_asked(DB2), VERB_none);
-    HANDMADE_FACTS(h, DB3, f->backlog.transactions_n = 0);
+    HANDMADE_FACTS(h, DB3, f->backlog = (struct view_backlog){0});
     handmade_fails(h, DB3, VIEW_REFUSED);
     assert_int_equal(kind_asked(DB2), VERB_none);
     assert_true(asked(DB4)->ends_locks);
@@ -573,6 +575,34 @@ static void the_row_is_written_when_the_acker_is_attached(void **state)
     plan->acker = FSM_SERVER_NONE;
     assert_int_equal(asked(DB2)->k, 0);
     assert_int_equal(kind_asked(DB3), VERB_REVOKE); /* It is listed, and acknowledges no more. */
+}
+
+static void the_candidate_is_not_polled_while_its_acker_is_pointed_at_it(void **state)
+{
+    (void)state;
+    at_step(STEP_ESTABLISH);
+    step_ms = 10;
+    assert_int_equal(kind_asked(DB2), VERB_none);
+    (void)says(DB3, VERB_FOLLOW, VERB_STATE_RUNNING, 10);
+    assert_int_equal(kind_asked(DB2), VERB_none);
+    step_ms = 100;
+    assert_int_equal(kind_asked(DB2), VERB_ATTACHED);
+    step_ms = 10;
+    (void)says(DB3, VERB_FOLLOW, VERB_STATE_DONE, 1);
+    assert_int_equal(kind_asked(DB2), VERB_ATTACHED);
+}
+
+static void a_backlog_is_kept_only_when_the_target_covers_it(void **state)
+{
+    (void)state;
+    at_step(STEP_ESTABLISH);
+    TEXT_COPY(plan->target, "0-11-1234");
+    plan->found[DB3] = (struct fsm_finding){.set = true, .received = "0-11-1234", .executed = "0-11-1000"};
+    assert_true(asked(DB3)->keeps_backlog);
+    TEXT_COPY(plan->found[DB3].received, "0-11-1235");
+    assert_false(asked(DB3)->keeps_backlog);
+    plan->found[DB3] = (struct fsm_finding){0};
+    assert_false(asked(DB3)->keeps_backlog);
 }
 
 static void the_proof_rests_on_who_wrote_and_who_acknowledged(void **state)
@@ -907,6 +937,8 @@ int main(void)
         TEST(the_listed_acker_is_one_that_can_acknowledge),
         TEST(a_lost_replica_is_not_waited_for),
         TEST(the_row_is_written_when_the_acker_is_attached),
+        TEST(the_candidate_is_not_polled_while_its_acker_is_pointed_at_it),
+        TEST(a_backlog_is_kept_only_when_the_target_covers_it),
         TEST(the_proof_rests_on_who_wrote_and_who_acknowledged),
         TEST(replaced_ackers_are_stopped_again),
         TEST(a_restarted_acker_follows_anew),
