@@ -239,6 +239,25 @@ def test_failover_does_not_wait_for_the_delay_of_a_replica(scene):
 
 
 @pytest.mark.only_in_full
+def test_manual_opens_without_a_lagging_replica(scene):
+    page = (pathlib.Path(__file__).parents[2] / "docs/operate/failover.md").read_text()
+    recipe = page.split("To open without a lagging replica")[1].split("\n\n")[1].replace("db4", "db3")
+    lab = Lab(scene)
+    prepare_notes(lab)
+    slow = f"INSERT INTO shop.notes VALUES (0, SLEEP(IF(@@port = {lab.db3.port}, 90, 0)))"
+    lab.db1.sql("SET binlog_format = STATEMENT", slow)
+    lab.cluster.wait_caught_up(lab.db1, [lab.db2])
+    lose_master_with_db3_ahead(lab)
+    lab.group.regent("cluster", "resume", "shop")
+    plan = lab.group.wait_cluster(lambda c: c["plan"] and c["plan"]["step"] != "revoke", "it waits for db3")["plan"]
+    for line in recipe.splitlines():
+        words = line.replace(" N", f" {plan['token']}").split()[1:]
+        lab.group.regent(*words, *(["--yes"] if words[0] == "failover" else []), seconds=40)
+    assert lab.db2.is_writable() and not lab.db3.is_writable()
+    assert has_last_write_in_relay_log(lab.db3)
+
+
+@pytest.mark.only_in_full
 def test_replica_that_dies_with_the_last_write_keeps_it(scene):
     lab = Lab(scene)
     prepare_notes(lab)
