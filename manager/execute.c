@@ -141,7 +141,7 @@ static void slot_cancel(struct verb_slot *s)
 
 static void begin_sql(struct verb_slot *s)
 {
-    bool is_awaited = s->task.verb.kind == VERB_REVOKE; /* Clients wait for it, and it asks what a probe asks. */
+    bool is_awaited = s->task.verb.kind == VERB_REVOKE; /* Clients wait for it, and it needs no more than a probe. */
     struct db_result *probed = NULL;
     if (is_awaited) probed = observe_take_answer(s->owner->observe, s->task.cluster, s->task.server);
     party_sql_begin(s->sql, probed);

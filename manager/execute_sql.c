@@ -206,7 +206,7 @@ static void prepare_run(struct sql_party *s, const char *user, const char *passw
 }
 
 /* An answer that can replace the verb's first reading, or NULL. No other leader has changed the server since, or the
- * guard will say so (S3). Without the lock the answer leads only to the takeover, which reads the server again. */
+ * guard will say so (S3). Without the lock the answer leads to the takeover, which at most stops a receiver. */
 static const struct db_result *find_first_answer(const struct sql_party *s, const struct db_result *probed)
 {
     if (!s->run->locked && s->session == PORT_CONTROL) return probed;

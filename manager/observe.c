@@ -400,13 +400,14 @@ static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcom
 }
 
 /* The probes that bring a verdict also spare the failover its first reading of each replica. */
-static void keep_answer(struct observe_server *s, const struct db_result *result, enum view_outcome outcome)
+static void keep_answer(struct observe_server *s, const struct db_result *result, const struct view_facts *facts)
 {
     const struct ports *ports = s->owner->ports;
     const struct observe_cluster *cl = s->owner->clusters[s->cluster];
     free(s->answer);
     s->answer = NULL;
-    if (outcome != VIEW_OK || !cl->suspected_by_leader || s->server == cl->master) return;
+    if (facts == NULL || !cl->suspected_by_leader || s->server == cl->master) return;
+    if (facts->mysql.lacks_guards) return; /* REVOKE would install all procedures first, and may need none of them. */
     const struct fsm_plan *plan = fsm_plan_running(ports->consensus.state(ports->ctx), s->cluster);
     if (is_before_verdict(plan)) s->answer = answer_copy(result);
 }
@@ -454,7 +455,7 @@ void observe_probe_answered(void *arg, const struct db_result *result)
     if (outcome == VIEW_OK) observe_set_outside(o, cl, cl->view.self, s->server, facts);
     if (outcome == VIEW_OK) cl->view.managers[cl->view.self].servers[s->server].far_ms = result->far_ms;
     if (outcome == VIEW_OK) readers_read(result, s->server, &cl->view.readers);
-    keep_answer(s, result, outcome);
+    keep_answer(s, result, outcome == VIEW_OK ? facts : NULL);
     probe_note_refusal(result, &cl->view.managers[cl->view.self].servers[s->server]);
     note_attempt(o, s, outcome, error_base, outcome == VIEW_OK ? facts : NULL);
     s->due_at = observe_due_at(o, s->ended_at, lost ? 0 : pause_ms(s, outcome));
