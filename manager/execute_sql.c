@@ -182,16 +182,16 @@ static void warmed(void *arg, const struct db_result *result)
     (void)result; /* REIGN_ROW connects again, and reports what fails. */
 }
 
-/* Logs in for the reign row while the acker attaches, or while a switchover promotes. Not earlier: a takeover ends
- * the other sessions. */
+/* Logs in for the reign row while the server is promoted, or its acker attaches. Not earlier: a takeover ends the other
+ * sessions. */
 static void warm_reign_session(const struct sql_party *s)
 {
     const struct party_task *task = s->task;
     char error[VIEW_ERROR_SIZE] = "";
     struct port_request request = {task->cluster, task->server, PORT_REIGN, "SELECT 1", WARM_MS, warmed, NULL, error};
-    bool attaches = task->verb.kind == VERB_ATTACHED && task->verb.step == STEP_ESTABLISH;
-    bool promotes = task->verb.kind == VERB_PROMOTE;
-    if ((!attaches && !promotes) || task->verb.k == 0) return;
+    bool attaches = task->verb.kind == VERB_ATTACHED && task->verb.step == STEP_ESTABLISH && task->verb.k > 0;
+    bool promotes = task->verb.kind == VERB_PROMOTE && !task->verb.is_in_standby;
+    if (!attaches && !promotes) return;
     if (s->run->locked) (void)task->ports->servers.query(task->ports->ctx, &request);
 }
 

@@ -68,7 +68,6 @@ static bool is_promoted(struct work *w)
     work_target(v, w->plan->target);
     if (v != NULL) {
         v->is_async = w->cluster->durability == DURABILITY_ASYNC;
-        v->k = w->plan->step == STEP_ESTABLISH ? failover_acks(w) : 0; /* Before that step the ackers may change. */
         v->ends_dumps = has_stopped_followers(w);
     }
     if (work_is_done(w, to, VERB_PROMOTE)) return true;
