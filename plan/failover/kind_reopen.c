@@ -156,14 +156,16 @@ static void leave_former_primary(struct work *w)
 }
 
 /* True when the master was restarted before the plan that promoted it had dropped its channel. Nothing else would do
- * that, and after the next failover the channel would count as an operator's. */
+ * that, and with the channel it could not follow its next successor. */
 static bool has_old_channel(const struct work *w)
 {
     const struct fsm_plan *promotion = work_find_plan(w, w->cluster->reigns[0].token);
     if (promotion == NULL || !fsm_plan_moves_master(promotion) || promotion->to != w->plan->to) return false;
     const struct view_facts *f = facts_of(w, w->plan->to);
-    uint8_t source = promotion->holder != FSM_SERVER_NONE ? promotion->holder : promotion->from;
-    return f->channels_n == 1 && evidence_channel_from(w->cluster, f, source) != NULL;
+    for (uint8_t i = 0; f->channels_n == 1 && i < w->cluster->servers_n; i++) {
+        if (evidence_channel_from(w->cluster, f, i) != NULL) return true;
+    }
+    return false;
 }
 
 /* One attempt, since clients wait. True while it lasts. */
