@@ -248,8 +248,8 @@ static void enact_establish_again(const struct fsm_step_context *s)
 }
 
 /* The ended reigns are listed again if the opening fails. What the candidate acknowledged for them is now executed, and
- * on its own acker too: a restart cannot lose it with the relay log (A4). So is what it has fetched from other ackers,
- * and the proof of its own reign covers that: those only have to be stopped, in any incarnation. */
+ * received by its own acker: a restart cannot lose it with the relay log (A4). So is what it has fetched from other
+ * ackers, and the proof of its own reign covers that: those only have to be stopped, in any incarnation. */
 static void trust_candidate(const struct fsm_step_context *s)
 {
     if (s->a->state->version < 2 || !fsm_step_reign(s)->lossless) return;

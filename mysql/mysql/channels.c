@@ -153,7 +153,7 @@ static bool needs_reset(const struct view_facts *facts)
 
 void my_change_source(struct script *s, const char *channel, const char *user, const char *password)
 {
-    /* Behind a busy applier super_read_only takes up to a second. Commits wait for an acker, so plan TUNE sets it. */
+    /* Behind a busy applier super_read_only takes up to a second. Commits wait for an acker: TUNE sets it later. */
     bool is_urgent = s->run->verb.is_acker && !script_has_all_received(s);
     if (s->facts->mysql.admins_write && !is_urgent) script_statement(s, "SET @regent_lifted = 1;\n" MY_RESTORE);
     bool resets = needs_reset(s->facts);

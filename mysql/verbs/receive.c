@@ -366,9 +366,8 @@ static bool keeps_backlog(const struct script *s)
     if (!s->run->verb.keeps_backlog || !s->dialect->keeps_relay_log || channel == NULL) return false;
     if (!channel->applier) return false; /* With both threads stopped, CHANGE discards it. */
     if (!channel->gtid) return false;    /* Auto-position is set only while both are stopped. */
-    if (may_be_torn(s)) return false;    /* A10 */
-    /* After a restart the relay log is fetched again, and a new source may lack the binary logs of a long delay. */
-    return channel->delay_s == 0;
+    if ((s->run->stage & STAGE_APPLIER) != 0) return false; /* An applier that had stopped may stop again at once. */
+    return !may_be_torn(s); /* A10 */
 }
 
 /* Points the server's only channel at the verb's source. Called until the channel follows it. */

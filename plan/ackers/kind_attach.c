@@ -13,6 +13,7 @@
 #include "lib/base/mutant.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
+#include "plan/rules/choose.h"
 #include "plan/rules/kind.h"
 
 enum {
@@ -60,7 +61,7 @@ static void establish(struct work *w)
         give_up(w, repair_error(w, server, VERB_FOLLOW));
     } else if (repair_may_act(w)) {
         struct verb *v = work_ask_follow(w, server, w->plan->to, true);
-        if (v != NULL) v->keeps_backlog = true; /* If it followed the backup, all of that came from the master. */
+        if (v != NULL) v->keeps_backlog = choose_keeps_backlog(w, server); /* It may have followed the backup. */
         WORK_WHY(w, "%s is to acknowledge for %s", work_name(w, server), work_name(w, w->plan->to));
     }
 }

@@ -1,8 +1,10 @@
 /* See received.h. A restarted server has lost its received position, so it first executes its relay log. PURE. */
 #include "plan/due/received.h"
 
+#include "lib/base/mark.h"
 #include "model/relay_log.h"
 #include "plan/due/repair.h"
+#include "plan/rules/filter.h"
 
 const struct view_reading *received_ask(struct work *w, uint8_t server)
 {
@@ -35,6 +37,12 @@ void received_allow_refetch(const struct work *w, struct verb *verb)
     uint64_t started_s = facts_of(w, verb->server)->started_s;
     /* A CHANGE by hand looks like a restart, and the proof would still count on that relay log. */
     if (reign->lossless && reign->started_s[verb->server] == started_s) return;
+    /* It was repointed with a backlog from the old master, and the new one may lack those binary logs. */
+    const struct view_facts *f = facts_of(w, verb->server);
+    if (f->fence_epoch >= w->cluster->epoch && filter_lacks_reign(w, f, w->cluster->epoch)) {
+        MARK(restarted_keeps_old_backlog);
+        return;
+    }
     verb->may_refetch = true;
     work_target(verb, facts_of(w, w->cluster->master)->binlog);
 }

@@ -42,18 +42,17 @@ static struct wait find_shortest(const struct work *w, fsm_set among, enum bound
     return best;
 }
 
-/* All replicas execute their backlogs at the same time. On MariaDB an acker attaches when it is done; a late one gives
+/* All replicas execute their backlogs at the same time. An acker may attach only when it is done; a late one gives
  * way to the next, and only a lossless cluster waits when none is left (failover_replace_acker()). */
 static struct wait wait_until_open(const struct work *w, uint8_t to, enum bound bound)
 {
-    bool awaits_ackers = w->cluster->durability != DURABILITY_ASYNC && !traits_of(w->cluster)->repoints_with_backlog;
-    unsigned needed_n = awaits_ackers ? fsm_acks(w->cluster->acks_n) : 0;
+    unsigned needed_n = w->cluster->durability != DURABILITY_ASYNC ? fsm_acks(w->cluster->acks_n) : 0;
     struct wait all = wait_of(w, to, bound);
     fsm_set tried = 0, late = 0, holders = fsm_reign_awaited(w->cluster, fsm_reign_current(w->cluster));
     /* A candidate that is no acker may lack the last commit, which an acker can send only once it has executed it. */
     if (bound == MOST && holders != 0 && !fsm_set_has(holders, to)) all = longer(all, find_shortest(w, holders, bound));
     for (uint8_t acker; needed_n > 0 && (acker = choose_acker(w, to, tried)) != FSM_SERVER_NONE;) {
-        struct wait one = wait_of(w, acker, bound);
+        struct wait one = choose_follows_at_once(w, acker) ? (struct wait){0, acker} : wait_of(w, acker, bound);
         tried |= FSM_BIT(acker);
         if (one.ms > all.ms + FAILOVER_ACKER_MS) {
             late |= FSM_BIT(acker);

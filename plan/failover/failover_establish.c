@@ -239,9 +239,9 @@ struct verb *failover_ask_follow(struct work *w, uint8_t server, bool is_acker)
     const struct fsm_finding *f = &w->plan->found[server];
     struct verb *v = work_ask_follow(w, server, w->plan->to, is_acker);
     if (v == NULL) return NULL;
-    /* A switchover leaves no transaction behind. After a failover only REVOKE shows what a relay log holds. */
+    /* The new master must have all of that backlog. After a failover only REVOKE shows what a relay log holds. */
     bool is_covered = f->set && position_contains(w->cluster->flavour, w->plan->target, f->received);
-    v->keeps_backlog = w->plan->kind == PLAN_SWITCHOVER || is_covered;
+    v->keeps_backlog = (w->plan->kind == PLAN_SWITCHOVER || is_covered) && choose_follows_at_once(w, server);
     return v;
 }
 
@@ -379,7 +379,10 @@ static bool fail_unfollowed(struct work *w)
 static bool has_long_backlog(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    return failover_is_applying(w, server) && (f->backlog.least_ms >= BACKLOG_MS || f->unmoved_ms >= BACKLOG_MS);
+    /* One that has kept its backlog may not reach the candidate. */
+    bool is_connecting = f->channels_n == 1 && f->channels[0].io == VIEW_IO_CONNECTING && failover_is_busy(w, server);
+    if (!failover_is_applying(w, server) && !is_connecting) return false;
+    return f->backlog.least_ms >= BACKLOG_MS || f->unmoved_ms >= BACKLOG_MS;
 }
 
 /* True when the old master was only away, and is back with all its data: restarted, or still open. */
@@ -396,7 +399,7 @@ static bool can_master_continue(const struct work *w)
     return p->fence == FENCE_F1_ACKS_REVOKED && f->source_on; /* Its commits only wait for an acker. */
 }
 
-/* A replica acknowledges for a new source only after its backlog, but for the old master at once. */
+/* A replica may acknowledge for a new source only after its backlog. The old master can have an acker at once. */
 static bool fail_lagging_ackers(struct work *w)
 {
     uint8_t to = w->plan->to, acker = awaited_acker(w);
@@ -423,7 +426,7 @@ static void wait_for_acker(struct work *w, enum verb_kind kind)
     const struct verb_outcome *o = work_outcome(w, acker, VERB_FOLLOW);
     if (o == NULL) return;
     if (o->error[0] == '\0') {
-        if (work_step_ms(w) >= FAILOVER_ACKER_MS && failover_is_busy(w, acker)) {
+        if (work_step_ms(w) >= FAILOVER_ACKER_MS && o->state != VERB_STATE_DONE && failover_is_busy(w, acker)) {
             WORK_WHY(w, "%s: %s acknowledges for %s when it has executed its relay log", work_doing(w),
                      work_name(w, acker), work_name(w, to));
         }

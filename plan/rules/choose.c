@@ -7,6 +7,7 @@
 #include "model/advice.h"
 #include "model/passing.h"
 #include "model/position.h"
+#include "model/relay_log.h"
 #include "plan/doubt.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
@@ -395,8 +396,7 @@ static uint8_t find_faster(const struct work *w, uint8_t chosen, fsm_set among)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == chosen || !fsm_set_has(among, i) || zones_is_preferred(w->cluster, chosen, i)) continue;
         if (facts_of(w, best)->backlog.least_ms - facts_of(w, i)->backlog.most_ms < GAIN_MS) continue;
-        if (has_more(w, chosen, i)) continue; /* It would wait as long, to fetch that, */
-        if (ackers_are_too_few(w, i, choose_attaches_late(w, chosen) ? FSM_BIT(chosen) : 0)) continue; /* or an acker. */
+        if (has_more(w, chosen, i) || ackers_are_too_few(w, i, FSM_BIT(chosen))) continue; /* It would wait as long. */
         if (!may_displace(w, i, chosen)) continue;
         MARK(choose_faster_candidate);
         best = i;
@@ -461,7 +461,7 @@ static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
     if (sick_replica_problem(w, server) != NULL || errant_hinders(w, choose_received(w, server))) return false;
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = first_channel(f);
-    /* It would attach late or never, and no failover could fetch what it acknowledges. */
+    /* No failover could fetch what a delayed or broken replica acknowledges. */
     if (ch != NULL && (ch->delay_s > 0 || passing_applier_problem(f, ch) != NULL)) return false;
     if (ch != NULL && ch->picks_source) return false; /* F1: it could go back to the old master, and acknowledge. */
     if (evidence_lacks_plugin(w->cluster, f) || view_first_link(f) != NULL) return false; /* A6 */
@@ -477,7 +477,7 @@ static bool is_healthy_acker(const struct work *w, uint8_t server)
     return !choose_is_errant(w, f->executed) && !choose_is_errant(w, f->binlog);
 }
 
-/* An acker is the next successor, and on MariaDB attaches only after its backlog. 0: that is too short to choose by. */
+/* An acker is the next successor, and may have to execute its backlog first. 0: that is too short to choose by. */
 static int64_t backlog_ms(const struct work *w, uint8_t server)
 {
     enum { SHORT_MS = 1000 }; /* A busy replica always has a rest to execute, but its position moves. */
@@ -486,9 +486,38 @@ static int64_t backlog_ms(const struct work *w, uint8_t server)
     return position_contains(w->cluster->flavour, f->executed, choose_received(w, server)) ? 0 : VIEW_UNBOUNDED_MS;
 }
 
+bool choose_keeps_backlog(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = first_channel(f);
+    if (!traits_of(w->cluster)->repoints_with_backlog || ch == NULL || !ch->gtid) return false;
+    if (!ch->applier || ch->sql_errno != 0) return false; /* If it stops again, the change discards the relay log. */
+    if (relay_log_may_be_torn(ch)) return false; /* A10 */
+    /* The backlog may have the tail of an earlier master. Only reign rows show that, once it is executed. */
+    if (fsm_site_stays_closed(w->cluster) || f->reigns_denied) return false;
+    return !filter_lacks_earlier_reign(w, server);
+}
+
+/* True for an acker of a reign that the running plan replaces, or that a failover would replace now. */
+static bool has_acknowledged(const struct work *w, uint8_t server)
+{
+    fsm_set ackers = 0;
+    for (const struct fsm_reign *r = w->cluster->reigns; r < w->cluster->reigns + w->cluster->reigns_n; r++) {
+        if (w->plan == NULL || r->token != w->plan->token) ackers |= r->ackers;
+    }
+    for (uint8_t i = 0; w->plan != NULL && i < w->plan->ended_reigns_n; i++) ackers |= w->plan->ended_reigns[i].ackers;
+    return fsm_set_has(ackers, server);
+}
+
+bool choose_follows_at_once(const struct work *w, uint8_t server)
+{
+    /* S2: an applier may stop just before the change. A proof must not rest on a relay log that is discarded then. */
+    return !has_acknowledged(w, server) && choose_keeps_backlog(w, server);
+}
+
 bool choose_attaches_late(const struct work *w, uint8_t server)
 {
-    return !traits_of(w->cluster)->repoints_with_backlog && backlog_ms(w, server) > 0;
+    return backlog_ms(w, server) > 0 && !choose_follows_at_once(w, server);
 }
 
 /* The declared backup is meant to acknowledge, whatever its rank as a candidate. */

@@ -49,6 +49,10 @@ fsm_set choose_given_up(const struct work *w);
 /* The best acker for a reign of 'to', not one of 'except' (nor the master that is replaced): the server that received
  * most. FSM_SERVER_NONE when there is none. */
 uint8_t choose_acker(const struct work *w, uint8_t to, fsm_set except);
+/* True when it may get another source before it has executed its relay log. */
+bool choose_keeps_backlog(const struct work *w, uint8_t server);
+/* The same when that source replaces the master. */
+bool choose_follows_at_once(const struct work *w, uint8_t server);
 /* True when it could acknowledge for a new master only after a backlog of a second or more. */
 bool choose_attaches_late(const struct work *w, uint8_t server);
 

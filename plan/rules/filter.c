@@ -86,6 +86,17 @@ bool filter_lacks_reign(const struct work *w, const struct view_facts *f, uint64
     return m != NULL && filter_has_reign(&m->facts, epoch) && !filter_has_reign(f, epoch);
 }
 
+bool filter_lacks_earlier_reign(const struct work *w, uint8_t server)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (p == w->plan || !fsm_plan_moves_master(p) || filter_has_reign(facts_of(w, server), p->epoch)) continue;
+        for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+            if (filter_has_reign(facts_of(w, i), p->epoch)) return true;
+        }
+    }
+    return false;
+}
+
 /* MySQL's probe reads no reign rows of a server without a fence row, such as a new copy. But what a MySQL replica
  * skips is missing in its GTID set, so it has skipped nothing if it has all with which the later masters began. */
 static bool has_all_until_successors(const struct work *w, const struct fsm_plan *own, const struct view_facts *f)

@@ -28,5 +28,7 @@ bool filter_set_aside(struct work *w);
 bool filter_has_reign(const struct view_facts *f, uint64_t epoch);
 /* True when the master has the reign row of that epoch, and the server with these facts has not. */
 bool filter_lacks_reign(const struct work *w, const struct view_facts *f, uint64_t epoch);
+/* True when 'server' has not executed the reign row of an ended plan, and another server has. */
+bool filter_lacks_earlier_reign(const struct work *w, uint8_t server);
 
 #endif

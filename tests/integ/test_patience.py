@@ -179,26 +179,31 @@ def notes_n(server):
     return len(server.sql("SELECT id FROM shop.notes"))
 
 
-@pytest.mark.parametrize("late_name, new_name", [("db3", "db2"), ("db2", "db3")], ids=["replica", "backup"])
+@pytest.mark.parametrize("restarts", [False, True], ids=["runs", "restarts"])
 @pytest.mark.mysql_in_full  # MariaDB discards the relay log with each change of the source.
 @pytest.mark.also_on_8_0
-def test_only_possible_acker_acknowledges_beside_its_backlog(scene, late_name, new_name):
+def test_only_possible_acker_acknowledges_beside_its_backlog(scene, restarts):
     """It keeps that backlog, which the new master could not send again."""
     stage = Stage(scene, servers_n=3)
     stage.set_up(durability="lossless")
-    late, new = stage.cluster.server(late_name), stage.cluster.server(new_name)
+    _, new, late = stage.cluster.servers
     stage.write(20)
     stage.writer.stop()
-    written_n = build_backlog(stage, late, lag_s=15 if late_name == "db3" else 40)
+    written_n = build_backlog(stage, late, lag_s=20)
     new.sql("FLUSH BINARY LOGS", logged=False)
     new.sql(f"PURGE BINARY LOGS TO '{new.sql('SHOW BINARY LOGS')[-1]['Log_name']}'", logged=False)
     stage.fault("kill")
-    assert wait_master(stage, [new_name]) is new
+    assert wait_master(stage, ["db2"]) is new
     new.sql("DELETE FROM shop.notes WHERE id = 0")  # Its commit needs an acknowledgement.
     assert notes_n(late) < written_n - 1 and not said(stage, "plan.failed")
-    stage.cluster.wait_caught_up(new, [late], seconds=4 * BOUND_S)
+    if restarts:
+        late.kill()
+        late.start()
+        late.wait_ready()
+    stage.cluster.wait_caught_up(new, [late])
     assert notes_n(late) == written_n - 1 and lost_rows(stage, late) == []
-    wait_for("no account writes there", BOUND_S, lambda: late.sql("SELECT @@super_read_only AS v")[0]["v"])
+    wait_for("db3 follows db2", 4 * BOUND_S, lambda: stage.cluster.follows(late, new))
+    wait_for("no account writes there", 2 * BOUND_S, lambda: late.value("@@super_read_only"))
 
 
 def lose_master_with_a_lagging_replica_ahead(stage, lag_s):

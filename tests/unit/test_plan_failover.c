@@ -592,17 +592,31 @@ static void the_candidate_is_not_polled_while_its_acker_is_pointed_at_it(void **
     assert_int_equal(kind_asked(DB2), VERB_ATTACHED);
 }
 
-static void a_backlog_is_kept_only_when_the_target_covers_it(void **state)
+#define UUID "3e11fa47-71ca-11e1-9e33-c80aa9429562"
+
+/* Each case has one reason to execute the backlog first; the last has none. */
+static void a_mysql_acker_keeps_its_backlog_only_when_that_is_safe(void **state)
 {
-    (void)state;
-    at_step(STEP_ESTABLISH);
-    TEXT_COPY(plan->target, "0-11-1234");
-    plan->found[DB3] = (struct fsm_finding){.set = true, .received = "0-11-1234", .executed = "0-11-1000"};
-    assert_true(asked(DB3)->keeps_backlog);
-    TEXT_COPY(plan->found[DB3].received, "0-11-1235");
-    assert_false(asked(DB3)->keeps_backlog);
-    plan->found[DB3] = (struct fsm_finding){0};
-    assert_false(asked(DB3)->keeps_backlog);
+    enum { AHEAD, UNREAD, ACKNOWLEDGED, BROKEN, RESTARTED, MISSED_A_FAILOVER, SAFE };
+    for (int reason = 0; reason <= SAFE; reason++) {
+        (void)teardown(state);
+        (void)setup(state);
+        at_step(STEP_ESTABLISH);
+        struct view_channel *channel = &h->view.managers[h->view.self].servers[DB3].facts.channels[0];
+        cluster->flavour = FLAVOUR_MYSQL;
+        TEXT_COPY(plan->target, UUID ":1-20");
+        plan->found[DB3] = (struct fsm_finding){.set = reason != UNREAD, .executed = UUID ":1-10"};
+        TEXT_COPY(plan->found[DB3].received, reason == AHEAD ? UUID ":1-21" : UUID ":1-20");
+        plan->ended_reigns_n = 1;
+        plan->ended_reigns[0] = (struct fsm_reign){.ackers = FSM_BIT(reason == ACKNOWLEDGED ? DB3 : DB2)};
+        channel->io = VIEW_IO_NO;
+        if (reason == BROKEN) channel->sql_errno = 1062;
+        if (reason == RESTARTED) channel->source_server_id = 0;
+        plan[1] = (struct fsm_plan){.token = 5, .kind = PLAN_FAILOVER, .state = PLAN_STATE_FINISHED, .epoch = 7};
+        HANDMADE_FACTS(h, DB2, TEXT_COPY(f->reigns, "7"));
+        HANDMADE_FACTS(h, DB3, TEXT_COPY(f->reigns, reason == MISSED_A_FAILOVER ? "6" : "7,6"));
+        assert_int_equal(asked(DB3)->keeps_backlog, reason == SAFE);
+    }
 }
 
 static void the_proof_rests_on_who_wrote_and_who_acknowledged(void **state)
@@ -938,7 +952,7 @@ int main(void)
         TEST(a_lost_replica_is_not_waited_for),
         TEST(the_row_is_written_when_the_acker_is_attached),
         TEST(the_candidate_is_not_polled_while_its_acker_is_pointed_at_it),
-        TEST(a_backlog_is_kept_only_when_the_target_covers_it),
+        TEST(a_mysql_acker_keeps_its_backlog_only_when_that_is_safe),
         TEST(the_proof_rests_on_who_wrote_and_who_acknowledged),
         TEST(replaced_ackers_are_stopped_again),
         TEST(a_restarted_acker_follows_anew),
