@@ -435,8 +435,8 @@ void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const
     } else if (r.failed != NULL) {
         text_addf(t, "Regent retries (at once with regent server rejoin %s %s): %s", c->name, work_name(&w, server),
                   PHRASE_SHOWN(r.failed->reason));
-    } else if (facts_of(&w, c->master)->set && !evidence_is_serving(c, facts_of(&w, c->master))) {
-        text_addf(t, "becomes a replica only once %s is writable: repair that first", work_name(&w, c->master));
+    } else if (!work_reads(&w, c->master) || !evidence_is_serving(c, facts_of(&w, c->master))) {
+        text_add(t, "becomes a replica once the leader reaches a writable master");
     } else {
         text_addf(t, "about to become a replica of %s", work_name(&w, c->master));
     }

@@ -22,6 +22,9 @@ void failover_repoint(struct work *w);
 bool failover_repoint_others(struct work *w);
 void failover_repoint_end(struct work *w);
 
+/* For a refusal for lack of ackers: says so if a former master is back, which the operator may take for one. */
+void failover_add_returned(const struct work *w, struct text *t);
+
 /* --- waiting (failover_wait.c) --- */
 /* True while the candidate executes transactions, however long the last one takes. */
 bool failover_is_moving(const struct work *w);

@@ -8,6 +8,7 @@
 #include "lib/base/mutant.h"
 #include "plan/due/brake.h"
 #include "plan/due/neutralise.h"
+#include "plan/due/returning.h"
 #include "plan/failover/failover.h"
 #include "plan/gate.h"
 #include "plan/restarted.h"
@@ -88,6 +89,16 @@ static bool waits_for_head(struct work *w)
     return true;
 }
 
+void failover_add_returned(const struct work *w, struct text *t)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!returning_is_back(w, i)) continue;
+        text_addf(t, " %s is back, but rejoins only under a writable master: apply prefer-lossless until then.",
+                  work_name(w, i));
+        return;
+    }
+}
+
 /* Begins the replacement of the master by another server, or says why not. True when it proposed a plan. */
 static bool replace_master(struct work *w)
 {
@@ -129,6 +140,7 @@ static bool replace_master(struct work *w)
         text_addf(&why, "%s could be promoted, but %s could acknowledge for it, and the cluster is lossless: "
                         "bring one back.", work_name(w, to), ackers_lack(w));
         if (acker != FSM_SERVER_NONE) text_add(&why, " Or lower `ackers`, and regent cluster apply: no write is lost.");
+        failover_add_returned(w, &why);
         choose_add_problems(w, to, &why);
         w->update->about_why.brief = "too few replicas are left to acknowledge the commits of a new master";
         return false;

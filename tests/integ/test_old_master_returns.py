@@ -29,6 +29,24 @@ def server_of(status, server):
     return next(s for s in status["servers"] if s["name"] == server.name)
 
 
+@pytest.mark.mariadb_in_full
+def test_advice_when_the_successor_is_lost_before_the_old_master_is_back(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    old, second, last = stage.cluster.servers
+    fail_over(stage)
+    second.kill()
+    old.start()
+    wait_for("the refusal names the way out", 30, lambda: "apply prefer-lossless" in "".join(
+        stage.group.regent("failover", "shop", "--dry-run", check=False)[1:]))
+    wait_for("status promises no rejoin yet", 10,
+             lambda: "once there is a writable master" in stage.group.regent("status", check=False)[1])
+    assert "apply prefer-lossless" in stage.group.regent("explain", "shop", check=False)[1]
+    stage.group.regent("cluster", "apply", stage.cluster.file(durability="prefer-lossless"))
+    wait_for("db1 follows db3", 40, lambda: stage.cluster.follows(old, last))
+    stage.write(20)
+
+
 def test_killed_master_becomes_a_replica(scene):
     """It follows by itself, over TLS where the servers offer it, and has every row in the end."""
     stage = Stage(scene)

@@ -79,7 +79,8 @@ static void find_returned(const struct report_cluster *c, uint8_t server, const 
                                                                             : "the old master";
     if (r->needs == RETURNING_NOTHING) {
         problem_is(p, PROBLEM_OLD_MASTER, "%s, %s, is back and read-only.", p->subject, role);
-        problem_doing(p, "Regent makes it a replica%s.", c->cluster->paused ? " when the cluster is resumed" : "");
+        const char *when = observed_master_is_writable(c) ? "" : " once there is a writable master";
+        problem_doing(p, "Regent makes it a replica%s.", c->cluster->paused ? " when the cluster is resumed" : when);
         if (r->has_failed) problem_refer(p, "Its last attempt has failed: read why.", c->cluster);
         return;
     }
