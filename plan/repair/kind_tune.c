@@ -14,6 +14,7 @@ enum {
     GIVE_UP_MS = 5000,
     RETRY_MS = 30000, /* The group remembers a limited number of plans, failovers among them. */
     AGAIN_MS = 500,   /* Likewise, where a tool keeps changing a setting back. */
+    HELD_UP_MS = 100, /* Of an applier that has a backlog, and commits nothing. */
     GRACE_MS = 10000, /* For an operator who has just switched semi-sync off, to pause the cluster. */
 };
 
@@ -67,7 +68,11 @@ static bool lets_admins_write(const struct work *w, uint8_t server)
         const struct view_observation *o = &view->managers[m].servers[server];
         if (view->managers[m].heard && o->outcome == VIEW_OK && !o->facts.mysql.admins_write) return false;
     }
-    return facts_of(w, server)->mysql.admins_write;
+    const struct view_observation *own = evidence_self(view, server);
+    if (!own->facts.mysql.admins_write) return false;
+    /* The setting waits for the applier's statement, and a long pause follows a plan that fails. Once the replica
+     * follows the master, no other plan would set it meanwhile. */
+    return repair_receiver(w, server) == NULL || own->facts.held_up_ms - own->age_ms < HELD_UP_MS;
 }
 
 /* The verdict of the plan that 'server' needs; NULL: none. */

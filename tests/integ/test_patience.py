@@ -288,6 +288,22 @@ def test_job_locks_a_replica_during_a_switchover(scene):
     wait_for("db3 follows db2", 2 * BOUND_S, lambda: stage.cluster.follows(late, new))
 
 
+@pytest.mark.mysql_in_full
+def test_super_read_only_returns_when_the_lock_is_gone(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    _, new, late = stage.cluster.servers
+    with late.connect(timeout=60) as job:
+        job.query("LOCK TABLES shop.writes READ")
+        stage.write(100)
+        stage.fault("kill")
+        wait_master(stage, ["db2"])
+        stage.write(800)  # Longer than a plan would try.
+        assert not late.value("@@super_read_only") and not said(stage, "plan.failed")
+    wait_for("no account writes there", 10, lambda: late.value("@@super_read_only"))
+    assert lost_rows(stage, new) == []
+
+
 def test_refusals_are_awaited_as_declared(scene):
     """A proxy in front of the master may be restarted: detect.refused."""
     stage = Stage(scene, servers_n=3)
