@@ -208,6 +208,22 @@ static bool waits_for_applier(const struct check_site *cs, const struct fsm_clus
     return plan->step == STEP_APPLY && !is_up(cs, plan->to) && !is_spared(cs, c, plan);
 }
 
+/* The same for an acker from which the candidate fetches: what it alone has received may be acknowledged (A4). */
+static bool waits_for_holder(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan)
+{
+    fsm_set ackers = 0;
+    for (uint8_t r = 0; r < plan->ended_reigns_n; r++) ackers |= plan->ended_reigns[r].ackers;
+    if (plan->step != STEP_CATCH_UP || !fsm_set_has(ackers, plan->holder)) return false;
+    if (is_up(cs, plan->holder) || !runs(cs, plan->holder)) return false;
+    const struct mysqld *holder = cs->site->servers[plan->holder];
+    if (!mysqld_is_applier_held(holder)) return false;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (is_up(cs, i) && mysqld_has_all(cs->site->servers[i], holder)) return false;
+    }
+    MARK(sim_waits_for_held_holder);
+    return true;
+}
+
 /* An operator made another server acknowledge, too: OPEN refuses, and says what to do (A6). */
 static bool waits_for_stranger(const struct check_site *cs, const struct fsm_plan *plan)
 {
@@ -221,7 +237,8 @@ static bool waits_for_stranger(const struct check_site *cs, const struct fsm_pla
 static bool is_excused(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan)
 {
     if (plan->to == FSM_SERVER_NONE) return false; /* It has no candidate. */
-    return waits_for_acker(cs, c, plan) || waits_for_applier(cs, c, plan) || waits_for_stranger(cs, plan);
+    if (waits_for_applier(cs, c, plan) || waits_for_holder(cs, c, plan)) return true;
+    return waits_for_acker(cs, c, plan) || waits_for_stranger(cs, plan);
 }
 
 /* The time of a step is counted for each leader separately. */

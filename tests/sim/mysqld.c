@@ -342,6 +342,11 @@ void mysqld_break_applier(struct mysqld *m, unsigned code)
     m->break_code = code;
 }
 
+bool mysqld_is_applier_held(const struct mysqld *m)
+{
+    return m->is_held;
+}
+
 void mysqld_hold_applier(struct mysqld *m, bool is_held)
 {
     m->is_held = is_held;

@@ -99,6 +99,7 @@ void mysqld_refuse_logins(struct mysqld *m, const char *user, unsigned code);
 void mysqld_break_applier(struct mysqld *m, unsigned code);
 /* While true, nothing is applied: a long transaction or a table lock holds the applier; it runs. */
 void mysqld_hold_applier(struct mysqld *m, bool is_held);
+bool mysqld_is_applier_held(const struct mysqld *m);
 /* Storage: each fsync takes 'extra_us' longer. */
 void mysqld_slow_disk(struct mysqld *m, uint32_t extra_us);
 /* The disk of the binary log stalls, or is full, for so long: commits take their GTIDs and hang. */
