@@ -87,12 +87,9 @@ bool my_has_written(const struct script *s)
 
 const char *my_status(const struct script *s, const char *name)
 {
-    struct db_reader in = db_reader_of(s->result, "status_name");
+    const char *value = script_status(s->result, name);
 
-    for (uint32_t r = 0; in.set != NULL && r < in.set->rows_n; r++) {
-        if (db_is_name(db_text(&in, r, "status_name"), name)) return db_text(&in, r, "status_value");
-    }
-    return "";
+    return value != NULL ? value : "";
 }
 
 /* One that is neither a guard nor a part of the probe that may fail. */

@@ -61,7 +61,7 @@ def test_report_holds_a_replica(stage):
     stage.fault("kill")
     new = wait_master(stage, ["db2"])
     if stage.scene.flavour == "mariadb":
-        status = stage.group.wait_cluster(lambda c: server_of(c, late)["health"] == "applying", "db4 is told to apply")
+        status = stage.group.wait_cluster(lambda c: server_of(c, late)["health"] == "applying", "db4 still applies")
         assert "Regent makes it follow db2" in server_of(status, late)["reason"], server_of(status, late)
     else:  # It keeps its relay log beside a new source.
         wait_for("db4 follows db2 at once", BOUND_S, lambda: stage.cluster.follows(late, new))
