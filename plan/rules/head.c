@@ -141,12 +141,20 @@ static const struct verb_outcome *find_outcome(const struct work *w)
     return kind != VERB_none ? work_outcome(w, w->cluster->master, kind) : NULL;
 }
 
+static bool is_salvage_due(const struct work *w, const struct fsm_channel *channel)
+{
+    const struct verb_outcome *o = find_outcome(w);
+    if (o == NULL) return find_stranded(w) != NULL;
+    if (o->kind != VERB_SALVAGE || o->state == VERB_STATE_DONE) return false;
+    /* A link that is being connected looks stranded for a moment. The verb refuses one whose IO thread runs. */
+    const struct view_channel *link = ring_link(facts_of(w, w->cluster->master), channel);
+    return o->state == VERB_STATE_RUNNING || link == NULL || link->io == VIEW_IO_NO;
+}
+
 bool head_salvages_link(struct work *w)
 {
     const struct fsm_channel *channel = fsm_site_channel(w->cluster);
-    if (channel == NULL) return false;
-    const struct verb_outcome *o = find_outcome(w);
-    if (o != NULL ? o->kind != VERB_SALVAGE || o->state == VERB_STATE_DONE : find_stranded(w) == NULL) return false;
+    if (channel == NULL || !is_salvage_due(w, channel)) return false;
     MARK(head_salvages_link);
     struct verb *v = work_ask(w, w->cluster->master, VERB_SALVAGE);
     work_wait_for(w, w->cluster->master, VERB_SALVAGE);

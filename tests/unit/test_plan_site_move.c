@@ -747,6 +747,26 @@ static void a_long_relay_log_is_read_to_its_end(void **arg)
     assert_int_equal(plan->state, PLAN_STATE_FAILED);
 }
 
+/* Between the CHANGE and the START of the plan before, a link looks like that of a restarted head. */
+static void a_link_that_was_only_being_connected_keeps_no_site_closed(void **arg)
+{
+    struct view_channel *link = lose_east(MASTER, "");
+    (void)arg;
+    west->durability = DURABILITY_PREFER_LOSSLESS;
+    assert_failover_records("had not sent");
+    (void)turn_to_west();
+    decide();
+    plan = fsm_plan_running(x->state, WEST);
+    decide();
+    const struct verb v = update.verbs[0];
+    outcomes[MASTER] = (struct verb_outcome){v.kind, v.token, v.step, VERB_STATE_FAILED, .attempts = 1};
+    decide();
+    assert_int_equal(update.verbs[0].kind, VERB_SALVAGE);
+    link->io = VIEW_IO_CONNECTING;
+    decide();
+    assert_int_equal(update.verbs[0].kind, VERB_UNLINK);
+}
+
 /* --- copies --- */
 
 static void assert_head_copies_from(const char *donor)
@@ -880,6 +900,7 @@ int main(void)
         TEST(a_restart_of_the_former_head_alone_keeps_no_site_closed),
         TEST(a_head_is_kept_while_only_other_managers_have_seen_its_restart),
         TEST(a_long_relay_log_is_read_to_its_end),
+        TEST(a_link_that_was_only_being_connected_keeps_no_site_closed),
         TEST(a_former_primary_is_copied_from_a_donor_that_has_its_writes),
         TEST(a_site_with_data_of_its_own_is_rebuilt_only_on_command),
         TEST(a_new_primary_ends_a_given_up_reign_by_a_failover),
