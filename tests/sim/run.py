@@ -35,6 +35,7 @@ import marks
 import scenarios
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+# Of processor time, to end what hangs. On the clock a run may take much longer: it yields to the other suites.
 SECONDS = 600
 LONG_SECONDS = 2400
 # Objects that must be the production ones, as source files.
@@ -65,9 +66,13 @@ SMALL = ["--line", "world clusters=a managers=3 heals=25s"]
 PROMISES = {"failover": 60, "change": 30, "seconds": 120, "faults": 5, "writes": 10, "probes": 20}
 
 
+def limited(argv, seconds):
+    return ["prlimit", f"--cpu={seconds}", *argv]
+
+
 def run(argv, seconds=SECONDS):
-    done = subprocess.run(argv, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          text=True, errors="replace", timeout=seconds, check=False)
+    done = subprocess.run(limited(argv, seconds), cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, errors="replace", check=False)
     return done.returncode, done.stdout
 
 
@@ -156,9 +161,9 @@ def digest(output):
 
 def trace_of(folder, seed, *options):
     """The standard output: the speed goes to the other one."""
-    done = subprocess.run([os.path.join(folder, "regent-sim"), "--seed", str(seed), "--trace", *options], cwd=ROOT,
-                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=SECONDS,
-                          check=False)
+    argv = [os.path.join(folder, "regent-sim"), "--seed", str(seed), "--trace", *options]
+    done = subprocess.run(limited(argv, SECONDS), cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.PIPE, check=False)
     return done.stdout.decode(errors="replace")
 
 
