@@ -9,7 +9,7 @@ import pymysql
 
 from jepsen.stage import accounts
 from jepsen.stage.scene import Failure, binary, bundled_libraries, tail, wait_for
-from jepsen.stage.servers import Server
+from jepsen.stage.servers import SESSION_ENDED, Server
 
 TABLE = "shop.writes"
 TABLES = """\
@@ -156,7 +156,7 @@ servers:
         try:
             return self._write_and_roll_back(server)
         except pymysql.MySQLError as e:
-            if e.args[0] in (0, 1053, 1317, 1927, 2006, 2013):
+            if e.args[0] in SESSION_ENDED:
                 return None
             raise
 

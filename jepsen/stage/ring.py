@@ -10,6 +10,7 @@ import pymysql
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
 from jepsen.stage.scene import Failure, wait_for
+from jepsen.stage.servers import repeat_if_ended
 
 NAMES = ("east", "west", "north")
 RING = (("east", "west"), ("west", "north"), ("north", "east"))
@@ -228,7 +229,8 @@ class Ring:
 
     @staticmethod
     def rows(server):
-        return {tuple(row.values()) for row in server.sql(f"SELECT owner, id, changes FROM {TABLE}")}
+        rows = repeat_if_ended(lambda: server.sql(f"SELECT owner, id, changes FROM {TABLE}"))
+        return {tuple(row.values()) for row in rows}
 
     def has(self, name, rows):
         return rows <= self.rows(self.master(name))

@@ -13,6 +13,8 @@ import shutil
 import signal
 import subprocess
 import tempfile
+from collections.abc import Callable
+from typing import TypeVar
 
 import pymysql
 from pymysql.constants import CLIENT
@@ -20,7 +22,20 @@ from pymysql.constants import CLIENT
 from jepsen.stage import cache, mariadb, mysql
 from jepsen.stage.scene import Failure, signal_group, tail, version_of, wait_for
 
+T = TypeVar("T")
 DIALECTS = {"mariadb": mariadb, "mysql": mysql}
+SESSION_ENDED = (0, 1053, 1317, 1927, 2006, 2013)  # Errors.
+
+
+def repeat_if_ended(action: Callable[[], T]) -> T:
+    """For what may be done twice. Regent ends all sessions of a server that it closes, also those of root."""
+    for _ in range(3):
+        try:
+            return action()
+        except pymysql.MySQLError as e:
+            if e.args[0] not in SESSION_ENDED:
+                raise
+    return action()
 
 
 def version(flavour):

@@ -9,6 +9,7 @@ import pytest
 from test_site_moves import FAIL_OVER, hold_back, run
 
 from jepsen.stage.scene import Scene, wait_for
+from jepsen.stage.servers import repeat_if_ended
 from jepsen.stage.sites import Sites
 
 pytestmark = pytest.mark.only_in_full
@@ -102,7 +103,8 @@ def test_a_replaced_head_that_wakes_up_can_execute_it(scene: Scene) -> None:
     sites.regent(*FAIL_OVER, "west", "--primary-is-down")
     sites.burst("west", 200)  # On MariaDB these take the numbers of the backlog.
     head.thaw()
-    head.type(wait_problem(sites, "execute the log")["command"])
+    command = wait_problem(sites, "execute the log")["command"]
+    repeat_if_ended(lambda: head.type(command))  # The failover's fence reaches it only now.
     wait_problem(sites, "cannot rejoin")
     wait_for("it has the rows", 30, lambda: rows <= sites.rows(head))
 
