@@ -148,6 +148,7 @@ static void begin(struct work *w)
     }
     if (d->acts && !w->cluster->paused && !w->update->propose) close_begin_replaced(w);
     if (d->acts && !w->cluster->paused && !w->update->propose) fence_begin_for_failover(w);
+    if (d->acts && !w->cluster->paused && !w->update->propose) rejoin_begin_for_failover(w);
 }
 
 /* True while the check of a forked site holds the other plans back. */

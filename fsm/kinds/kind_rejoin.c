@@ -1,9 +1,10 @@
 /* REJOIN: a replaced master becomes a replica, and a member again. PURE.
  *
  * During PREPARE the transactions that only it has are saved (fsm/salvage.c); APPLY undoes them, up to the plan's
- * target; REPOINT lets it follow. */
+ * target; REPOINT lets it follow the plan's 'to': the master, or a replica that waits for an acker to succeed it. */
 #include "fsm/kinds/kind_parts.h"
 #include "fsm/salvage.h"
+#include "fsm/version.h"
 
 bool fsm_rejoin_is_listed(const struct fsm_cluster *cluster, uint8_t server, bool is_any)
 {
@@ -19,7 +20,12 @@ bool fsm_rejoin_is_listed(const struct fsm_cluster *cluster, uint8_t server, boo
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
     const struct fsm_cmd_plan_begin *c = &a->command->u.plan_begin;
+    bool is_replica = a->state->version >= FSM_VERSION_REJOIN_SOURCE && fsm_server_is(cluster, c->to, SERVER_MEMBER);
 
+    if (c->to != cluster->master && !is_replica) {
+        return FSM_REFUSE(a, FSM_INVALID, "rejoin: %s is not the master of %s", fsm_server_name(cluster, c->to),
+                          cluster->name);
+    }
     if (!fsm_server_is(cluster, c->from, SERVER_QUARANTINED) || cluster->servers[c->from].maintenance ||
         cluster->servers[c->from].identity[0] == '\0') {
         return FSM_REFUSE(a, FSM_INVALID, "rejoin: %s is not a quarantined server of %s",
@@ -112,7 +118,6 @@ const struct fsm_kind fsm_kind_rejoin = {
     .servers = FSM_PLAN_FROM | FSM_PLAN_TO,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
-    .precondition = FSM_NEEDS_MASTER,
     .check = check,
     .describe = describe,
     .may_follow = may_follow,

@@ -10,6 +10,7 @@
 
 #include "fsm/fork.h"
 #include "fsm/positions.h"
+#include "fsm/version.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/advice.h"
@@ -18,6 +19,8 @@
 #include "plan/doubt.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
+#include "plan/restarted.h"
+#include "plan/rules/ackers.h"
 #include "plan/rules/ahead.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
@@ -402,18 +405,58 @@ void returning_explain(const struct work *w, const struct returning *r, struct t
               options[r->needs]);
 }
 
+uint8_t returning_find_awaiting(const struct work *w)
+{
+    const struct work *idle = &(struct work){.in = w->in, .cluster = w->cluster}; /* As after the running plan. */
+    const struct fsm_cluster *c = w->cluster;
+    struct diagnosis d;
+    if (w->in->state->version < FSM_VERSION_REJOIN_SOURCE) return FSM_SERVER_NONE;
+    if (c->reigns_n != 1) return FSM_SERVER_NONE; /* A candidate of a failed failover has a history of its own. */
+    if (c->ring.absence != fsm_absence_none) return FSM_SERVER_NONE; /* Its ring may have it undo transactions. */
+    diagnose_verdict(c, w->in->view, &d);
+    if (!d.acts) return FSM_SERVER_NONE;
+    bool is_restarted = d.row == DIAGNOSIS_RESTARTED && work_reads(idle, c->master);
+    if (is_restarted && restarted_obstacle(idle) == NULL) return FSM_SERVER_NONE; /* It is about to be opened. */
+    uint8_t next = choose_candidate(idle, c->backup, choose_reached(idle));
+    if (next == FSM_SERVER_NONE && is_restarted && choose_master_proves(idle, &c->reigns[0])) next = c->master;
+    return next != FSM_SERVER_NONE && ackers_are_too_few(idle, next, 0) ? next : FSM_SERVER_NONE;
+}
+
+/* What returning_judge() asks of an open master, that server has to show here. */
+uint8_t returning_find_source(const struct work *w, const struct returning *r)
+{
+    enum fsm_flavour flavour = w->cluster->flavour;
+    uint8_t source = returning_find_awaiting(w);
+    char has[FSM_GTID_SIZE];
+    if (source == FSM_SERVER_NONE || r->end == NULL) return FSM_SERVER_NONE;
+    ring_executed(w->cluster, facts_of(w, source), has);
+    (void)position_add(flavour, has, facts_of(w, source)->executed);
+    /* The master may return, and would find that both differ. */
+    if (choose_is_errant(w, facts_of(w, source)->binlog)) return FSM_SERVER_NONE;
+    /* A6: it would acknowledge with transactions that the next master lacks. */
+    if (!position_contains(flavour, has, r->base)) return FSM_SERVER_NONE;
+    if (!position_contains(flavour, has, r->end->target)) return FSM_SERVER_NONE;
+    bool has_followed = r->facts->channels_n > 0 && !r->has_old_channel;
+    if (has_followed && !position_contains(flavour, has, choose_received(w, r->server))) return FSM_SERVER_NONE;
+    /* It would skip those of its own transactions that it gets back after the undo. */
+    return r->has_tail && position_has_own(flavour, has, r->base, r->facts) ? FSM_SERVER_NONE : source;
+}
+
 void returning_fill(const struct work *w, const struct returning *r, struct fsm_cmd_plan_begin *b)
 {
     struct text evidence = TEXT_ON(b->evidence);
+    uint8_t source = returning_find_source(w, r);
     (void)TEXT_COPY(b->cluster, w->cluster->name);
     b->kind = PLAN_REJOIN;
     b->epoch = w->cluster->epoch;
     b->from = r->server;
-    b->to = w->cluster->master;
+    b->to = source != FSM_SERVER_NONE ? source : w->cluster->master;
     b->acker = FSM_SERVER_NONE;
     (void)TEXT_COPY(b->verdict, r->is_replica ? "replica-ahead" : "master-returns");
     text_addf(&evidence, "%s: read-only, its binary log ends at %s\n", work_name(w, r->server),
               gtid_brief(r->facts->binlog, r->end != NULL ? r->end->target : "").text);
+    if (source == FSM_SERVER_NONE) return;
+    text_addf(&evidence, "%s: can only be made writable when another replica acknowledges\n", work_name(w, source));
 }
 
 void plan_report_returning(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server,

@@ -43,6 +43,11 @@ bool returning_is_tail_back(const struct work *w, uint8_t server, const char *ba
 bool returning_is_being_rebuilt(const struct fsm_server *server);
 /* Appends the obstacle, and the command that decides. */
 void returning_explain(const struct work *w, const struct returning *r, struct text *t);
+/* The server that would be opened in place of a lost master, or after its restart, if the cluster were not lossless, or
+ * had one more replica to acknowledge; else FSM_SERVER_NONE. */
+uint8_t returning_find_awaiting(const struct work *w);
+/* That server, if the former master can follow it now; else FSM_SERVER_NONE. */
+uint8_t returning_find_source(const struct work *w, const struct returning *r);
 /* Fills the beginning of its plan. */
 void returning_fill(const struct work *w, const struct returning *r, struct fsm_cmd_plan_begin *b);
 /* Ends the quarantine of a server that was rebuilt after regent server rejoin --rebuild. True when it proposed. */

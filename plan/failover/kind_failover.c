@@ -93,7 +93,7 @@ void failover_add_returned(const struct work *w, struct text *t)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!returning_is_back(w, i)) continue;
-        text_addf(t, " %s is back, but rejoins only under a writable master: apply prefer-lossless until then.",
+        text_addf(t, " %s is back. If it cannot rejoin (see regent status), apply prefer-lossless until it has.",
                   work_name(w, i));
         return;
     }

@@ -2,7 +2,8 @@
  *
  * Happy path: PREPARE commits the transactions that only it has, piece by piece; APPLY undoes their rows; REPOINT
  * removes them from its binary log and makes it a plain replica; DONE makes it a member. Without such a tail there is
- * no APPLY.
+ * no APPLY. A lossless cluster that has no master for lack of an acker gets one this way: the server then follows the
+ * one that is to be opened.
  *
  * Failure modes: the tail must stay: the plan ends after it is saved, and `regent status` names the command that
  * decides; the master must be replaced: the plan ends at once; the server is lost or does not connect: the plan fails,
@@ -29,21 +30,33 @@ static bool is_due(const struct work *w, const struct returning *r)
     return r->failed_n == 0 || work_since_ms(w, r->failed) >= (int64_t)PAUSE_MS << (r->failed_n - 1);
 }
 
-static bool begin(struct work *w)
+static bool propose(struct work *w, bool has_master)
 {
-    if (w->in->state->version < 2 || !follow_has_master(w) || degrade_is_due(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         struct returning r;
         if (!returning_is_back(w, i) || fsm_rejoin_is_listed(w->cluster, i, false)) continue;
         returning_judge(w, i, &r);
         if (!is_due(w, &r) || !work_is_read_since(w, i)) continue;
+        if (!has_master && returning_find_source(w, &r) == FSM_SERVER_NONE) continue;
         MARK(rejoin_begins);
-        returning_fill(w, &r, &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin);
+        struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
+        returning_fill(w, &r, b);
         WORK_WHY(w, "%s%s is back: it becomes a replica of %s", work_name(w, i),
-                 r.is_replica ? "" : ", a former master,", work_name(w, w->cluster->master));
+                 r.is_replica ? "" : ", a former master,", work_name(w, b->to));
         return true;
     }
-    return overrun_set_aside(w) || returning_admit_rebuilt(w);
+    return false;
+}
+
+static bool begin(struct work *w)
+{
+    if (w->in->state->version < 2 || !follow_has_master(w) || degrade_is_due(w)) return false;
+    return propose(w, true) || overrun_set_aside(w) || returning_admit_rebuilt(w);
+}
+
+void rejoin_begin_for_failover(struct work *w)
+{
+    if (propose(w, false)) MARK(rejoin_without_master);
 }
 
 /* --- the steps --- */
@@ -51,6 +64,12 @@ static bool begin(struct work *w)
 static void give_up(struct work *w, const char *why)
 {
     WORK_FAIL(w, not_rejoined, work_name(w, w->plan->from), why);
+}
+
+/* No failover can begin before this plan has ended well. */
+static bool is_awaited(const struct work *w)
+{
+    return returning_find_awaiting(w) == w->plan->to;
 }
 
 /* Asks for the verb, or ends the plan. True when the verb is done. */
@@ -61,13 +80,13 @@ static bool perform(struct work *w, const struct returning *r, enum verb_kind ki
     if (work_is_done(w, r->server, kind)) return true;
     bool is_refused = o != NULL && o->state == VERB_STATE_FAILED && (o->refused || o->diverged);
     bool is_searching = kind != VERB_REJOIN && o != NULL && o->state == VERB_STATE_RUNNING &&
-                        w->update->diagnosis.row == DIAGNOSIS_OK && returning_is_back(w, r->server);
+                        (w->update->diagnosis.row == DIAGNOSIS_OK || is_awaited(w)) && returning_is_back(w, r->server);
     if (is_refused || work_step_ms(w) >= (is_searching ? PATIENT_MS : GIVE_UP_MS)) {
         if (is_refused) MARK(rejoin_refused);
         give_up(w, error);
         return false;
     }
-    if (repair_yields(w) || !repair_may_act(w)) return false;
+    if (!is_awaited(w) && (repair_yields(w) || !repair_may_act(w))) return false;
     struct verb *v = work_ask(w, r->server, kind);
     work_source(w, v, w->plan->to);
     work_target(v, r->base);
@@ -143,7 +162,7 @@ static void step(struct work *w)
     returning_judge(w, w->plan->from, &r);
     if (work_is_done(w, r.server, VERB_REJOIN)) (void)work_advance(w, STEP_DONE);
     else if (work_is_done(w, r.server, VERB_UNDO)) (void)work_advance(w, STEP_REPOINT);
-    else if (w->update->diagnosis.acts) give_up(w, "the master must be replaced first");
+    else if (w->update->diagnosis.acts && !is_awaited(w)) give_up(w, "the master must be replaced first");
     else if (r.end == NULL) give_up(w, r.obstacle);
     else if (w->plan->step == STEP_PREPARE) prepare(w, &r);
     else if (w->plan->step == STEP_APPLY) (void)perform(w, &r, VERB_UNDO, "undoing the transactions that only it has");

@@ -169,6 +169,7 @@ bool reopen_is_due(const struct work *w); /* A restarted master is to continue i
 bool reopen_begin(struct work *w); /* True when it can: proposed. */
 bool close_begin(struct work *w); /* True when there is something to close. */
 void close_begin_replaced(struct work *w); /* While the master is lost, and no failover begins. */
+void rejoin_begin_for_failover(struct work *w); /* The same, when a former master could be the missing acker. */
 bool follow_begin(struct work *w); /* True when it proposed. */
 /* True when the master was read, open, a moment ago, and no other server may be open. */
 bool follow_has_master(const struct work *w);

@@ -29,22 +29,66 @@ def server_of(status, server):
     return next(s for s in status["servers"] if s["name"] == server.name)
 
 
-@pytest.mark.mariadb_in_full
-def test_advice_when_the_successor_is_lost_before_the_old_master_is_back(scene):
+def lossless_three(scene):
     stage = Stage(scene, servers_n=3)
     stage.set_up(durability="lossless")
+    return stage
+
+
+def assert_acknowledges(stage, old, master):
+    stage.group.wait_cluster(lambda c: c["master"] == master.name and c["state"] != "no_master" and not c["plan"]
+                             and server_of(c, old)["state"] == "member", f"{master.name} is opened", 60)
+    stage.write(20)
+    assert stage.cluster.follows(old, master) and int(master.status("Rpl_semi_sync_master_clients")) == 1
+    assert stage.finish_under(master) == []
+    wait_for(f"{old.name} equals {master.name}", 20, lambda: rows_of(old, ["writes"]) == rows_of(master, ["writes"]))
+
+
+def test_it_acknowledges_when_its_successor_is_lost_too(scene):
+    stage = lossless_three(scene)
+    old, second, last = stage.cluster.servers
+    commit_unanswered(stage, ["INSERT INTO shop.writes SELECT 99999999, 1, 'alone'"])
+    stage.write(50)
+    second.kill()
+    stage.group.wait_cluster(lambda c: c["state"] == "no_master", "the second master is lost")
+    old.start()
+    assert_acknowledges(stage, old, last)
+    assert "'alone'" in stage.group.regent("salvage", "show", last_salvage(stage))[1]
+
+
+@pytest.mark.only_in_full
+def test_it_acknowledges_for_a_restarted_successor(scene):
+    stage = lossless_three(scene)
+    old, second, last = stage.cluster.servers
+    fail_over(stage)
+    for server in (second, last):
+        server.kill()
+        server.process.wait()
+    second.start()
+    second.wait_ready()
+    old.start()
+    assert_acknowledges(stage, old, second)
+
+
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("discards", [False, True])
+def test_both_ways_out_when_it_is_needed_and_has_writes_of_its_own(scene, discards):
+    stage = lossless_three(scene)
     old, second, last = stage.cluster.servers
     fail_over(stage)
     second.kill()
+    change_alone(old, ["INSERT INTO shop.writes VALUES (99999999, 1, 'alone')"])
     old.start()
-    wait_for("the refusal names the way out", 30, lambda: "apply prefer-lossless" in "".join(
-        stage.group.regent("failover", "shop", "--dry-run", check=False)[1:]))
-    wait_for("status promises no rejoin yet", 10,
-             lambda: "once there is a writable master" in stage.group.regent("status", check=False)[1])
-    assert "apply prefer-lossless" in stage.group.regent("explain", "shop", check=False)[1]
-    stage.group.regent("cluster", "apply", stage.cluster.file(durability="prefer-lossless"))
-    wait_for("db1 follows db3", 40, lambda: stage.cluster.follows(old, last))
-    stage.write(20)
+    wait_for("status asks for a decision", 40, lambda: "whether to discard" in stage.group.regent("status", check=False)[1])
+    assert "apply prefer-lossless" in "".join(stage.group.regent("failover", "shop", "--dry-run", check=False)[1:])
+    assert not last.is_writable()
+    if discards:
+        stage.group.regent("server", "rejoin", "shop", old.name, "--discard")
+        assert_acknowledges(stage, old, last)
+    else:
+        stage.group.regent("cluster", "apply", stage.cluster.file(durability="prefer-lossless"))
+        stage.write(20)
+        assert old.value("(SELECT COUNT(*) FROM shop.writes WHERE seq = 99999999)") == 1
 
 
 def test_killed_master_becomes_a_replica(scene):
@@ -155,8 +199,12 @@ def commit_in_vain(session, statements):
             cursor.execute(statement)
 
 
-def rows_of(server):
-    return [server.sql(f"SELECT * FROM shop.{table} ORDER BY 1, 2") for table in ("kinds", "writes")]
+def rows_of(server, tables=("kinds", "writes")):
+    return [server.sql(f"SELECT * FROM shop.{table} ORDER BY 1, 2") for table in tables]
+
+
+def last_salvage(stage):
+    return stage.group.regent("salvage", "list")[1].splitlines()[1].split()[0]
 
 
 @pytest.mark.only_in_full
@@ -205,8 +253,7 @@ def test_writes_that_nobody_received_are_undone(stage):
     wait_for(f"{old.name} equals {new.name}", 10, lambda: rows_of(old) == rows_of(new))
     assert old.value("(SELECT COUNT(*) FROM regent.undone)") == 1
     assert not new.value("(SELECT COUNT(*) FROM information_schema.TABLES WHERE TABLE_NAME = 'undone')")
-    salvage = stage.group.regent("salvage", "list")[1].splitlines()[1].split()[0]
-    sql = stage.group.regent("salvage", "show", salvage)[1]
+    sql = stage.group.regent("salvage", "show", last_salvage(stage))[1]
     assert "DELETE FROM shop.kinds WHERE id IN (2, 3, 6);" in sql
     assert "70000, -1 /* or 18446744073709551615 */, 1.5, 2.25, -1234567.1234567, 'c\\'10'" in sql
     assert "'2026-01-02', '2026-01-02 03:04:05.6780', '-12:13:14.15', FROM_UNIXTIME(" in sql

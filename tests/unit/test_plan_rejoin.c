@@ -22,9 +22,9 @@ static struct fsm_server *db1(void)
 }
 
 /* db1 was master, died, and was replaced. */
-static void begin(uint32_t version)
+static void begin_as(uint32_t version, enum fsm_durability durability)
 {
-    w = world_begin(3, DURABILITY_PREFER_LOSSLESS);
+    w = world_begin(3, durability);
     w->state->version = version;
     w->state->version_since = version > 1 ? w->state->index : 0;
     w->servers[DB1].alive = false;
@@ -32,6 +32,11 @@ static void begin(uint32_t version)
     world_run(w, 5000);
     assert_int_not_equal(world_cluster(w)->master, DB1);
     assert_int_equal(db1()->state, SERVER_QUARANTINED);
+}
+
+static void begin(uint32_t version)
+{
+    begin_as(version, DURABILITY_PREFER_LOSSLESS);
 }
 
 static int teardown(void **state)
@@ -182,6 +187,77 @@ static void a_later_quarantine_stays(void **state)
     world_restart(&w->servers[DB1]);
     world_run(w, 5000);
     assert_int_equal(attempts(), 0);
+}
+
+/* --- without a master --- */
+
+static void lose_successor(void)
+{
+    assert_int_equal(world_cluster(w)->master, DB2);
+    w->servers[DB2].alive = false;
+    w->servers[DB2].down_at = w->now;
+    world_run(w, 5000);
+    assert_int_equal(world_cluster(w)->master, DB2);
+}
+
+static void it_is_the_acker_that_a_failover_lacks(void **state)
+{
+    (void)state;
+    begin_as(3, DURABILITY_LOSSLESS);
+    lose_successor();
+    world_restart(&w->servers[DB1]);
+    world_run(w, 5000);
+    assert_int_equal(attempts(), 1);
+    assert_int_equal(world_cluster(w)->master, DB3);
+    assert_true(world_cluster(w)->reigns[0].lossless);
+    assert_int_equal(world_cluster(w)->reigns[0].ackers, FSM_BIT(DB1));
+}
+
+static void assert_waits_for_master(void)
+{
+    world_restart(&w->servers[DB1]);
+    assert_stays_out("once the leader reaches a writable master");
+    assert_int_equal(attempts(), 0);
+}
+
+static void managers_of_the_second_release_need_a_master(void **state)
+{
+    (void)state;
+    begin_as(2, DURABILITY_LOSSLESS);
+    lose_successor();
+    assert_waits_for_master();
+}
+
+/* Nobody may acknowledge with transactions that the new master lacks. */
+static void it_follows_no_replica_that_has_less(void **state)
+{
+    (void)state;
+    begin_as(3, DURABILITY_LOSSLESS);
+    lose_successor();
+    w->servers[DB1].executed = w->servers[DB3].executed + 1;
+    world_position(failover()->target, w->servers[DB1].executed);
+    assert_waits_for_master();
+}
+
+static void it_follows_no_replica_that_has_its_tail(void **state)
+{
+    (void)state;
+    begin_as(3, DURABILITY_LOSSLESS);
+    lose_successor();
+    w->servers[DB1].executed = w->servers[DB3].executed;
+    w->servers[DB3].came_from = w->servers[DB3].wrote_by = DB1 + 1;
+    assert_waits_for_master();
+}
+
+static void it_follows_no_replica_that_was_written_to(void **state)
+{
+    (void)state;
+    begin_as(3, DURABILITY_LOSSLESS);
+    lose_successor();
+    world_position_of(world_cluster(w)->reigns[0].since, w->servers[DB3].executed, DB2 + 1);
+    world_write(&w->servers[DB3], 1);
+    w->servers[DB3].wrote_by = DB3 + 1;
+    assert_waits_for_master();
 }
 
 /* --- salvages --- */
@@ -395,6 +471,11 @@ int main(void)
         TEST(maintenance_and_pause),
         TEST(the_master_refuses_it),
         TEST(a_later_quarantine_stays),
+        TEST(it_is_the_acker_that_a_failover_lacks),
+        TEST(managers_of_the_second_release_need_a_master),
+        TEST(it_follows_no_replica_that_has_less),
+        TEST(it_follows_no_replica_that_has_its_tail),
+        TEST(it_follows_no_replica_that_was_written_to),
         TEST(nothing_is_undone_before_it_is_saved),
         TEST(salvages_are_bounded_and_in_snapshots),
         TEST(long_positions_travel_with_a_salvage),
