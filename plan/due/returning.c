@@ -19,7 +19,6 @@
 #include "plan/doubt.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
-#include "plan/restarted.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/ahead.h"
 #include "plan/rules/choose.h"
@@ -308,6 +307,16 @@ static bool has_received_more_of_ring(const struct work *w, const struct returni
     return is_ahead_in_ring(w, r->facts->binlog) || is_ahead_in_ring(w, choose_received(w, r->server));
 }
 
+/* A replica may have purged what the master still has. */
+static bool is_refused(const struct work *w, const struct view_facts *f, const struct fsm_plan *attempt)
+{
+    const struct fsm_cluster *c = w->cluster;
+    uint8_t source = attempt->to;
+    bool was_by_replica = source < c->servers_n && source != c->master && c->servers[source].state == SERVER_MEMBER;
+    if (was_by_replica && work_reads(w, c->master) && evidence_is_serving(c, facts_of(w, c->master))) return false;
+    return passing_source_refuses(f->channels[0].io_errno);
+}
+
 /* A channel is that of an earlier attempt, or an operator's. */
 static void judge_channel(const struct work *w, struct returning *r)
 {
@@ -332,8 +341,8 @@ static void judge_channel(const struct work *w, struct returning *r)
     } else if (has_received_more_of_ring(w, r)) {
         MARK(rejoin_received_more_of_ring);
         hinder(r, RETURNING_SETTING, AHEAD_IN_RING, "");
-    } else if (passing_source_refuses(f->channels[0].io_errno)) {
-        hinder(r, RETURNING_COMMAND, "the master refuses it as a replica: it lacks the last transaction of this "
+    } else if (is_refused(w, f, p)) {
+        hinder(r, RETURNING_COMMAND, "its source refuses it as a replica: that lacks the last transaction of this "
                                      "server, or has purged what came after it", "");
     }
 }
@@ -416,9 +425,10 @@ uint8_t returning_find_awaiting(const struct work *w)
     diagnose_verdict(c, w->in->view, &d);
     if (!d.acts) return FSM_SERVER_NONE;
     bool is_restarted = d.row == DIAGNOSIS_RESTARTED && work_reads(idle, c->master);
-    if (is_restarted && restarted_obstacle(idle) == NULL) return FSM_SERVER_NONE; /* It is about to be opened. */
+    bool may_continue = is_restarted && choose_master_proves(idle, &c->reigns[0]);
+    if (may_continue && !ackers_are_too_few(idle, c->master, 0)) return FSM_SERVER_NONE; /* That must not wait. */
     uint8_t next = choose_candidate(idle, c->backup, choose_reached(idle));
-    if (next == FSM_SERVER_NONE && is_restarted && choose_master_proves(idle, &c->reigns[0])) next = c->master;
+    if (next == FSM_SERVER_NONE && may_continue) next = c->master;
     return next != FSM_SERVER_NONE && ackers_are_too_few(idle, next, 0) ? next : FSM_SERVER_NONE;
 }
 

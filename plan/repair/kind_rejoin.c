@@ -67,9 +67,11 @@ static void give_up(struct work *w, const char *why)
 }
 
 /* No failover can begin before this plan has ended well. */
-static bool is_awaited(const struct work *w)
+static bool is_awaited(const struct work *w, const struct returning *r)
 {
-    return returning_find_awaiting(w) == w->plan->to;
+    /* Once it follows, it may seem ahead of a source that was read before it. */
+    bool has_begun_to_follow = w->plan->step == STEP_REPOINT && work_outcome(w, r->server, VERB_REJOIN) != NULL;
+    return (has_begun_to_follow ? returning_find_awaiting(w) : returning_find_source(w, r)) == w->plan->to;
 }
 
 /* Asks for the verb, or ends the plan. True when the verb is done. */
@@ -79,14 +81,15 @@ static bool perform(struct work *w, const struct returning *r, enum verb_kind ki
     const char *error = repair_error(w, r->server, kind);
     if (work_is_done(w, r->server, kind)) return true;
     bool is_refused = o != NULL && o->state == VERB_STATE_FAILED && (o->refused || o->diverged);
-    bool is_searching = kind != VERB_REJOIN && o != NULL && o->state == VERB_STATE_RUNNING &&
-                        (w->update->diagnosis.row == DIAGNOSIS_OK || is_awaited(w)) && returning_is_back(w, r->server);
+    bool has_time = w->update->diagnosis.row == DIAGNOSIS_OK || is_awaited(w, r);
+    bool is_searching = kind != VERB_REJOIN && o != NULL && o->state == VERB_STATE_RUNNING && has_time &&
+                        returning_is_back(w, r->server);
     if (is_refused || work_step_ms(w) >= (is_searching ? PATIENT_MS : GIVE_UP_MS)) {
         if (is_refused) MARK(rejoin_refused);
         give_up(w, error);
         return false;
     }
-    if (!is_awaited(w) && (repair_yields(w) || !repair_may_act(w))) return false;
+    if (!is_awaited(w, r) && (repair_yields(w) || !repair_may_act(w))) return false;
     struct verb *v = work_ask(w, r->server, kind);
     work_source(w, v, w->plan->to);
     work_target(v, r->base);
@@ -162,7 +165,7 @@ static void step(struct work *w)
     returning_judge(w, w->plan->from, &r);
     if (work_is_done(w, r.server, VERB_REJOIN)) (void)work_advance(w, STEP_DONE);
     else if (work_is_done(w, r.server, VERB_UNDO)) (void)work_advance(w, STEP_REPOINT);
-    else if (w->update->diagnosis.acts && !is_awaited(w)) give_up(w, "the master must be replaced first");
+    else if (w->update->diagnosis.acts && !is_awaited(w, &r)) give_up(w, "the master must be replaced first");
     else if (r.end == NULL) give_up(w, r.obstacle);
     else if (w->plan->step == STEP_PREPARE) prepare(w, &r);
     else if (w->plan->step == STEP_APPLY) (void)perform(w, &r, VERB_UNDO, "undoing the transactions that only it has");

@@ -1,11 +1,12 @@
 /* SHAPE: with "replicas_from: backup" replicas follow the backup while it works, and the master otherwise. PURE.
  *
  * All other plans point a replica at the master; this one moves it from there. It also brings the servers to the
- * master that a switchover has left elsewhere.
+ * master that a switchover or a rejoin has left elsewhere.
  * Happy path: REVOKE stops the replica's receiver, and waits until the new source has all that the replica received: a
  * source refuses a replica that is ahead of it. REPOINT changes the channel.
  * Failure modes: the plan fails, and a plan FOLLOW starts the receiver again, from the master. A replica with a backlog
  * stays where it is until it has applied that, because CHANGE MASTER discards the relay log. */
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/due/repair.h"
@@ -54,12 +55,26 @@ static uint8_t choose_source(const struct work *w, uint8_t server, uint8_t sourc
     return is_sound && facts_of(w, backup)->log_replica_updates ? backup : master;
 }
 
-/* Without that declaration only this plan's own work is undone, not a chain that an operator has built. */
+/* It has rejoined through a replica for a failover that did not come. */
+static bool is_where_it_rejoined(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *last = NULL;
+    FOR_EACH_PLAN(w, p) {
+        bool is_its = p->from == server && (p->kind == PLAN_REJOIN || p->kind == PLAN_SHAPE || p->kind == PLAN_FOLLOW);
+        bool has_pointed_it = p->state == PLAN_STATE_FINISHED && (is_its || fsm_plan_moves_master(p));
+        if (has_pointed_it && (last == NULL || p->token > last->token)) last = p;
+    }
+    if (last == NULL || last->kind != PLAN_REJOIN || last->to == FSM_SERVER_NONE) return false;
+    return evidence_channel_from(w->cluster, facts_of(w, server), last->to) != NULL;
+}
+
+/* Without that declaration only Regent's own work is undone, not a chain that an operator has built. */
 static bool is_managed(const struct work *w, uint8_t server)
 {
     if (server == w->cluster->master || !work_may_touch(w, server)) return false;
     if (w->cluster->replicas_from_backup || switchover_has_left(w, server)) return true;
     if (evidence_channel_from(w->cluster, facts_of(w, server), w->cluster->master) != NULL) return false;
+    if (is_where_it_rejoined(w, server)) return true;
     const struct fsm_plan *last = fsm_plan_find(w->in->state, facts_of(w, server)->token);
     return last != NULL && last->kind == PLAN_SHAPE && last->to != w->cluster->master;
 }

@@ -213,6 +213,44 @@ static void it_is_the_acker_that_a_failover_lacks(void **state)
     assert_int_equal(world_cluster(w)->reigns[0].ackers, FSM_BIT(DB1));
 }
 
+static void restart_successor(void)
+{
+    world_restart(&w->servers[DB2]);
+    world_run(w, 20000);
+    assert_int_equal(world_cluster(w)->master, DB2);
+    assert_false(w->servers[DB2].read_only);
+}
+
+/* Behind that replica it could not take its place as acker. */
+static void it_moves_to_a_master_that_continues(void **state)
+{
+    (void)state;
+    begin_as(3, DURABILITY_LOSSLESS);
+    lose_successor();
+    world_cluster(w)->reigns[0].lossless = false; /* So no failover begins. */
+    world_restart(&w->servers[DB1]);
+    world_run(w, 5000);
+    assert_int_equal(w->servers[DB1].source, DB3);
+    restart_successor();
+    assert_true(follows());
+}
+
+static void the_master_may_have_what_the_replica_has_purged(void **state)
+{
+    (void)state;
+    begin_as(3, DURABILITY_LOSSLESS);
+    lose_successor();
+    w->servers[DB3].has_purged = true;
+    world_restart(&w->servers[DB1]);
+    world_run(w, 2000);
+    assert_int_equal(attempts(), 1);
+    w->servers[DB1].source = DB3; /* A real server keeps the channel, and its error. */
+    w->servers[DB1].io_errno = 1236;
+    assert_stays_out("refuses it as a replica");
+    restart_successor();
+    assert_true(follows());
+}
+
 static void assert_waits_for_master(void)
 {
     world_restart(&w->servers[DB1]);
@@ -473,6 +511,8 @@ int main(void)
         TEST(a_later_quarantine_stays),
         TEST(it_is_the_acker_that_a_failover_lacks),
         TEST(managers_of_the_second_release_need_a_master),
+        TEST(it_moves_to_a_master_that_continues),
+        TEST(the_master_may_have_what_the_replica_has_purged),
         TEST(it_follows_no_replica_that_has_less),
         TEST(it_follows_no_replica_that_has_its_tail),
         TEST(it_follows_no_replica_that_was_written_to),
