@@ -731,7 +731,7 @@ void answer_result(const struct answer_world *w, const struct client_request *r,
                              (int)result->repeated);
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, client_request_cluster(r));
     if (r->op == CLIENT_CLUSTER_SET && !r->create && cluster != NULL)
-        MUST(json_object_set_new(json, "not_done", not_done_list(cluster, view_of(w, cluster), &r->spec)) == 0);
+        MUST(json_object_set_new(json, "not_done", not_done_list(cluster, &r->spec)) == 0);
     if (result->code == FSM_OK && cluster != NULL) answer_add_warning(r, cluster, view_of(w, cluster), json);
     attach(a, json);
     if (result->code == FSM_BUSY) answer_offer_retry(w, r, a);

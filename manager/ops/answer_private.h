@@ -112,7 +112,7 @@ void answer_add_preview(const struct plan_input *input, const struct client_requ
                         const struct fsm_command *command, struct client_answer *a);
 
 /* The differences between a cluster and its file that `cluster apply` does not carry out, as a new array. */
-json_t *not_done_list(const struct fsm_cluster *cluster, const struct view *view, const struct fsm_cluster_spec *spec);
+json_t *not_done_list(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec);
 
 /* For a request that would switch 'cluster' over. True: '*a' refuses it, or lets the client ask again. */
 bool answer_is_held_by_writer(const struct answer_world *w, const struct client_request *r,

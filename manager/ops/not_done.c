@@ -2,7 +2,6 @@
  * does. A file may be older than the last failover, so applying it never moves the master. */
 #include "fsm/options_list.h"
 #include "manager/ops/answer_private.h"
-#include "model/words.h"
 #include "plan/zones.h"
 
 /* Takes both texts. They are made of declared names, which are ASCII. */
@@ -72,16 +71,10 @@ static void compare_options(const struct fsm_cluster *c, const struct fsm_cluste
         json_sprintf("regent cluster set %s %s", c->name, changes));
 }
 
-json_t *not_done_list(const struct fsm_cluster *cluster, const struct view *view, const struct fsm_cluster_spec *spec)
+json_t *not_done_list(const struct fsm_cluster *cluster, const struct fsm_cluster_spec *spec)
 {
-    const struct fsm_reign *reign = fsm_reign_current(cluster);
     json_t *list = json_array();
     for (uint8_t i = 0; i < cluster->servers_n; i++) compare_server(cluster, i, spec, list);
     compare_options(cluster, spec, list);
-    if (cluster->durability == DURABILITY_ASYNC && reign != NULL && reign->lossless) {
-        add(list, json_string("the cluster is async, but commits still wait for a semi-sync replica"),
-            json_sprintf("%s> SET GLOBAL %s = 0;", cluster->servers[reign->master].name,
-                         words_for(words_speaker(cluster, view, reign->master), WORD_SOURCE_ENABLED)));
-    }
     return list;
 }

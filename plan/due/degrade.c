@@ -85,6 +85,7 @@ bool degrade_is_due(const struct work *w)
     if (w->update->diagnosis.row == DIAGNOSIS_BLOCKED && w->cluster->reigns_n > 1) MARK(degrade_waits_for_candidate);
     /* S1: while the candidate of a failed failover may be open, the wait for an acker is this master's only fence. */
     if (!follow_has_master(w)) return false;
+    if (w->cluster->durability == DURABILITY_ASYNC && reign->lossless) return true; /* It was just declared so. */
     /* An operator switched semi-sync on there. It is left alone until writes wait for it. */
     if (w->cluster->durability == DURABILITY_ASYNC) return w->update->diagnosis.row == DIAGNOSIS_BLOCKED;
     if (reign->k == 0) return facts_of(w, reign->master)->source_enabled;
@@ -107,6 +108,8 @@ bool degrade_begin(struct work *w)
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_DEGRADE, FSM_SERVER_NONE, w->cluster->master, verdict);
     diagnose_describe(w->cluster, w->in->view, d);
     (void)TEXT_COPY(b->evidence, d->evidence);
-    WORK_WHY(w, "commits on %s wait, and no semi-sync replica is there: it continues without one", work_name(w, b->to));
+    const char *master = work_name(w, b->to);
+    if (w->cluster->durability == DURABILITY_ASYNC) WORK_WHY(w, "%s is to commit without waiting", master);
+    else WORK_WHY(w, "commits on %s wait, and no semi-sync replica is there: it continues without one", master);
     return true;
 }

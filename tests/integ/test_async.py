@@ -57,6 +57,17 @@ class Lab:
         wait_for("the old master is closed", 15, lambda: is_closed(self.db1))
 
 
+@pytest.mark.only_in_full
+def test_the_declaration_switches_semi_sync_off_and_on_again(stage):
+    master = stage.cluster.master
+    for durability, waits in (("async", 0), ("lossless", 1)):
+        assert "not carried out" not in stage.group.regent("cluster", "apply", stage.cluster.file(durability))[1]
+        stage.group.wait_cluster(lambda c, waits=waits: c["lossless"] == waits and not c["plan"], durability, 30)
+        assert master.value("@@global.rpl_semi_sync_master_enabled") == waits
+        stage.write(20)
+        print(stage.group.regent("status", check=False)[1])
+
+
 def is_closed(server):
     try:
         return not server.is_writable()
