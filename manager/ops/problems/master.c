@@ -264,8 +264,10 @@ static void find_move(const struct report_cluster *c, const struct fsm_plan *pla
     if (fsm_plan_moves_site(plan)) problem_is(p, code, "%s is becoming the primary site.", plan->site);
     else if (plan->from == plan->to) problem_is(p, code, "The master %s is being made writable again.", to);
     else problem_is(p, code, "%s is replacing %s as master.", to, from);
-    problem_doing(p, "Regent is %s (plan %" PRIu64 ").",
-                  words_doing(fsm_plan_kind_name(plan->kind), fsm_step_name(plan->step)), plan->token);
+    bool fetches = plan->kind == PLAN_FAILOVER && plan->step == STEP_CATCH_UP;
+    problem_doing(p, "Regent is %s%s%s (plan %" PRIu64 ").",
+                  words_doing(fsm_plan_kind_name(plan->kind), fsm_step_name(plan->step)), fetches ? " from " : "",
+                  fetches ? name_of(cluster, plan->holder) : "", plan->token);
     if (c->input == NULL || (c->input->wall.us - plan->started.us) / 1000 < SLOW_MS) return;
     problem_refer(p, "It takes longer than usual. Change no server, and read what it waits for.", cluster);
 }
