@@ -433,23 +433,33 @@ uint8_t returning_find_awaiting(const struct work *w)
 }
 
 /* What returning_judge() asks of an open master, that server has to show here. */
+const char *returning_source_problem(const struct work *w, const struct returning *r, uint8_t source)
+{
+    static const char has_less[] = "that server lacks some of its transactions";
+    enum fsm_flavour flavour = w->cluster->flavour;
+    const struct view_facts *f = facts_of(w, source);
+    char has[FSM_GTID_SIZE];
+    if (r->end == NULL) return r->obstacle;
+    ring_executed(w->cluster, f, has);
+    (void)position_add(flavour, has, f->executed);
+    /* The failover has that executed first, and ends a lock that holds it up. */
+    if (!traits_of(w->cluster)->refuses_replica_ahead) (void)position_add(flavour, has, choose_received(w, source));
+    /* The master may return, and would find that both differ. */
+    if (choose_is_errant(w, f->binlog)) return "that server has transactions of its own";
+    /* A6: it would acknowledge with transactions that the next master lacks. */
+    if (!position_contains(flavour, has, r->base)) return has_less;
+    if (!position_contains(flavour, has, r->end->target)) return has_less;
+    bool has_followed = r->facts->channels_n > 0 && !r->has_old_channel;
+    if (has_followed && !position_contains(flavour, has, choose_received(w, r->server))) return has_less;
+    /* It would skip those of its own transactions that it gets back after the undo. */
+    if (!r->has_tail || !position_has_own(flavour, has, r->base, r->facts)) return NULL;
+    return "that server has some of the transactions that would be undone";
+}
+
 uint8_t returning_find_source(const struct work *w, const struct returning *r)
 {
-    enum fsm_flavour flavour = w->cluster->flavour;
     uint8_t source = returning_find_awaiting(w);
-    char has[FSM_GTID_SIZE];
-    if (source == FSM_SERVER_NONE || r->end == NULL) return FSM_SERVER_NONE;
-    ring_executed(w->cluster, facts_of(w, source), has);
-    (void)position_add(flavour, has, facts_of(w, source)->executed);
-    /* The master may return, and would find that both differ. */
-    if (choose_is_errant(w, facts_of(w, source)->binlog)) return FSM_SERVER_NONE;
-    /* A6: it would acknowledge with transactions that the next master lacks. */
-    if (!position_contains(flavour, has, r->base)) return FSM_SERVER_NONE;
-    if (!position_contains(flavour, has, r->end->target)) return FSM_SERVER_NONE;
-    bool has_followed = r->facts->channels_n > 0 && !r->has_old_channel;
-    if (has_followed && !position_contains(flavour, has, choose_received(w, r->server))) return FSM_SERVER_NONE;
-    /* It would skip those of its own transactions that it gets back after the undo. */
-    return r->has_tail && position_has_own(flavour, has, r->base, r->facts) ? FSM_SERVER_NONE : source;
+    return source != FSM_SERVER_NONE && returning_source_problem(w, r, source) == NULL ? source : FSM_SERVER_NONE;
 }
 
 void returning_fill(const struct work *w, const struct returning *r, struct fsm_cmd_plan_begin *b)

@@ -93,8 +93,16 @@ void failover_add_returned(const struct work *w, struct text *t)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!returning_is_back(w, i)) continue;
-        text_addf(t, " %s is back. If it cannot rejoin (see regent status), apply prefer-lossless until it has.",
-                  work_name(w, i));
+        struct returning r;
+        returning_judge(w, i, &r);
+        uint8_t source = returning_find_awaiting(w);
+        const char *problem = source != FSM_SERVER_NONE ? returning_source_problem(w, &r, source) : NULL;
+        text_addf(t, " %s is back", work_name(w, i));
+        if (r.needs != RETURNING_NOTHING) text_add(t, ", but does not rejoin by itself (see regent status)");
+        else if (source == FSM_SERVER_NONE) text_add(t, ", but rejoins only under a writable master");
+        else if (problem != NULL) text_addf(t, ", but cannot follow %s (%s)", work_name(w, source), problem);
+        else text_add(t, ", and Regent tries to make it that replica. If that fails");
+        text_add(t, ": apply prefer-lossless until it has rejoined.");
         return;
     }
 }

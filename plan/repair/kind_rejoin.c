@@ -9,11 +9,14 @@
  * decides; the master must be replaced: the plan ends at once; the server is lost or does not connect: the plan fails,
  * and the next one begins after a pause that doubles. */
 #include "lib/base/mark.h"
+#include "model/passing.h"
+#include "model/position.h"
 #include "plan/due/protect.h"
 #include "plan/due/repair.h"
 #include "plan/due/returning.h"
 #include "plan/due/saving.h"
 #include "plan/evidence.h"
+#include "plan/rules/choose.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/overrun.h"
 
@@ -159,11 +162,25 @@ static void repoint(struct work *w, const struct returning *r)
     }
 }
 
+/* MySQL's receiver connects first, and is refused a moment later. The failover that follows would wait for it without
+ * end, so the source has to have sent something. */
+static void finish(struct work *w, const struct returning *r)
+{
+    const struct view_channel *ch = evidence_channel_from(w->cluster, r->facts, w->plan->to);
+    bool is_read = work_is_read_after(w, r->server, work_outcome(w, r->server, VERB_REJOIN)->age_ms) && ch != NULL;
+    bool has_received = is_read && !position_contains(w->cluster->flavour, r->base, choose_received(w, r->server));
+    bool has_no_more = position_contains(w->cluster->flavour, r->base, facts_of(w, w->plan->to)->executed);
+    if (!is_awaited(w, r) || has_received || has_no_more) (void)work_advance(w, STEP_DONE);
+    else if (is_read && passing_source_refuses(ch->io_errno)) give_up(w, ch->error);
+    else if (work_step_ms(w) >= PATIENT_MS) give_up(w, "its source sends nothing");
+    else WORK_WHY(w, "%s: waiting for a transaction from %s", work_name(w, r->server), work_name(w, w->plan->to));
+}
+
 static void step(struct work *w)
 {
     struct returning r;
     returning_judge(w, w->plan->from, &r);
-    if (work_is_done(w, r.server, VERB_REJOIN)) (void)work_advance(w, STEP_DONE);
+    if (work_is_done(w, r.server, VERB_REJOIN)) finish(w, &r);
     else if (work_is_done(w, r.server, VERB_UNDO)) (void)work_advance(w, STEP_REPOINT);
     else if (w->update->diagnosis.acts && !is_awaited(w, &r)) give_up(w, "the master must be replaced first");
     else if (r.end == NULL) give_up(w, r.obstacle);

@@ -70,6 +70,43 @@ def test_it_acknowledges_for_a_restarted_successor(scene):
     assert_acknowledges(stage, old, second)
 
 
+@pytest.mark.mysql_in_full
+def test_it_acknowledges_for_a_replica_that_is_locked(scene):
+    """On MySQL that replica has acknowledged for the second master without executing what the first one wrote."""
+    stage = lossless_three(scene)
+    old, second, last = stage.cluster.servers
+    with last.connect(timeout=120) as report:
+        report.query("LOCK TABLES shop.writes READ")
+        stage.write(50)
+        stage.fault("kill")
+        stage.write(50)
+        second.kill()
+        old.start()
+        assert_acknowledges(stage, old, last)
+
+
+@pytest.mark.only_in_full
+def test_it_stays_out_of_a_failover_for_which_it_cannot_acknowledge(scene):
+    stage = lossless_three(scene)
+    old, second, last = stage.cluster.servers
+    fail_over(stage)
+
+    def is_purged():
+        last.sql("FLUSH LOCAL BINARY LOGS", "DO SLEEP(1.1)", "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY")
+        return len(last.sql("SHOW BINARY LOGS")) == 1
+
+    wait_for("the logs are purged", 60, is_purged)
+    second.kill()
+    second.process.wait()
+    old.start()
+    status = stage.group.wait_cluster(lambda c: "refuses it" in server_of(c, old)["reason"] and not c["plan"],
+                                      "status names the refusal", 60)
+    assert server_of(status, old)["state"] == "quarantined" and not last.is_writable()
+    second.start()
+    stage.write(20)
+    wait_for("it follows the master", 60, lambda: stage.cluster.follows(old, second))
+
+
 @pytest.mark.only_in_full
 @pytest.mark.parametrize("discards", [False, True])
 def test_both_ways_out_when_it_is_needed_and_has_writes_of_its_own(scene, discards):

@@ -79,7 +79,9 @@ static void find_returned(const struct report_cluster *c, uint8_t server, const 
                                                                             : "the old master";
     if (r->needs == RETURNING_NOTHING) {
         problem_is(p, PROBLEM_OLD_MASTER, "%s, %s, is back and read-only.", p->subject, role);
-        const char *when = observed_master_is_writable(c) ? "" : " once there is a writable master";
+        const struct fsm_plan *plan = fsm_plan_find(c->state, c->cluster->plan);
+        bool is_rejoining = plan != NULL && plan->kind == PLAN_REJOIN && plan->from == server;
+        const char *when = is_rejoining || observed_master_is_writable(c) ? "" : " once there is a writable master";
         problem_doing(p, "Regent makes it a replica%s.", c->cluster->paused ? " when the cluster is resumed" : when);
         if (r->has_failed) problem_refer(p, "Its last attempt has failed: read why.", c->cluster);
         return;
