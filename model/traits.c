@@ -19,6 +19,7 @@ static const struct traits flavours[fsm_flavour_count] = {
         .start_discards_relay_log = true,
         .restart_forgets_received = true,
         .can_cut_binlog_at_start = true,
+        .leaves_torn_binlog = true,
         .refuses_replica_ahead = true,
         .keeps_stopped_receiver = true,
         .ack_thread_deadlocks = true,

@@ -11,9 +11,10 @@
  *   lacks.
  * - Regent may start it: it was restarted and no receiver started since (after a stop by hand the position would still
  *   be known); it holds the token of a failover or FOLLOW that failed or was aborted; its receiver gave
- *   up, since the source was away for longer than master_retry_count allows; or its source is a master that was
- *   replaced while it could not follow; or a lock or a time limit stopped its applier, which is then started while its
- *   receiver runs, and nothing else is done. Any other stopped replica was stopped by an operator, and is reported.
+ *   up, since the source was away for longer than master_retry_count allows, or stopped at the end of a torn binary
+ *   log; or its source is a master that was replaced while it could not follow; or a lock or a time limit stopped its
+ *   applier, which is then started while its receiver runs, and nothing else is done. Any other stopped replica was
+ *   stopped by an operator, and is reported.
  *   But a replica that returns from maintenance is started, however it was stopped.
  * - It has executed all that it received from an earlier master, because CHANGE MASTER discards the rest. That may take
  *   hours (a backlog, a report that holds a lock, MASTER_DELAY), and no plan waits for it.
@@ -182,6 +183,26 @@ static bool has_given_up(const struct view_channel *ch)
     return ch->io == VIEW_IO_NO && ch->applier && passing_receiver_error(ch->io_errno);
 }
 
+static const char BROKE_OFF[] = "binlog-broke-off";
+
+/* MariaDB sends the error of purged logs also at the half event that a crash has left. That comes after it has named a
+ * log, and the next attempt begins behind it. One attempt only: a log that is damaged elsewhere needs a rebuild. */
+static bool has_broken_off(const struct work *w, uint8_t server)
+{
+    enum { LATELY_MS = 600000 };
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = only_channel(f);
+    if (!traits_of(w->cluster)->leaves_torn_binlog || ch == NULL || evidence_feed(w->cluster, f) != ch) return false;
+    if (ch->io != VIEW_IO_NO || !passing_source_refuses(ch->io_errno) || ch->source_log[0] == '\0') return false;
+    if (!ch->applier) return false;
+    FOR_EACH_PLAN(w, p) {
+        if (p->from != server || p->state == PLAN_STATE_RUNNING || !text_equal(p->verdict, BROKE_OFF)) continue;
+        int64_t ended_ms = work_since_ms(w, p);
+        if (ended_ms < LATELY_MS && work_is_read_after(w, server, ended_ms)) return false;
+    }
+    return true;
+}
+
 /* True when its source was replaced as master by a plan that did not reach it, and is a member again. */
 static bool follows_returned_master(const struct work *w, uint8_t server)
 {
@@ -250,7 +271,7 @@ bool follow_is_hopeless(const struct work *w, uint8_t server)
 {
     const struct view_channel *ch = only_channel(facts_of(w, server));
     if (ch == NULL || (ch->io != VIEW_IO_NO && ch->applier)) return false;
-    if (!evidence_is_serving(w->cluster, facts_of(w, w->cluster->master))) return false;
+    if (!evidence_is_serving(w->cluster, facts_of(w, w->cluster->master)) || has_broken_off(w, server)) return false;
     return has_error(facts_of(w, server), ch) || (was_restarted(w, ch) && is_diverged(w, server));
 }
 
@@ -284,7 +305,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     const char *by_hand = advise_start(f);
     /* A former master may lack the binary logs that the present one has. */
     bool has_wrong_source = ch->sql_errno == 0 && follows_returned_master(w, server);
-    if (has_error(f, ch) && !has_wrong_source) {
+    if (has_error(f, ch) && !has_wrong_source && !has_broken_off(w, server)) {
         return ADVICE(f, "it stopped on an error: correct its cause, then ", ADVICE_START, " there");
     }
     if (is_left_salvaging(w, server) && !has_ended_salvage(f)) {
@@ -301,7 +322,8 @@ static const char *refusal(const struct work *w, uint8_t server)
     if (stopped_by_hand(w, server)) return by_hand;
     bool is_ours_to_start = was_restarted(w, ch) || stopped_by_plan(w, server) || has_given_up(ch) ||
                             is_held_up(w, f) || was_passed_over(w, server) || is_locked_out(w, f) ||
-                            has_old_address(w, f) || is_returning(w, server) || stopped_awaits_repointing(w, server);
+                            has_old_address(w, f) || is_returning(w, server) || stopped_awaits_repointing(w, server) ||
+                            has_broken_off(w, server);
     if (!is_ours_to_start && ch->io != VIEW_IO_NO) {
         return ADVICE(f, "it was made to receive from another replica: ", ADVICE_REPOINT,
                       " if it is to follow the master");
@@ -319,6 +341,11 @@ static const char *refusal(const struct work *w, uint8_t server)
         return "it has transactions that the master lacks: save its data directory, then rebuild it";
     }
     return NULL;
+}
+
+bool follow_tries_again(const struct work *w, uint8_t server)
+{
+    return has_broken_off(w, server) && refusal(w, server) == NULL;
 }
 
 /* --- the flag --- */
@@ -423,6 +450,10 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
     if (has_old_address(w, facts_of(w, server))) {
         *text = "its source has another address now";
         return "source-moved";
+    }
+    if (has_broken_off(w, server)) {
+        *text = "a binary log of its source broke off, as after a crash there";
+        return BROKE_OFF;
     }
     if (was_restarted(w, ch)) {
         *text = "restarted since it last received";

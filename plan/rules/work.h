@@ -175,6 +175,8 @@ bool follow_begin(struct work *w); /* True when it proposed. */
 bool follow_has_master(const struct work *w);
 /* True when a replica has stopped on a lasting error, or cannot continue from where its restart has left it. */
 bool follow_is_hopeless(const struct work *w, uint8_t server);
+/* True while a replica that its source has refused gets one more attempt. */
+bool follow_tries_again(const struct work *w, uint8_t server);
 /* True when 'server' is an acker of the current reign, and without it too few are attached. */
 bool follow_is_to_acknowledge(const struct work *w, uint8_t server);
 bool stall_begin(struct work *w); /* True when an acker that is there is to be attached again: proposed. */

@@ -1,4 +1,6 @@
 """A server that was restarted comes back closed and without replication, by its files: Regent makes it follow again."""
+import pathlib
+
 from jepsen.stage import outage
 import pytest
 from jepsen.nemesis.faults import Stage
@@ -90,6 +92,27 @@ def test_acker_restarted_then_the_master_lost(lossless):
     stage.wait_replaced()
     _, _, lost = stage.finish()
     assert lost == []
+
+
+@pytest.mark.mariadb_in_full
+def test_replica_passes_a_binary_log_that_a_crash_has_torn(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    master, _, late = stage.cluster.servers
+    with stage.group.paused():
+        late.sql("STOP SLAVE IO_THREAD")
+        stage.write(50)
+        master.kill()
+        master.process.wait()
+        log = max(pathlib.Path(master.data).glob("binlog.0*"))
+        log.write_bytes(log.read_bytes() + log.read_bytes()[4:30])  # The head of an event.
+        master.start()
+        master.wait_ready()
+    stage.write(50, seconds=60)
+    late.sql("START SLAVE IO_THREAD")
+    wait_for("it has passed that log", 30, lambda: late.slave()["Relay_Master_Log_File"] > log.name)
+    assert any("broke off" in event["text"] for event in stage.group.events())
+    assert stage.finish_undisturbed() == []
 
 
 def test_replica_restarted(stage):

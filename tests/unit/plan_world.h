@@ -34,6 +34,7 @@ struct world_server {
     uint32_t delay_s;             /* Told only: slow_applier makes it so. */
     uint64_t received, executed; /* Sequence numbers: in the relay log; in the binlog. */
     uint64_t applied;            /* Of those executed, what came by replication: all that a replica says of itself. */
+    bool has_read_torn_log; /* Its error 1236 came after the source had accepted it. */
     uint8_t wrote_by, came_from; /* Server id of who wrote the last executed one, the last applied one; 0: a master. */
     bool has_flushed;            /* What it wrote itself changes no row. */
     bool hides_log;              /* JUDGE_OWN fails. */
@@ -164,7 +165,7 @@ static inline void world_channel(struct world *w, const struct world_server *s, 
     (void)TEXT_COPY(ch->source_host, "127.0.0.1");
     ch->source_port = (uint16_t)(WORLD_FIRST_PORT + s->source);
     ch->source_server_id = (uint32_t)s->source + 1;
-    (void)TEXT_COPY(ch->source_log, "binlog.000001");
+    (void)TEXT_COPY(ch->source_log, s->io_errno == 1236 && !s->has_read_torn_log ? "" : "binlog.000001");
     ch->source_log_pos = s->received;
     ch->io = world_io(w, s);
     ch->io_errno = ch->io == VIEW_IO_CONNECTING ? 2003 : ch->io == VIEW_IO_NO ? s->io_errno : 0;

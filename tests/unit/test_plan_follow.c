@@ -380,6 +380,19 @@ static void test_receiver_that_gave_up(void **state)
     assert_string_equal(newest()->verdict, "receiver-gave-up");
 }
 
+static void test_receiver_at_a_torn_log_is_started_once(void **state)
+{
+    (void)state;
+    begin(DURABILITY_PREFER_LOSSLESS);
+    w->servers[DB3].has_read_torn_log = true;
+    for (unsigned n = 0; n < 2; n++) {
+        w->servers[DB3].receiving = false;
+        w->servers[DB3].io_errno = 1236;
+        world_run(w, 20000);
+        assert_int_equal(follows(DB3), n == 0);
+    }
+}
+
 static void test_receiver_that_was_refused(void **state)
 {
     (void)state;
@@ -406,6 +419,7 @@ int main(void)
         T(test_applier_that_a_lock_stopped_is_started), T(test_replica_that_is_a_source_still),
         T(test_no_advice_from_a_reading_before_the_stop),
         T(test_source_whose_applier_was_stopped_by_hand),
+        T(test_receiver_at_a_torn_log_is_started_once),
         T(test_errant_is_left_alone), T(test_error_is_left_alone), T(test_stopped_by_hand_is_left_alone),
         T(test_stranger_is_left_alone), T(test_maintenance_is_left_alone),
         T(test_not_while_another_reign_was_opened), T(test_master_is_read_before_the_verb),

@@ -391,6 +391,7 @@ static uint32_t flags_when_refused(const char *target)
     (void)TEXT_COPY(seen[DB4].facts.binlog, own);
     seen[DB4].facts.channels[0].io = VIEW_IO_NO;
     seen[DB4].facts.channels[0].io_errno = 1236;
+    seen[DB4].facts.channels[0].source_log[0] = '\0'; /* GT-4 */
     const struct work work = {.in = &in, .cluster = &state.clusters[0], .update = w->update};
     uint32_t flags = 0;
     assert_string_equal(rebuild_find_cause(&work, DB4, &flags), "the binary logs that it needs are gone");
