@@ -116,7 +116,8 @@ def test_both_ways_out_when_it_is_needed_and_has_writes_of_its_own(scene, discar
     second.kill()
     change_alone(old, ["INSERT INTO shop.writes VALUES (99999999, 1, 'alone')"])
     old.start()
-    wait_for("status asks for a decision", 40, lambda: "whether to discard" in stage.group.regent("status", check=False)[1])
+    wait_for("status asks for a decision", 40,
+             lambda: "whether to discard" in stage.group.regent("status", check=False)[1])
     assert "apply prefer-lossless" in "".join(stage.group.regent("failover", "shop", "--dry-run", check=False)[1:])
     assert not last.is_writable()
     if discards:
