@@ -170,8 +170,10 @@ static void finish(struct work *w, const struct returning *r)
     bool is_read = work_is_read_after(w, r->server, work_outcome(w, r->server, VERB_REJOIN)->age_ms) && ch != NULL;
     bool has_received = is_read && !position_contains(w->cluster->flavour, r->base, choose_received(w, r->server));
     bool has_no_more = position_contains(w->cluster->flavour, r->base, facts_of(w, w->plan->to)->executed);
-    if (!is_awaited(w, r) || has_received || has_no_more) (void)work_advance(w, STEP_DONE);
+    bool is_ordinary = w->plan->to == w->cluster->master && !is_awaited(w, r);
+    if (is_ordinary || has_received || has_no_more) (void)work_advance(w, STEP_DONE);
     else if (is_read && passing_source_refuses(ch->io_errno)) give_up(w, ch->error);
+    else if (w->update->diagnosis.acts && !is_awaited(w, r)) give_up(w, "the master must be replaced first");
     else if (work_step_ms(w) >= PATIENT_MS) give_up(w, "its source sends nothing");
     else WORK_WHY(w, "%s: waiting for a transaction from %s", work_name(w, r->server), work_name(w, w->plan->to));
 }
