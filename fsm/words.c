@@ -133,7 +133,7 @@ static const struct meaning causes[] = {
     {"maintenance-over", "its maintenance is over"},
     {"not-comparable", "it may have lost rows, and cannot be compared"},
     {"other-source", "the cluster file asks for that source"},
-    {"binlog-broke-off", "a binary log of its source broke off"},
+    {"binlog-torn", "a crash may have torn a binary log of its source"},
     {"receiver-gave-up", "its IO thread gave up reconnecting"},
     {"replica-ahead", "it has transactions of the old master that the new one lacks"},
     {"replica-is-source", "it still has the semi-sync settings of a master"},

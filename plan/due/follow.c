@@ -183,11 +183,11 @@ static bool has_given_up(const struct view_channel *ch)
     return ch->io == VIEW_IO_NO && ch->applier && passing_receiver_error(ch->io_errno);
 }
 
-static const char BROKE_OFF[] = "binlog-broke-off";
+static const char TORN_LOG[] = "binlog-torn";
 
 /* MariaDB sends the error of purged logs also at the half event that a crash has left. That comes after it has named a
- * log, and the next attempt begins behind it. One attempt only: a log that is damaged elsewhere needs a rebuild. */
-static bool has_broken_off(const struct work *w, uint8_t server)
+ * log, and the next attempt begins behind it. One attempt only: after any other cause it needs a rebuild. */
+static bool may_be_at_torn_log(const struct work *w, uint8_t server)
 {
     enum { LATELY_MS = 600000 };
     const struct view_facts *f = facts_of(w, server);
@@ -196,8 +196,9 @@ static bool has_broken_off(const struct work *w, uint8_t server)
     if (ch->io != VIEW_IO_NO || !passing_source_refuses(ch->io_errno) || ch->source_log[0] == '\0') return false;
     if (!ch->applier) return false;
     FOR_EACH_PLAN(w, p) {
-        if (p->from != server || p->state == PLAN_STATE_RUNNING || !text_equal(p->verdict, BROKE_OFF)) continue;
+        if (p->from != server || p->state == PLAN_STATE_RUNNING || !text_equal(p->verdict, TORN_LOG)) continue;
         int64_t ended_ms = work_since_ms(w, p);
+        if (w->in->wall.us == 0) return false; /* Status has no clock. */
         if (ended_ms < LATELY_MS && work_is_read_after(w, server, ended_ms)) return false;
     }
     return true;
@@ -271,7 +272,8 @@ bool follow_is_hopeless(const struct work *w, uint8_t server)
 {
     const struct view_channel *ch = only_channel(facts_of(w, server));
     if (ch == NULL || (ch->io != VIEW_IO_NO && ch->applier)) return false;
-    if (!evidence_is_serving(w->cluster, facts_of(w, w->cluster->master)) || has_broken_off(w, server)) return false;
+    if (!evidence_is_serving(w->cluster, facts_of(w, w->cluster->master))) return false;
+    if (may_be_at_torn_log(w, server)) return false;
     return has_error(facts_of(w, server), ch) || (was_restarted(w, ch) && is_diverged(w, server));
 }
 
@@ -305,7 +307,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     const char *by_hand = advise_start(f);
     /* A former master may lack the binary logs that the present one has. */
     bool has_wrong_source = ch->sql_errno == 0 && follows_returned_master(w, server);
-    if (has_error(f, ch) && !has_wrong_source && !has_broken_off(w, server)) {
+    if (has_error(f, ch) && !has_wrong_source && !may_be_at_torn_log(w, server)) {
         return ADVICE(f, "it stopped on an error: correct its cause, then ", ADVICE_START, " there");
     }
     if (is_left_salvaging(w, server) && !has_ended_salvage(f)) {
@@ -323,7 +325,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     bool is_ours_to_start = was_restarted(w, ch) || stopped_by_plan(w, server) || has_given_up(ch) ||
                             is_held_up(w, f) || was_passed_over(w, server) || is_locked_out(w, f) ||
                             has_old_address(w, f) || is_returning(w, server) || stopped_awaits_repointing(w, server) ||
-                            has_broken_off(w, server);
+                            may_be_at_torn_log(w, server);
     if (!is_ours_to_start && ch->io != VIEW_IO_NO) {
         return ADVICE(f, "it was made to receive from another replica: ", ADVICE_REPOINT,
                       " if it is to follow the master");
@@ -345,7 +347,7 @@ static const char *refusal(const struct work *w, uint8_t server)
 
 bool follow_tries_again(const struct work *w, uint8_t server)
 {
-    return has_broken_off(w, server) && refusal(w, server) == NULL;
+    return may_be_at_torn_log(w, server) && refusal(w, server) == NULL;
 }
 
 /* --- the flag --- */
@@ -431,6 +433,10 @@ static bool is_due(const struct work *w, uint8_t server)
 static const char *find_cause(const struct work *w, uint8_t server, const char **text)
 {
     const struct view_channel *ch = only_channel(facts_of(w, server));
+    if (may_be_at_torn_log(w, server)) { /* First, since the attempts are counted by this verdict. */
+        *text = "a crash may have torn a binary log of its source";
+        return TORN_LOG;
+    }
     if (is_returning(w, server)) {
         *text = "its maintenance is over";
         return "maintenance-over";
@@ -450,10 +456,6 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
     if (has_old_address(w, facts_of(w, server))) {
         *text = "its source has another address now";
         return "source-moved";
-    }
-    if (has_broken_off(w, server)) {
-        *text = "a binary log of its source broke off, as after a crash there";
-        return BROKE_OFF;
     }
     if (was_restarted(w, ch)) {
         *text = "restarted since it last received";

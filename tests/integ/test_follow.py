@@ -111,7 +111,7 @@ def test_replica_passes_a_binary_log_that_a_crash_has_torn(scene):
     stage.write(50, seconds=60)
     late.sql("START SLAVE IO_THREAD")
     wait_for("it has passed that log", 30, lambda: late.slave()["Relay_Master_Log_File"] > log.name)
-    assert any("broke off" in event["text"] for event in stage.group.events())
+    assert any("may have torn" in event["text"] for event in stage.group.events())
     assert stage.finish_undisturbed() == []
 
 

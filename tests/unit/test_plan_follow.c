@@ -391,6 +391,10 @@ static void test_receiver_at_a_torn_log_is_started_once(void **state)
         world_run(w, 20000);
         assert_int_equal(follows(DB3), n == 0);
     }
+    char buffer[FSM_TEXT_SIZE * 2];
+    struct text t = TEXT_ON(buffer);
+    plan_report_stopped(w->state, 0, w->view, DB3, &t);
+    assert_non_null(strstr(buffer, "it stopped on an error"));
 }
 
 static void test_receiver_that_was_refused(void **state)

@@ -398,6 +398,24 @@ static uint32_t flags_when_refused(const char *target)
     return flags;
 }
 
+static void a_replica_at_a_torn_log_is_not_rebuilt_at_once(void **state)
+{
+    struct plan_input in;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    uint32_t flags = 0;
+    (void)state;
+    run(1000);
+    world_input(w, &in, outcomes);
+    for (uint8_t i = 0; i < SERVERS_N; i++) in.hosts[i] = &hosts[i];
+    struct view_channel *ch = &w->view->managers[w->view->self].servers[DB4].facts.channels[0];
+    const struct work work = {.in = &in, .cluster = world_cluster(w), .update = w->update};
+    ch->io = VIEW_IO_NO;
+    ch->io_errno = 1236;
+    assert_null(rebuild_find_cause(&work, DB4, &flags));
+    ch->source_log[0] = '\0'; /* GT-4 */
+    assert_non_null(rebuild_find_cause(&work, DB4, &flags));
+}
+
 /* The master wrote them in an earlier reign, and they were undone there before it was promoted again. */
 static void a_refused_replica_keeps_what_it_has_from_before_the_reign(void **state)
 {
@@ -692,6 +710,7 @@ int main(void)
         TEST(a_stop_by_hand_prevents_the_next_try),
         TEST(a_copy_replaces_catching_up_when_it_is_faster),
         TEST(a_refused_replica_keeps_what_it_has_from_before_the_reign),
+        TEST(a_replica_at_a_torn_log_is_not_rebuilt_at_once),
         TEST(the_first_copy_of_a_replica_delays_no_rebuild),
         TEST(a_later_copy_delays_the_next_rebuild),
         TEST(version_2_counts_the_first_copy),
