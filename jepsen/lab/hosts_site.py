@@ -75,7 +75,7 @@ class Site:
 
     def enter(self) -> None:
         """Moves this process onto the network of the hosts, until the scene closes."""
-        home = os.open("/proc/self/ns/net", os.O_RDONLY)
+        home = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
         self.scene.at_close(lambda: os.close(home))
         self.scene.at_close(lambda: namespaces.enter(home))
         with open(self.call("netns", "lan"), "rb") as lan:

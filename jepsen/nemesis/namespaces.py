@@ -32,11 +32,11 @@ def _unshare():
 
 
 def new_namespace():
-    """An open fd of a new, empty network namespace."""
-    home = os.open("/proc/self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
+    """An open fd of a new, empty network namespace. Each thread has its own; /proc/self shows the first thread's."""
+    home = os.open("/proc/thread-self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
     try:
         _unshare()
-        return os.open("/proc/self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
+        return os.open("/proc/thread-self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
     finally:
         _libc.setns(home, _CLONE_NEWNET)
         os.close(home)
@@ -67,7 +67,7 @@ class World:
     """The program's own namespace, from __enter__ to __exit__."""
 
     def __enter__(self):
-        self._home = os.open("/proc/self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
+        self._home = os.open("/proc/thread-self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
         _unshare()
         try:
             run_tool(["ip", "link", "set", "lo", "up"])

@@ -1,6 +1,10 @@
 """S6: a master that commits its clients' writes is not replaced. Short versions of the bench's false alarms."""
+import concurrent.futures
+import os
+
 import pytest
 from fixtures import variant
+from jepsen.nemesis import namespaces
 from jepsen.nemesis.faults import Stage, run_all_managers_cut, run_manager_cut, run_sql_stopped
 from jepsen.stage.scene import wait_for
 
@@ -8,6 +12,16 @@ pytestmark = pytest.mark.both_in_full
 
 SECONDS = 8
 GAP_BOUND_MS = 800  # Generous: these binaries have sanitizers.
+
+
+def test_a_cell_made_in_a_thread_is_not_the_machines_network(world):
+    """Pytest may run a worker in a thread. The cut would then change the network of the machine."""
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        fd = pool.submit(namespaces.new_namespace).result()
+    try:
+        assert os.fstat(fd).st_ino != os.stat("/proc/self/ns/net").st_ino
+    finally:
+        os.close(fd)
 
 
 def check(seen, expected="ok"):

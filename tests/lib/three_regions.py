@@ -27,7 +27,7 @@ class RegionStage(Stage):
         scene.at_close(namespaces.World().__enter__().__exit__)
         self.home = home
         self.round_trips_ms = dict(zip(map(frozenset, itertools.combinations(NAMES, 2)), round_trips_ms))
-        self.netns = {r: os.open("/proc/self/ns/net", os.O_RDONLY) if r == home else namespaces.new_namespace()
+        self.netns = {r: os.open("/proc/thread-self/ns/net", os.O_RDONLY) if r == home else namespaces.new_namespace()
                       for r in NAMES}
         for fd in self.netns.values():
             scene.at_close(lambda fd=fd: os.close(fd))
