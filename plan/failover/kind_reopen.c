@@ -11,6 +11,7 @@
 #include "lib/base/mutant.h"
 #include "model/position.h"
 #include "plan/due/received.h"
+#include "plan/due/repair.h"
 #include "plan/evidence.h"
 #include "plan/failover/failover.h"
 #include "plan/restarted.h"
@@ -83,12 +84,24 @@ static bool does_without_relay_log(const struct work *w, uint8_t server)
     return work_outcome(w, server, VERB_SALVAGE) != NULL && work_step_ms(w) >= SALVAGE_MS;
 }
 
+/* MariaDB: while one link's applier waits for an acknowledgement, another one with the same transaction waits behind
+ * it, and holds up SHOW ALL SLAVES STATUS. Without its acker such a master could never be read again. */
+static bool must_stay_attached(const struct work *w, uint8_t server)
+{
+    const struct view_facts *master = facts_of(w, w->plan->to);
+    unsigned appliers_n = 0;
+    for (unsigned c = 0; c < master->outside_n; c++) appliers_n += master->channels[master->channels_n + c].applier;
+    if (!traits_of(w->cluster)->has_gtid_domains || appliers_n < 2) return false;
+    return master->source_enabled && repair_is_attached(w, server);
+}
+
 /* Stops the receivers of the plan's ackers. False while it waits for one. */
 static bool stop_ackers(struct work *w, const struct view_reading *stopped[FSM_SERVERS_MAX])
 {
     uint8_t late = FSM_SERVER_NONE;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(fsm_plan_ackers(w->plan), i) || does_without_relay_log(w, i)) continue;
+        if (must_stay_attached(w, i)) continue; /* restarted_ahead() compares its last reading. */
         stopped[i] = received_ask(w, i);
         if (stopped[i] == NULL) late = i;
     }
@@ -116,7 +129,8 @@ static void compare(struct work *w)
         if (!fsm_set_has(fsm_plan_ackers(w->plan), i)) continue;
         if (stopped[i] == NULL) {
             next->started_s[i] = facts_of(w, i)->started_s;
-            text_addf(&evidence, "%s: restarted; it fetches its relay log again\n", work_name(w, i));
+            text_addf(&evidence, "%s: %s\n", work_name(w, i),
+                      must_stay_attached(w, i) ? "stays attached" : "restarted; it fetches its relay log again");
             continue;
         }
         next->started_s[i] = stopped[i]->started_s;
