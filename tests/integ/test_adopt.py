@@ -125,8 +125,14 @@ def assert_channels_are_kept(stage):
 
 def assert_settings_are_kept(stage):
     master = stage.cluster.master
+
+    def withdrawals_n():
+        return sum(event["kind"] == "reign.unproven" for event in stage.group.events())
+
+    before_n = withdrawals_n()
     master.sql("SET GLOBAL rpl_semi_sync_master_enabled = 0, GLOBAL rpl_semi_sync_master_timeout = 5")
-    stage.group.wait_cluster(lambda c: not c["lossless"], "the proof is withdrawn")
+    # Status shows that for a second or two only, which a poll can miss on a busy machine.
+    wait_for("the proof is withdrawn", 20, lambda: withdrawals_n() > before_n, 0.2)
     assert_net_timeout_is_kept(stage)
     assert_channels_are_kept(stage)
     wait_for("semi-sync is on again", 30, lambda: master.status("Rpl_semi_sync_master_status") == "ON", 0.2)
