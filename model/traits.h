@@ -18,7 +18,7 @@ struct traits {
     bool restart_forgets_received; /* The received position is empty then. */
     bool repoints_with_backlog;    /* A change of the source keeps the relay log while the applier runs. */
     bool can_cut_binlog_at_start;  /* Crash recovery can drop the transactions that were not acknowledged. */
-    bool leaves_torn_binlog;       /* Crash recovery does, and a replica stops once at its last, incomplete event. */
+    bool leaves_torn_binlog;       /* A crash can leave half an event in a log. A replica stops there once. */
     bool refuses_replica_ahead;    /* A source does, unless the replica has gtid_ignore_duplicates. */
     bool keeps_stopped_receiver;   /* A source keeps its connection until there is something to send. */
 

@@ -185,8 +185,8 @@ static bool has_given_up(const struct view_channel *ch)
 
 static const char TORN_LOG[] = "binlog-torn";
 
-/* MariaDB sends the error of purged logs also at the half event that a crash has left. That comes after it has named a
- * log, and the next attempt begins behind it. One attempt only: after any other cause it needs a rebuild. */
+/* MariaDB sends error 1236 for purged logs, and also for half an event that a crash has left. In the second case the
+ * replica has a log name, and a new start gets past that event. If one attempt does not help, it needs a rebuild. */
 static bool may_be_at_torn_log(const struct work *w, uint8_t server)
 {
     enum { LATELY_MS = 600000 };

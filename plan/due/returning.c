@@ -432,7 +432,7 @@ uint8_t returning_find_awaiting(const struct work *w)
     return next != FSM_SERVER_NONE && ackers_are_too_few(idle, next, 0) ? next : FSM_SERVER_NONE;
 }
 
-/* What returning_judge() asks of an open master, that server has to show here. */
+/* returning_judge() compares with an open master. Without one, the source is checked here. */
 const char *returning_source_problem(const struct work *w, const struct returning *r, uint8_t source)
 {
     static const char has_less[] = "that server lacks some of its transactions";

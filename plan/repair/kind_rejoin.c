@@ -69,7 +69,7 @@ static void give_up(struct work *w, const char *why)
     WORK_FAIL(w, not_rejoined, work_name(w, w->plan->from), why);
 }
 
-/* No failover can begin before this plan has ended well. */
+/* True when the failover waits for this server to become its acker. */
 static bool is_awaited(const struct work *w, const struct returning *r)
 {
     /* Once it follows, it may seem ahead of a source that was read before it. */

@@ -65,7 +65,6 @@ def test_the_declaration_switches_semi_sync_off_and_on_again(stage):
         stage.group.wait_cluster(lambda c, waits=waits: c["lossless"] == waits and not c["plan"], durability, 30)
         assert master.value("@@global.rpl_semi_sync_master_enabled") == waits
         stage.write(20)
-        print(stage.group.regent("status", check=False)[1])
 
 
 def is_closed(server):

@@ -130,7 +130,7 @@ def test_a_mesh_loses_a_cluster_and_takes_it_back(scene):
     assert rows <= ring.check(SURVIVORS)
     ring.restart("east")
     ring.take_back("east")
-    # A stop of its semi-sync replica would, in one run of four, leave a MariaDB master that nobody can read.
+    # If Regent stopped the semi-sync replica, a MariaDB master could hang and answer no probe.
     assert ("east2: stays attached" in ring.regent("events", "--verbose")[1]) == (scene.flavour == "mariadb")
     assert rows <= finish(ring)
 

@@ -266,7 +266,7 @@ static void managers_of_the_second_release_need_a_master(void **state)
     assert_waits_for_master();
 }
 
-/* Nobody may acknowledge with transactions that the new master lacks. */
+/* A server that is ahead of the new master must not become its acker. */
 static void it_follows_no_replica_that_has_less(void **state)
 {
     (void)state;
