@@ -151,6 +151,7 @@ struct view_ring {
     uint32_t domain;         /* MariaDB: gtid_domain_id */
     bool ignores_duplicates; /* MariaDB: gtid_ignore_duplicates */
     bool is_idempotent;      /* slave_exec_mode */
+    bool has_no_workers;     /* MariaDB: slave_parallel_threads is 0 */
     uint32_t increment, offset; /* auto_increment_... */
     int64_t quiet_ms;           /* For so long before this reading it has written no transaction of its own. */
 };

@@ -59,7 +59,7 @@ enum ring_level { RING_ADVICE, RING_DOUBT, RING_REFUSAL };
 struct ring_finding {
     enum ring_level level;
     const char *point;            /* A static word. */
-    bool is_silent;               /* Advice on what harms data without an error, so that status repeats it. */
+    bool is_silent;               /* Advice on what does harm without an error, so that status repeats it. */
     const char *cluster, *server; /* Borrowed from the state. */
     char why[2 * FSM_TEXT_SIZE];
     char sql[FSM_TEXT_SIZE];      /* To be run on that server; may be empty. */

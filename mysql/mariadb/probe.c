@@ -47,7 +47,8 @@ static const char ask_variables[] =
     ", @@GLOBAL.replicate_events_marked_for_skip AS skip_marked;\n";
 
 static const char ask_ring[] = "SELECT @@GLOBAL.gtid_domain_id AS ring_domain, @@GLOBAL.gtid_ignore_duplicates AS"
-                               " ring_ignores, @@GLOBAL.slave_exec_mode AS ring_mode, " PROBE_AUTO_INCREMENT;
+                               " ring_ignores, @@GLOBAL.slave_exec_mode AS ring_mode,"
+                               " @@GLOBAL.slave_parallel_threads AS ring_workers, " PROBE_AUTO_INCREMENT;
 
 /* UNIX_TIMESTAMP() and Uptime refer to the same moment, the start of the statement. So their difference is the server's
  * start, the same number at every probe. The caller ends the list. */

@@ -84,14 +84,14 @@ static bool does_without_relay_log(const struct work *w, uint8_t server)
     return work_outcome(w, server, VERB_SALVAGE) != NULL && work_step_ms(w) >= SALVAGE_MS;
 }
 
-/* MariaDB: while one link's applier waits for an acknowledgement, another one with the same transaction waits behind
- * it, and holds up SHOW ALL SLAVES STATUS. Without its acker such a master could never be read again. */
+/* MariaDB without workers: while one link's applier waits for an acknowledgement, another one with the same transaction
+ * waits behind it, and holds up SHOW ALL SLAVES STATUS. Without its acker such a master could never be read again. */
 static bool must_stay_attached(const struct work *w, uint8_t server)
 {
     const struct view_facts *master = facts_of(w, w->plan->to);
     unsigned appliers_n = 0;
     for (unsigned c = 0; c < master->outside_n; c++) appliers_n += master->channels[master->channels_n + c].applier;
-    if (!traits_of(w->cluster)->has_gtid_domains || appliers_n < 2) return false;
+    if (!master->ring.has_no_workers || appliers_n < 2) return false;
     return master->source_enabled && repair_is_attached(w, server);
 }
 

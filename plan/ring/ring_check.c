@@ -194,6 +194,18 @@ static void check_exec_mode(struct checking *c)
            "an error; unless you want that, end it when all conflicts are repaired");
 }
 
+/* MariaDB: an applier waits until another channel has committed the same transaction. Without workers it holds a lock
+ * meanwhile that SHOW ALL SLAVES STATUS needs. */
+static void check_workers(struct checking *c)
+{
+    if (!c->facts->ring.has_no_workers || c->w->cluster->channels_n < 2) return;
+    c->finding.is_silent = c->server == c->w->cluster->master;
+    FIX(c, sql, "STOP ALL SLAVES SQL_THREAD; SET GLOBAL slave_parallel_threads = 8; START ALL SLAVES SQL_THREAD");
+    FIX(c, option, "slave_parallel_threads = 8");
+    REPORT(c, RING_ADVICE, "workers", "slave_parallel_threads is 0: when two channels bring a master the same "
+           "transaction, and it waits, Regent can neither read that master nor replace its semi-sync replica");
+}
+
 /* --- channels --- */
 
 static void check_by_hand(struct checking *c)
@@ -307,6 +319,7 @@ static void check_server(struct checking *c)
     check_logging(c);
     check_keys(c);
     check_exec_mode(c);
+    check_workers(c);
     check_by_hand(c);
     for (uint8_t i = 0; is_master && i < c->w->cluster->channels_n; i++) check_channel(c, &c->w->cluster->channels[i]);
 }

@@ -135,6 +135,36 @@ def test_a_mesh_loses_a_cluster_and_takes_it_back(scene):
     assert rows <= finish(ring)
 
 
+@pytest.mark.mariadb_in_full
+def test_a_mariadb_mesh_that_takes_the_advice_on_workers_stays_readable(scene):
+    ring = running(scene, MESH)
+    east, west = ring["east"], ring["west"]
+
+    def advice():
+        return [line for line in ring.group.status_now("east")["advice"] if "slave_parallel_threads" in line]
+
+    (line,) = wait_for("status advises workers", 20, advice)
+    assert line.startswith("east1: ")
+    east.master.type(line.rpartition(": ")[2])
+    wait_for("that has ended", 20, lambda: not advice())
+    ring.wait_whole()
+
+    def both_channels_wait():
+        return any("other master connection" in (row["State"] or "") for row in east.master.sql("SHOW PROCESSLIST"))
+
+    with east.master.connect(east.secrets["writer"], east.secrets["writer_password"], tcp=True, timeout=60) as session:
+        session.query("BEGIN")
+        session.query(f"INSERT INTO {TABLE} VALUES ('locked', 1, 0)")
+        west.master.sql(f"INSERT INTO {TABLE} VALUES ('locked', 1, 0)")
+        wait_for("one channel waits for the lock, and the other for that one", 20, both_channels_wait)
+        east.backup.kill()
+        ring.write(9, ["east"])  # Only if Regent can read the master, and lets it commit alone.
+        assert both_channels_wait()
+        session.query("ROLLBACK")
+    ring.restart("east")
+    finish(ring)
+
+
 @pytest.mark.only_in_full
 def test_a_survivor_catches_up_from_one_that_it_has_no_channel_from(scene):
     ring = Ring(scene)

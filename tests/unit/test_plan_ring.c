@@ -70,7 +70,8 @@ static void add_cluster(const char *name, const struct fsm_cluster *model)
         snprintf(s->address, sizeof(s->address), "127.0.0.1:%u", 3300 + s->server_id);
         *f = (struct view_facts){.server_id = s->server_id, .started_s = 1000u + i, .read_only = i > 0};
         f->set = f->supported = f->binlog_on = f->durable = f->gtid_strict = f->log_replica_updates = true;
-        f->ring = (struct view_ring){c + 1u, true, false, CLUSTERS_N, c + 1u, 0};
+        f->ring = (struct view_ring){
+            .domain = c + 1u, .ignores_duplicates = true, .increment = CLUSTERS_N, .offset = c + 1u};
         f->channels_n = i > 0;
         f->channels[0] = (struct view_channel){.source_server_id = cluster->servers[0].server_id, .io = VIEW_IO_YES,
                                                .source_host = "127.0.0.1", .source_port = (uint16_t)(3311 + 10 * c),
@@ -182,6 +183,7 @@ static void set(struct view_facts *f, const char *setting)
     else if (text_equal(setting, "server_id=11")) f->server_id = 11;
     else if (text_equal(setting, "domain=1")) f->ring.domain = 1;
     else if (text_equal(setting, "increment=1")) f->ring.increment = 1;
+    else if (text_equal(setting, "no-workers")) f->ring.has_no_workers = true;
     else if (text_equal(setting, "lax")) f->gtid_strict = f->ring.ignores_duplicates = f->log_replica_updates = false;
     else if (text_equal(setting, "filter")) (void)TEXT_COPY(f->filters, "replicate_do_db=shop");
     else fail_msg("no setting %s", setting);
