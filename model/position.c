@@ -138,8 +138,15 @@ bool position_has_hole(const struct view_facts *facts)
 {
     struct gtid_pos pos;
     struct gtid_domain refused, obstacle;
-    if (facts->channels_n == 0 || !read_refusal(&facts->channels[0], &refused, &obstacle)) return false;
-    if (obstacle.server == refused.server || gtid_pos_parse(&pos, facts->executed) != 0) return false;
+    if (facts->channels_n == 0) return false;
+    const struct view_channel *channel = &facts->channels[0];
+    /* The error of a later worker may hide the refusal. */
+    if (channel->sql_errno == POSITION_PRIOR_FAILED) return channel->gtid && facts->has_passed_own;
+    if (!read_refusal(channel, &refused, &obstacle)) return false;
+    /* The error may name a later transaction as the obstacle. But without GTID mode it also refuses those that it has
+     * executed before. */
+    if (obstacle.server == refused.server && !channel->gtid) return false;
+    if (gtid_pos_parse(&pos, facts->executed) != 0) return false;
     const struct gtid_domain *last = gtid_pos_last(&pos, refused.domain);
     return last != NULL && last->server == refused.server && last->seq > refused.seq;
 }

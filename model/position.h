@@ -37,10 +37,11 @@ bool position_is_ahead(enum fsm_flavour flavour, const char *a, const char *b, u
 /* The same for either flavour, with the binary log of a server that was read. */
 bool position_is_ahead_of(enum fsm_flavour flavour, const char *a, const struct view_facts *author);
 
-enum { POSITION_OUT_OF_ORDER = 1950 }; /* MariaDB's error. */
+enum { POSITION_OUT_OF_ORDER = 1950, POSITION_PRIOR_FAILED = 1964 }; /* MariaDB's errors. */
 /* MariaDB: true when the applier has refused a transaction whose number another server had taken, and has executed
  * later ones. Parallel workers do that within one group of commits; a start would continue behind the missing one. */
 bool position_has_hole(const struct view_facts *facts);
+#define POSITION_HOLE "its parallel workers have skipped a transaction of the master with the same number"
 /* MariaDB: true when the applier still shows that error, but the binary log no longer has what was in its way. */
 bool position_is_in_order_again(const struct view_facts *facts);
 /* MariaDB: true when the refused GTID itself is in the way. A replicated ALTER TABLE that is the first to open a MEMORY

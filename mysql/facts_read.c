@@ -217,7 +217,6 @@ void facts_read_ring(const struct db_result *result, struct view_ring *ring)
     ring->domain = db_read_u32(&in, 0, "ring_domain");
     ring->ignores_duplicates = facts_is_on(db_text(&in, 0, "ring_ignores"));
     ring->is_idempotent = text_equal(db_text(&in, 0, "ring_mode"), "IDEMPOTENT");
-    ring->has_no_workers = text_equal(db_text(&in, 0, "ring_workers"), "0");
     ring->increment = db_read_u32(&in, 0, "ring_increment");
     ring->offset = db_read_u32(&in, 0, "ring_offset");
 }

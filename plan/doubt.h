@@ -36,6 +36,8 @@ bool doubt_note_relaxed(struct work *w);
 bool doubt_note_start(struct work *w);
 /* Records a replica whose applier has stopped at a difference, so that it is compared if it ever continues. */
 bool doubt_note_error(struct work *w);
+/* The same for the replicas of a server that has skipped a transaction: they show no error. */
+bool doubt_note_readers(struct work *w, uint8_t source);
 bool doubt_set_aside(struct work *w);
 
 #endif

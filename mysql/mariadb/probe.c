@@ -11,6 +11,7 @@
 
 #include "model/gtid/gtid.h"
 #include "lib/longtext.h"
+#include "model/position.h"
 #include "mysql/facts.h"
 #include "mysql/commits.h"
 #include "mysql/mariadb/events.h"
@@ -28,6 +29,8 @@ static const char ask_variables[] =
     ", @@GLOBAL.gtid_slave_pos AS executed_replica"
     ", @@GLOBAL.gtid_current_pos AS executed_any"
     ", @@GLOBAL.gtid_binlog_pos AS binlog_pos"
+    ", @@GLOBAL.gtid_binlog_state AS binlog_state"
+    ", @@GLOBAL.slave_parallel_threads AS workers_n"
     ", @@GLOBAL.gtid_strict_mode AS gtid_strict"
     ", @@GLOBAL.log_bin AS binlog_on"
     ", @@GLOBAL.log_slave_updates AS log_replica_updates"
@@ -47,8 +50,7 @@ static const char ask_variables[] =
     ", @@GLOBAL.replicate_events_marked_for_skip AS skip_marked;\n";
 
 static const char ask_ring[] = "SELECT @@GLOBAL.gtid_domain_id AS ring_domain, @@GLOBAL.gtid_ignore_duplicates AS"
-                               " ring_ignores, @@GLOBAL.slave_exec_mode AS ring_mode,"
-                               " @@GLOBAL.slave_parallel_threads AS ring_workers, " PROBE_AUTO_INCREMENT;
+                               " ring_ignores, @@GLOBAL.slave_exec_mode AS ring_mode, " PROBE_AUTO_INCREMENT;
 
 /* UNIX_TIMESTAMP() and Uptime refer to the same moment, the start of the statement. So their difference is the server's
  * start, the same number at every probe. The caller ends the list. */
@@ -177,6 +179,7 @@ static bool read_variables(const struct db_result *result, struct view_facts *fa
     facts->server_id = db_read_u32(&in, 0, "server_id");
     facts->read_only = facts_is_on(db_text(&in, 0, "is_read_only"));
     bool is_whole = facts_set_position(facts->binlog, db_text(&in, 0, "binlog_pos"));
+    facts->ring.has_no_workers = text_equal(db_text(&in, 0, "workers_n"), "0");
     facts->gtid_strict = facts_is_on(db_text(&in, 0, "gtid_strict"));
     facts->binlog_on = facts_is_on(db_text(&in, 0, "binlog_on"));
     facts->log_replica_updates = facts_is_on(db_text(&in, 0, "log_replica_updates"));
@@ -244,6 +247,29 @@ static bool read_executed(const struct db_result *result, struct view_facts *fac
     return facts_set_position(facts->executed, db_text(&in, 0, is_replica ? "executed_replica" : "executed_any"));
 }
 
+/* gtid_binlog_state has the last transaction of each server in each domain. Workers commit at most one transaction each
+ * in the group in which one is refused; an own transaction far before the end is from its time as master. */
+static bool has_passed_own(const struct db_result *result, const struct view_facts *facts)
+{
+    enum { GROUPS_MAX = 4 };
+    struct db_reader in = db_reader_of(result, "server_now");
+    struct gtid_pos binlog, one;
+    char gtid[FSM_NAME_SIZE];
+
+    if (facts->channels_n == 0 || facts->channels[0].sql_errno != POSITION_PRIOR_FAILED) return false;
+    if (gtid_pos_parse(&binlog, facts->binlog) != 0) return false;
+    const char *state = db_text(&in, 0, "binlog_state");
+    uint64_t near_n = GROUPS_MAX * db_read_u64(&in, 0, "workers_n", 0);
+    for (size_t n; *state != '\0'; state += n + (state[n] == ',')) {
+        n = strcspn(state, ",");
+        (void)text_copy(gtid, n < sizeof(gtid) ? n + 1 : sizeof(gtid), state);
+        if (gtid_pos_parse(&one, gtid) != 0 || one.n != 1 || one.d[0].server != facts->server_id) continue;
+        const struct gtid_domain *last = gtid_pos_last(&binlog, one.d[0].domain);
+        if (last != NULL && last->seq > one.d[0].seq && last->seq - one.d[0].seq <= near_n) return true;
+    }
+    return false;
+}
+
 enum view_outcome probe_mariadb_read(const struct db_result *result, struct view_facts *facts, struct text *error)
 {
     if (result->cut && !commits_read(result, &facts->commits)) { /* A cut process list is good enough. */
@@ -256,6 +282,7 @@ enum view_outcome probe_mariadb_read(const struct db_result *result, struct view
         explain(result, error);
         return VIEW_FAILED;
     }
+    facts->has_passed_own = has_passed_own(result, facts);
     facts->commits.is_asked = commits_read(result, &facts->commits);
     facts_read_reigns(result, facts);
     facts_read_ring(result, &facts->ring);

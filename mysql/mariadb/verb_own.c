@@ -19,8 +19,6 @@ enum {
 /* Not in one statement: MariaDB 10.11 deadlocks when it reads a system variable for this one, and answers no client. */
 static const char begin_log[] = "SET @regent = @@GLOBAL.gtid_slave_pos;\nSET GLOBAL gtid_binlog_state = @regent;\n";
 
-static const char hole[] = "its parallel workers have skipped a transaction of the master with the same number";
-
 static bool goes_back(const struct script *s)
 {
     return s->run->verb.target[0] != '\0';
@@ -69,7 +67,7 @@ enum verb_next maria_judge_own(struct script *s)
     struct undo u = {0};
 
     if (position_has_hole(s->facts)) {
-        (void)TEXT_COPY(own->statement, hole);
+        (void)TEXT_COPY(own->statement, POSITION_HOLE);
     } else if ((s->run->stage & OWN_STAGE_ASKED) != 0) {
         script_take_own(s);
     } else if (has_any(s)) {
@@ -154,7 +152,7 @@ enum verb_next maria_forget_own(struct script *s)
 {
     if (s->facts->channels_n != 1 || s->facts->outside_n > 0) return script_fail(s, "its channels were changed");
     s->run->outcome.diverged = position_has_hole(s->facts);
-    if (s->run->outcome.diverged) return script_fail(s, "%s", hole);
+    if (s->run->outcome.diverged) return script_fail(s, POSITION_HOLE);
     if (has_any(s)) {
         bool is_judged = (s->run->stage & OWN_STAGE_ASKED) != 0;
         if (!is_judged) return script_may_apply(s) ? script_hold_applier(s) : judge_again(s);

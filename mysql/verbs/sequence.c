@@ -239,6 +239,19 @@ static enum verb_next take_over(struct script *s)
     return script_send(s);
 }
 
+/* These would let a replica continue behind a skipped transaction, or make it the master. */
+static bool needs_whole_history(enum verb_kind kind)
+{
+    return kind == VERB_SALVAGE || kind == VERB_APPLY || kind == VERB_CATCH_UP || kind == VERB_PROMOTE ||
+           kind == VERB_FOLLOW;
+}
+
+static enum verb_next fail_at_hole(struct script *s)
+{
+    s->run->outcome.diverged = s->run->outcome.broken = true;
+    return script_fail(s, POSITION_HOLE " as one of its own: rebuild it");
+}
+
 static enum verb_next decide(struct script *s)
 {
     struct verb_run *run = s->run;
@@ -255,6 +268,7 @@ static enum verb_next decide(struct script *s)
      * JUDGE_OWN only reads. */
     bool needs_lock = !verb_enrols(kind) && kind != VERB_REIGN_ROW && kind != VERB_JUDGE_OWN;
     if (needs_lock && !is_ours) return taken ? retake(s) : take_over(s);
+    if (needs_whole_history(kind) && position_has_hole(facts)) return fail_at_hole(s);
     bool begins = run->phase != PHASE_SCRIPT;
     run->phase = PHASE_SCRIPT;
     if (begins && s->dialect->loads_cascades != NULL && s->dialect->loads_cascades(s)) return script_send(s);

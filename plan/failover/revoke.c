@@ -387,6 +387,7 @@ static void fail_diverged(struct work *w, const struct revoke *r)
         if (!fsm_set_has(r->done & r->ackers, i) || !revoke_has_target(w, r, i) || revoke_can_hold(w, r, i)) continue;
         WORK_SAY(w, &reason, holder_unfit, work_name(w, i));
         if (fsm_set_has(r->errant, i)) text_add(&reason, "its errant ones would come too (see regent status)");
+        else if (position_has_hole(facts_of(w, i))) text_add(&reason, "its parallel workers have skipped one");
         else if (revoke_has_written(w, i))
             text_addf(&reason, "%s was written there by hand", facts_of(w, i)->binlog);
         else text_add(&reason, "it is quarantined");

@@ -36,7 +36,7 @@ bool revoke_has_written(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     bool is_replica = server != old_master(w) && !choose_was_promoted(w, server);
-    if (choose_is_errant(w, f->binlog)) return true;
+    if (choose_is_errant(w, f->binlog) || position_has_hole(f)) return true;
     if (!is_replica || !traits_of(w->cluster)->has_gtid_domains) return false;
     return position_is_own(w->cluster->flavour, f->binlog, f->executed, w->cluster->servers[server].server_id);
 }

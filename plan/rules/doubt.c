@@ -243,6 +243,18 @@ bool doubt_note_error(struct work *w)
     return false;
 }
 
+bool doubt_note_readers(struct work *w, uint8_t source)
+{
+    if (w->in->state->version < FSM_VERSION_DOUBTS) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == w->cluster->master || evidence_channel_from(w->cluster, facts_of(w, i), source) == NULL) continue;
+        if (is_error_noted(w, i) || fsm_doubt_is_final(&w->cluster->servers[i].doubt)) continue;
+        WORK_WHY(w, "%s may lack what %s has skipped", work_name(w, i), work_name(w, source));
+        return propose_incarnation(w, i, DOUBT_ACT_ERROR);
+    }
+    return false;
+}
+
 bool doubt_set_aside(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {

@@ -444,6 +444,7 @@ static bool report_by_domains(const struct work *w, uint8_t server, struct text 
     MUST(traits_of(w->cluster)->has_gtid_domains);
     const struct fsm_server *s = &w->cluster->servers[server];
     if (!fsm_server_is_errant(s) && !neutralise_is_pending(w, server)) return false;
+    if (s->state == SERVER_MEMBER && position_has_hole(facts_of(w, server))) return false; /* Nothing cures that. */
     /* Without a master the relay log must stay, and the advice for that comes first. */
     if (s->state == SERVER_MEMBER && read_master(w) == NULL && !neutralise_helps_failover(w, server)) return false;
     text_addf(t, "%s (", s->state == SERVER_MEMBER ? ERRANT_REASON : PHRASE_SHOWN(s->reason));

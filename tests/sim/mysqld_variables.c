@@ -13,6 +13,7 @@ static const char *const names[SYSTEM_IGNORED][OF_BOTH] = {
     [SYSTEM_SLAVE_POS] = {"gtid_slave_pos", ""},
     [SYSTEM_CURRENT_POS] = {"gtid_current_pos", ""},
     [SYSTEM_BINLOG_POS] = {"gtid_binlog_pos", ""},
+    [SYSTEM_BINLOG_STATE] = {"gtid_binlog_state", ""},
     [SYSTEM_STRICT] = {"gtid_strict_mode", ""},
     [SYSTEM_LOG_BIN] = {"log_bin", "log_bin"},
     [SYSTEM_LOG_UPDATES] = {"log_slave_updates", "log_replica_updates"},
@@ -141,6 +142,7 @@ struct value system_value(struct session *s, enum system name)
     case SYSTEM_CURRENT_POS:
         current_pos(m, &pos);
         return text_value(pos_text(m, 1, &pos));
+    case SYSTEM_BINLOG_STATE: /* Its earlier entries matter only with parallel workers. */
     case SYSTEM_BINLOG_POS: return text_value(pos_text(m, 2, &m->log.last));
     case SYSTEM_STRICT: return boolean(m->gtid_strict);
     case SYSTEM_LOG_BIN: return boolean(m->now.binlog);

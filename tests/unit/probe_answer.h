@@ -23,7 +23,7 @@ struct answer_server {
     const char *executed_replica, *executed_any, *binlog;
     const char *strict, *log_bin, *log_updates, *sync_binlog, *flush_log, *sync_relay;
     const char *source_enabled, *replica_enabled, *timeout, *wait_point, *wait_no_replica, *kill_conn, *skip_names;
-    const char *skip_errors, *skip_marked;
+    const char *skip_errors, *skip_marked, *binlog_state, *workers_n;
     const char *source_on, *replica_on, *clients, *no_tx, *yes_tx, *waiting;
     const char *running;      /* NULL: no such row. */
     const char *binlog_bytes; /* Likewise. */
@@ -42,7 +42,7 @@ static const char *const answer_names_variables[] = {
     "server_now",   "server_id",           "is_read_only",  "executed_replica", "executed_any",    "binlog_pos",
     "gtid_strict",  "binlog_on",           "log_replica_updates", "sync_binlog", "flush_log",      "sync_relay_log",
     "source_enabled", "replica_enabled",   "source_timeout", "wait_point",      "wait_no_replica", "kill_conn_timeout",
-    "skip_name_resolve", "skip_errors", "skip_marked"};
+    "skip_name_resolve", "skip_errors", "skip_marked", "binlog_state", "workers_n"};
 static const char *const answer_names_status[] = {"status_name", "status_value", "at_s"};
 static const char *const answer_names_fence[] = {"fence_identity", "fence_token", "fence_epoch", "fence_term"};
 static const char *const answer_names_close[] = {"closed", "sessions_left", "last_id", "bars", "connections"};
@@ -62,7 +62,7 @@ static struct answer_server answer_replica(void)
         .wait_point = "AFTER_SYNC", .wait_no_replica = "1", .kill_conn = "1", .skip_names = "1",
         .skip_errors = "OFF", .skip_marked = "REPLICATE", .source_on = "OFF", .replica_on = "ON",
         .clients = "0", .no_tx = "0", .yes_tx = "0", .waiting = "0", .identity = "id-db2", .token = "10",
-        .epoch = "1", .term = "1",
+        .epoch = "1", .term = "1", .binlog_state = "0-1-100", .workers_n = "8",
         .channels_n = 1,
         .channels = {{.name = "", .host = "db1", .port = "3311", .server_id = "1", .log = "bin.000001",
                       .log_pos = "4711", .io = "Yes", .sql = "Yes", .io_errno = "0", .io_error = "", .sql_errno = "0",
@@ -84,7 +84,8 @@ static void answer_make(struct answer_server *s, struct db_result *result)
     const char *variables[] = {s->now, s->server_id, s->read_only, s->executed_replica, s->executed_any, s->binlog,
                                s->strict, s->log_bin, s->log_updates, s->sync_binlog, s->flush_log, s->sync_relay,
                                s->source_enabled, s->replica_enabled, s->timeout, s->wait_point, s->wait_no_replica,
-                               s->kill_conn, s->skip_names, s->skip_errors, s->skip_marked};
+                               s->kill_conn, s->skip_names, s->skip_errors, s->skip_marked, s->binlog_state,
+                               s->workers_n};
     const char *status[] = {"UPTIME", s->uptime, s->at_s,
                             "RPL_SEMI_SYNC_MASTER_STATUS", s->source_on, s->at_s,
                             "RPL_SEMI_SYNC_SLAVE_STATUS", s->replica_on, s->at_s,

@@ -83,13 +83,15 @@ static void test_a_hole_is_found(void **arg)
     static struct view_facts f = {.channels_n = 1, .channels[0].sql_errno = POSITION_OUT_OF_ORDER};
     static const struct {
         const char *in_the_way, *executed;
-        bool has_hole;
-    } rows[] = {{"0-3-22", "0-1-24", true}, {"0-3-22", "0-1-21,1-1-30", false}, {"0-2-23", "0-2-23", false},
-                {"0-1-24", "0-1-24", false}};
+        bool gtid, has_hole;
+    } rows[] = {{"0-3-22", "0-1-24", true, true}, {"0-3-22", "0-1-21,1-1-30", true, false},
+                {"0-2-23", "0-2-23", true, false}, {"0-1-24", "0-1-24", true, true},
+                {"0-1-24", "0-1-24", false, false}, {"0-3-22", "0-1-24", false, true}};
     (void)arg;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         snprintf(f.channels[0].error, VIEW_ERROR_SIZE, "GTID 0-1-22 is out-of-order with %s, and", rows[i].in_the_way);
         (void)TEXT_COPY(f.executed, rows[i].executed);
+        f.channels[0].gtid = rows[i].gtid;
         assert_int_equal(position_has_hole(&f), rows[i].has_hole);
     }
 }

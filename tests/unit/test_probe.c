@@ -8,6 +8,8 @@
 
 #include "lib/longtext.h"
 #include "model/gtid/gtid.h"
+#include "model/passing.h"
+#include "model/position.h"
 #include "mysql/flavour.h"
 #include "mysql/probe.h"
 #include "tests/unit/probe_answer.h"
@@ -22,6 +24,29 @@ static enum view_outcome read_answer(struct answer_server *s)
 
     answer_make(s, &result);
     return probe_read(FLAVOUR_MARIADB, &result, &facts, &error);
+}
+
+static void test_a_skipped_transaction_behind_the_error_of_a_later_worker(void **state)
+{
+    static const struct {
+        const char *binlog_state, *sql_errno;
+        bool has_hole;
+    } rows[] = {{"0-2-93,0-1-100", "1964", true},
+                {"1-2-7,0-3-5,0-2-99,0-1-100", "1964", true},
+                {"0-2-93,0-1-100", "1205", false},
+                {"0-3-93,0-1-100", "1964", false},
+                {"0-2-50,0-1-100", "1964", false}, /* From its time as master. */
+                {"1-2-93,0-1-100", "1964", false}};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct answer_server s = answer_replica();
+        s.binlog_state = rows[i].binlog_state;
+        s.channels[0].sql = "No";
+        s.channels[0].sql_errno = rows[i].sql_errno;
+        assert_int_equal(read_answer(&s), VIEW_OK);
+        assert_int_equal(position_has_hole(&facts), rows[i].has_hole);
+        assert_int_equal(passing_is_halted(&facts, &facts.channels[0]), !rows[i].has_hole);
+    }
 }
 
 static void test_replica(void **state)
@@ -345,7 +370,8 @@ static void test_text_fits(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_replica),          cmocka_unit_test(test_states_of_a_channel),
+        cmocka_unit_test(test_replica),
+        cmocka_unit_test(test_a_skipped_transaction_behind_the_error_of_a_later_worker),          cmocka_unit_test(test_states_of_a_channel),
         cmocka_unit_test(test_receive_mark),     cmocka_unit_test(test_executed),
         cmocka_unit_test(test_not_enrolled_and_many_channels),
         cmocka_unit_test(test_settings),         cmocka_unit_test(test_versions),

@@ -1,0 +1,66 @@
+"""MariaDB: a logged statement on a replica takes the number of a transaction that is under way. Parallel workers then
+refuse that one, commit later ones, and would continue behind it."""
+import pytest
+
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import wait_for
+from test_gtid_sets import wait_server
+from test_neutralise import paused
+
+WORKERS_N = 8
+
+
+def start(scene, servers_n=3, **file):
+    stage = Stage(scene, servers_n=servers_n)
+    for server in stage.cluster.servers:
+        server.append_option(f"slave_parallel_threads={WORKERS_N}")
+    stage.set_up(durability="lossless", timeout="3s", **file)
+    stage.cluster.master.sql("CREATE TABLE shop.lines (id INT PRIMARY KEY)")
+    stage.cluster.wait_caught_up(stage.cluster.master, stage.cluster.servers[1:])
+    return stage
+
+
+def ids(server):
+    return [row["id"] for row in server.sql("SELECT id FROM shop.lines ORDER BY id")]
+
+
+def make_hole(master, replica):
+    """The workers wait for a lock with one transaction each, and then commit as one group."""
+    with replica.connect() as report:
+        report.query("LOCK TABLES shop.lines READ")
+        master.sql(*[f"INSERT INTO shop.lines VALUES ({i})" for i in range(WORKERS_N)])
+        wait_for("all workers wait", 30,
+                 lambda: str(replica.sql("SHOW PROCESSLIST")).count("table metadata lock") == WORKERS_N)
+        replica.sql("FLUSH PRIVILEGES", f"SET GLOBAL binlog_commit_wait_count = {WORKERS_N}",
+                    "SET GLOBAL binlog_commit_wait_usec = 5000000")
+    wait_for("the applier stops", 30, lambda: replica.slave()["Slave_SQL_Running"] == "No")
+    replica.sql("SET GLOBAL binlog_commit_wait_count = 0")
+    assert ids(replica) == list(range(1, WORKERS_N))
+
+
+@pytest.mark.mariadb
+def test_it_is_quarantined_and_its_replica_is_compared(scene):
+    stage = start(scene, replicas_from="backup")
+    db1, db2, db3 = stage.cluster.servers
+    stage.cluster.wait_followers(db2, [db3], 90)
+    with paused(stage):
+        make_hole(db1, db2)
+        stage.group.wait_cluster(lambda c: "have skipped a transaction" in str(c["problems"]), "status says so")
+    wait_server(stage, db2, "quarantined", "have skipped a transaction", "--rebuild")
+    db1.sql(f"INSERT INTO shop.lines VALUES ({WORKERS_N})")  # Another replica acknowledges.
+    assert db2.slave()["Slave_SQL_Running"] == "No"
+    stage.group.wait_cluster(lambda c: "doubt" in c["servers"][2], "db3 is in doubt")
+
+
+@pytest.mark.mariadb_in_full
+def test_a_failover_neither_promotes_nor_restarts_it(scene):
+    stage = start(scene, servers_n=4)
+    db1, db2, db3, db4 = stage.cluster.servers
+    with paused(stage):
+        make_hole(db1, db2)
+        stage.cluster.wait_caught_up(db1, [db3, db4])
+        db1.kill()
+    stage.group.wait_cluster(lambda c: c["master"] != "db1", "db1 is replaced", 60)
+    assert ids(stage.cluster.server(stage.group.status_now()["master"])) == list(range(WORKERS_N))
+    wait_server(stage, db2, "quarantined", "have skipped a transaction", "--rebuild")
+    assert db2.slave()["Slave_SQL_Running"] == "No"
