@@ -507,13 +507,21 @@ static uint32_t usual_sessions(const struct observe_cluster *cl, const struct vi
     return n;
 }
 
-/* True when commits may hang on an open server: sessions run there, and its binary log does not grow. At most once per
- * time-out, since the answer may be long. Sessions that hung are asked about until they are gone: a commit takes its
- * GTID first, so it may end with no other sign. */
+/* MariaDB: the state of a channel does not show what its workers wait for. */
+static bool has_waiting_workers(const struct observe_cluster *cl, const struct observe_server *s,
+                                const struct view_facts *f)
+{
+    if (cl->flavour != FLAVOUR_MARIADB || f->ring.has_no_workers || !mono_is_set(s->held_up_since)) return false;
+    return f->channels[0].applier && f->channels[0].delay_s == 0;
+}
+
+/* True when commits may hang: sessions run on an open server, or workers on a replica, and its binary log does not
+ * grow. At most once per time-out, since the answer may be long. Sessions that hung are asked about until they are
+ * gone: a commit takes its GTID first, so it may end with no other sign. */
 static bool asks_commits(const struct observe_cluster *cl, const struct observe_server *s, struct mono now)
 {
     const struct view_facts *f = &cl->view.managers[cl->view.self].servers[s->server].facts;
-    bool is_busy = !f->read_only && f->running_n > usual_sessions(cl, f);
+    bool is_busy = f->read_only ? has_waiting_workers(cl, s, f) : f->running_n > usual_sessions(cl, f);
     if (!f->set || (!is_busy && !has_hanging(&f->commits))) return false;
     if (!mono_is_set(s->still_since) || mono_since_ms(now, s->still_since) < cl->timeout_ms / 2) return false;
     if (!mono_before(s->still_since, s->ok_at)) return false; /* The last probe saw it grow. */

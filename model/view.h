@@ -103,6 +103,7 @@ struct view_commits {
     uint32_t locked_n;  /* Sessions that wait for a lock of the whole server: FLUSH TABLES WITH READ LOCK, a backup. */
     char holder[VIEW_HOLDER_SIZE]; /* The session that most likely holds it: "17 of dump@localhost, idle for 9 s".
                                     * Its id comes first, for the advice to KILL it. */
+    bool has_locked_worker; /* MariaDB: a parallel worker waits for a lock. In this manager's own view only. */
     bool is_asked;      /* The last answer included it; else it is from an earlier one. */
     int64_t hung_ms;    /* How long there were such, and the binary log did not grow. -1: not known. */
     uint32_t open_rows; /* Rows that the open transactions have changed. */

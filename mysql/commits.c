@@ -115,6 +115,7 @@ bool commits_read(const struct db_result *result, struct view_commits *commits)
         bool is_before = !is_pending && !lacks_space && is_writing(&s);
         commits->writing_n += is_before;
         if (is_before && s.time_s > commits->writing_s) commits->writing_s = s.time_s;
+        commits->has_locked_worker |= text_equal(s.command, "Slave_worker") && strstr(s.state, " lock") != NULL;
         if (!waits_for_lock(&s)) continue;
         commits->locked_n++;
         if (s.time_s > waited_s) waited_s = s.time_s;

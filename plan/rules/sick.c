@@ -115,9 +115,11 @@ const char *sick_replica_problem(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = &f->channels[0];
     if (MUTANT(promotes_sick) || f->channels_n == 0 || !ch->applier || ch->delay_s > 0) return NULL;
-    if (text_equal(ch->doing, VIEW_WAITS_FOR_SPACE)) return "its disk is full: free space there";
+    bool is_full = text_equal(ch->doing, VIEW_WAITS_FOR_SPACE) || (f->held_up_ms > 0 && f->commits.space_n > 0);
+    if (is_full) return "its disk is full: free space there";
+    if (waits_for_lock(ch->doing) || f->commits.has_locked_worker) return NULL;
     /* Beside a dead master a long transaction is the likelier cause, and is waited for. */
-    if (f->held_up_ms < fsm_write_timeout_ms(w->cluster->write_timeout_ms) / 2 || waits_for_lock(ch->doing) ||
+    if (f->held_up_ms < fsm_write_timeout_ms(w->cluster->write_timeout_ms) / 2 ||
         !sick_cannot_close(w->cluster, w->in->view, w->cluster->master)) {
         return NULL;
     }

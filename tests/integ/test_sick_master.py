@@ -81,6 +81,16 @@ def test_stalled_master_is_replaced_and_rejoins(three):
     assert not three.finish_under(new)
 
 
+@pytest.mark.mariadb_in_full
+def test_workers_that_wait_for_a_lock_are_not_taken_for_a_bad_disk(three):
+    locked = three.cluster.servers[2]
+    locked.append_option("slave_parallel_threads=8")
+    three.set_up(durability="lossless", write_timeout=f"{WRITE_TIMEOUT_S}s")
+    with locked.connect() as job:
+        job.query("LOCK TABLES shop.writes READ")
+        assert is_replaced_while_stalled(three) or is_replaced_while_stalled(three)
+
+
 @pytest.mark.only_in_full
 def test_stall_is_noticed_before_any_write_reaches_its_commit(three):
     """The sleep stands for a latch that one of InnoDB's threads holds while it waits for the disk."""

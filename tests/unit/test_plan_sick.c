@@ -136,6 +136,13 @@ static void server_with_the_same_trouble_is_passed_over(void **state)
     expect_stays("db3: its disk is full");
     (void)TEXT_COPY(seen(0, DB2)->channels[0].doing, "Waiting for backup lock");
     assert_int_equal(successor(), DB2);
+
+    /* Only the process list shows that of parallel workers. */
+    seen(0, DB2)->channels[0].doing[0] = '\0';
+    seen(0, DB2)->commits.has_locked_worker = true;
+    assert_int_equal(successor(), DB2);
+    seen(0, DB2)->commits = (struct view_commits){.space_n = 1};
+    expect_stays("db2: its disk is full");
 }
 
 static void unproven_reign_needs_allow_unfenced(void **state)
