@@ -340,7 +340,7 @@ COMMAND(PLAIN, "cluster confirm", "CLUSTER", "vouch for the option files of its 
         "You vouch that every server has read_only = 1 and skip_slave_start = 1 in its option file. No restart is "
         "needed. Until then a cluster whose master would start writable fails over on command only. On MySQL you also "
         "vouch that the unit of each server has KillSignal=SIGKILL and Restart=no; until then a master that is lost "
-        "is not replaced. Repeat it after a server was added or moved.",
+        "is not replaced. Repeat it after a server was added, moved or registered.",
         .op = CLIENT_CLUSTER_CONFIRM, .role = USER_ADMIN, .needs = {P_CLUSTER}, .example = "shop")
 
 READ(CLUSTER_SHOW, 10, OP_CLUSTER, answer_declaration)
@@ -745,7 +745,7 @@ COMMAND(RUN(run_demo), "demo", "[FAULT | stop DIR]", "show a failover, live",
         "with ring, a ring of three clusters loses one and takes it back; with sites, a standby site takes over; "
         "with haproxy, the writer is behind HAProxy; with restore, a dropped table and then all data come back. "
         "It needs no root, touches no other server, and leaves nothing behind; after --keep, demo stop DIR ends it. "
-        "Where --flavour mysql finds no MySQL, it unpacks Debian's into ~/.cache/regent-tests, and that stays.",
+        "Where --flavour mysql finds no MySQL, it downloads one into ~/.cache/regent-tests, and that stays.",
         .takes = {P_DIR, P_KEEP, P_FLAVOUR}, .example = "freeze --keep",
         .texts = {{P_DIR, "a new directory for its files; by default a temporary one"}})
 
