@@ -211,6 +211,7 @@ static bool is_due(const struct work *w, uint8_t server)
 {
     if (!work_is_read_since(w, server) || !work_is_read_since(w, w->cluster->master)) return false;
     if (awaits_source(w, server)) return false;
+    if (stopped_is_pending(w)) return false; /* Its token would make an earlier plan explain an operator's stop. */
     const struct fsm_plan *failed = neutralise_last_failure(w, server);
     if (failed == NULL || neutralise_lacks_master(failed)) return true;
     return !repair_pauses(w, PLAN_NEUTRALISE, server, RETRY_MS, true);

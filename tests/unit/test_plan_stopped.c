@@ -491,6 +491,23 @@ static void maintenance_waits_for_the_record(void **state)
     assert_true(maintenance_can_judge(&in));
 }
 
+/* The token of a plan NEUTRALISE would make the failover explain the stop. */
+static void a_cure_waits_for_the_record(void **state)
+{
+    (void)state;
+    struct world_server *s = begin_with_stop(DB4, 0);
+    s->receiving = false;
+    write_and_kill_master();
+    while (world_cluster(w)->master == DB1 && w->now < 60000) world_tick(w);
+    assert_int_equal(world_cluster(w)->servers[DB4].stopped, fsm_thread_none);
+    s->has_flushed = true;
+    s->wrote_by = DB4 + 1;
+    world_write(s, 1);
+    world_run(w, 10000);
+    assert_int_equal(s->wrote_by, 0);
+    assert_false(s->receiving || s->applier);
+}
+
 static void assert_refused(struct fsm_cmd_stopped stopped, enum fsm_code code)
 {
     command = (struct fsm_command){.kind = CMD_STOPPED, .u.stopped = stopped};
@@ -521,7 +538,7 @@ int main(void)
         T(a_replica_that_may_have_skipped_an_error_is_promoted_last),
         T(a_stop_outlives_restart_and_failover), T(a_stop_just_before_a_shutdown_is_not_recorded),
         T(a_former_acker_needs_only_its_applier_started), T(only_its_name_hands_it_back),
-        T(maintenance_waits_for_the_record), T(wrong_records_are_refused),
+        T(maintenance_waits_for_the_record), T(a_cure_waits_for_the_record), T(wrong_records_are_refused),
         T(a_receiver_that_a_failover_has_left_is_started), T(a_broken_acker_is_replaced_until_it_is_repaired),
         T(a_detach_does_not_hide_a_failed_plan), T(a_start_that_fails_at_once_ends_the_stop),
         T(a_replica_that_was_repointed_but_not_started_is_started),
