@@ -14,7 +14,7 @@ from jepsen.clients.session import Account
 from jepsen.lab import base
 from jepsen.nemesis import membership, namespaces
 from jepsen.nemesis.namespaces import run_tool
-from jepsen.stage import servers
+from jepsen.stage import mariadb, servers
 from jepsen.stage.agents import Agent, Agents
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
@@ -107,6 +107,8 @@ class LocalLab(base.Lab):
             server.env = self._place(server)
             self._hosts[server.name].stop_signal = server.dialect.STOP_SIGNAL
             server.move_into(self._hosts[server.name].address, self._hosts[server.name].fd)
+            if server.dialect is mariadb:
+                server.append_option("slave_parallel_threads=8")  # As the manual advises; MySQL has workers by default.
 
     def _enrol(self) -> Cluster:
         """Starts servers and managers. Returns the first cluster."""
