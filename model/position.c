@@ -136,10 +136,13 @@ static bool read_refusal(const struct view_channel *channel, struct gtid_domain 
 
 bool position_has_hole(const struct view_facts *facts)
 {
+    return facts->channels_n > 0 && position_has_hole_in(facts, &facts->channels[0]);
+}
+
+bool position_has_hole_in(const struct view_facts *facts, const struct view_channel *channel)
+{
     struct gtid_pos pos;
     struct gtid_domain refused, obstacle;
-    if (facts->channels_n == 0) return false;
-    const struct view_channel *channel = &facts->channels[0];
     /* The error of a later worker may hide the refusal. */
     if (channel->sql_errno == POSITION_PRIOR_FAILED) return channel->gtid && facts->has_passed_own;
     if (!read_refusal(channel, &refused, &obstacle)) return false;

@@ -41,6 +41,8 @@ enum { POSITION_OUT_OF_ORDER = 1950, POSITION_PRIOR_FAILED = 1964 }; /* MariaDB'
 /* MariaDB: true when the applier has refused a transaction whose number another server had taken, and has executed
  * later ones. Parallel workers do that within one group of commits; a start would continue behind the missing one. */
 bool position_has_hole(const struct view_facts *facts);
+/* The same for any of its channels, such as the link of a standby site's head. */
+bool position_has_hole_in(const struct view_facts *facts, const struct view_channel *channel);
 #define POSITION_HOLE "its parallel workers have skipped a transaction of the master with the same number"
 /* MariaDB: true when the applier still shows that error, but the binary log no longer has what was in its way. */
 bool position_is_in_order_again(const struct view_facts *facts);

@@ -256,8 +256,11 @@ static bool has_passed_own(const struct db_result *result, const struct view_fac
     struct gtid_pos binlog, one;
     char gtid[FSM_NAME_SIZE];
 
-    if (facts->channels_n == 0 || facts->channels[0].sql_errno != POSITION_PRIOR_FAILED) return false;
-    if (gtid_pos_parse(&binlog, facts->binlog) != 0) return false;
+    bool has_failed = false;
+    for (unsigned c = 0; c < facts->channels_n && c < VIEW_CHANNELS_MAX; c++) {
+        has_failed |= facts->channels[c].sql_errno == POSITION_PRIOR_FAILED;
+    }
+    if (!has_failed || gtid_pos_parse(&binlog, facts->binlog) != 0) return false;
     const char *state = db_text(&in, 0, "binlog_state");
     uint64_t near_n = GROUPS_MAX * db_read_u64(&in, 0, "workers_n", 0);
     for (size_t n; *state != '\0'; state += n + (state[n] == ',')) {

@@ -4,6 +4,7 @@ import pytest
 
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
+from jepsen.stage.sites import Sites
 from test_gtid_sets import wait_server
 from test_neutralise import paused
 
@@ -33,7 +34,7 @@ def make_hole(master, replica):
                  lambda: str(replica.sql("SHOW PROCESSLIST")).count("table metadata lock") == WORKERS_N)
         replica.sql("FLUSH PRIVILEGES", f"SET GLOBAL binlog_commit_wait_count = {WORKERS_N}",
                     "SET GLOBAL binlog_commit_wait_usec = 5000000")
-    wait_for("the applier stops", 30, lambda: replica.slave()["Slave_SQL_Running"] == "No")
+    wait_for("the applier stops", 30, lambda: replica.sql("SHOW ALL SLAVES STATUS")[0]["Slave_SQL_Running"] == "No")
     replica.sql("SET GLOBAL binlog_commit_wait_count = 0")
     assert ids(replica) == list(range(1, WORKERS_N))
 
@@ -64,3 +65,17 @@ def test_a_failover_neither_promotes_nor_restarts_it(scene):
     assert ids(stage.cluster.server(stage.group.status_now()["master"])) == list(range(WORKERS_N))
     wait_server(stage, db2, "quarantined", "have skipped a transaction", "--rebuild")
     assert db2.slave()["Slave_SQL_Running"] == "No"
+
+
+@pytest.mark.mariadb_in_full
+def test_the_head_of_a_standby_site_is_not_to_be_started_again(scene):
+    sites = Sites(scene)
+    primary, head = sites["east"].master, sites["west"].master
+    head.append_option(f"slave_parallel_threads={WORKERS_N}")
+    sites.start()
+    primary.sql("CREATE TABLE shop.lines (id INT PRIMARY KEY)")
+    sites["west"].wait_caught_up(primary, [head])
+    make_hole(primary, head)
+    status = sites.group.wait_cluster(lambda c: "make west a new copy" in str(c["problems"]), "status says so",
+                                      name="west")
+    assert "START SLAVE" not in str(status["problems"])

@@ -371,7 +371,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_replica),
-        cmocka_unit_test(test_a_skipped_transaction_behind_the_error_of_a_later_worker),          cmocka_unit_test(test_states_of_a_channel),
+        cmocka_unit_test(test_a_skipped_transaction_behind_the_error_of_a_later_worker),
+        cmocka_unit_test(test_states_of_a_channel),
         cmocka_unit_test(test_receive_mark),     cmocka_unit_test(test_executed),
         cmocka_unit_test(test_not_enrolled_and_many_channels),
         cmocka_unit_test(test_settings),         cmocka_unit_test(test_versions),
