@@ -11,6 +11,8 @@ struct work;
 bool doubt_awaits_shutdown(const struct fsm_server *server, const struct view_facts *facts);
 /* True unless a crash may have taken commits from it. No server is trusted across a restart without this. */
 bool doubt_has_all_commits(const struct work *w, uint8_t server);
+/* True when its source is a replica whose workers have skipped a transaction. It shows no error itself. */
+bool doubt_reads_hole(const struct work *w, uint8_t server);
 /* Why the server is neither candidate nor donor: a static text, or NULL. */
 const char *doubt_problem(const struct work *w, uint8_t server);
 /* Why Regent does not let it replicate: a static text, or NULL. */
@@ -36,8 +38,8 @@ bool doubt_note_relaxed(struct work *w);
 bool doubt_note_start(struct work *w);
 /* Records a replica whose applier has stopped at a difference, so that it is compared if it ever continues. */
 bool doubt_note_error(struct work *w);
-/* The same for the replicas of a server that has skipped a transaction: they show no error. */
-bool doubt_note_readers(struct work *w, uint8_t source);
+/* The same for the replicas of a server that has skipped a transaction. Call it before a plan can move them. */
+bool doubt_note_readers(struct work *w);
 bool doubt_set_aside(struct work *w);
 
 #endif

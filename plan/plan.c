@@ -212,7 +212,8 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
         carry_on(&w);
     } else if (traits_of(cluster)->has_sql_nodes) {
         begin_ndb(&w);
-    } else if (!move_close_returned(&w) && !doubt_note_relaxed(&w) && !begin_fork_check(&w)) {
+    } else if (!move_close_returned(&w) && !doubt_note_relaxed(&w) && !doubt_note_readers(&w) &&
+               !begin_fork_check(&w)) {
         if (!promoted_holds(&w)) begin(&w);
         restarted_begin_anyway(&w);
         if (!update->propose) fork_begin_latecomer(&w);

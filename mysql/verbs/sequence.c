@@ -249,6 +249,7 @@ static bool needs_whole_history(enum verb_kind kind)
 static enum verb_next fail_at_hole(struct script *s)
 {
     s->run->outcome.diverged = s->run->outcome.broken = true;
+    s->run->outcome.stuck = s->run->verb.kind == VERB_SALVAGE;
     return script_fail(s, POSITION_HOLE " as one of its own: rebuild it");
 }
 

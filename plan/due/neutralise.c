@@ -3,7 +3,6 @@
 #include "fsm/version.h"
 #include "model/passing.h"
 #include "model/position.h"
-#include "plan/doubt.h"
 #include "plan/due/neutralise.h"
 #include "plan/due/repair.h"
 #include "plan/errant.h"
@@ -240,7 +239,6 @@ static enum resume find_resume(const struct work *w, uint8_t server, bool is_los
 
 static void propose(struct work *w, uint8_t server, bool is_lost)
 {
-    if (position_has_hole(facts_of(w, server)) && doubt_note_readers(w, server)) return; /* Before they are moved. */
     const char *verdict = verdicts[is_lost][find_resume(w, server, is_lost)];
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_NEUTRALISE, server, w->cluster->master, verdict);
     struct text evidence = TEXT_ON(b->evidence);

@@ -5,6 +5,7 @@
 #include "fsm/job.h"
 #include "fsm/version.h"
 #include "model/passing.h"
+#include "model/position.h"
 #include "plan/due/returning.h"
 #include "plan/evidence.h"
 #include "plan/rules/ring.h"
@@ -30,8 +31,18 @@ bool doubt_has_all_commits(const struct work *w, uint8_t server)
     return !awaits_shutdown(w, server) && (w->cluster->servers[server].doubt.causes & DOUBT_BY_CRASH) == 0;
 }
 
+bool doubt_reads_hole(const struct work *w, uint8_t server)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == w->cluster->master || !position_has_hole(facts_of(w, i))) continue;
+        if (evidence_channel_from(w->cluster, facts_of(w, server), i) != NULL) return true;
+    }
+    return false;
+}
+
 const char *doubt_problem(const struct work *w, uint8_t server)
 {
+    if (doubt_reads_hole(w, server)) return "the workers of its source have skipped a transaction, so it lacks it too";
     if (!awaits_shutdown(w, server) && !fsm_doubt_keeps_out(&w->cluster->servers[server].doubt)) return NULL;
     return "its data is in doubt until it is compared with the master; regent server trust accepts it as it is";
 }
@@ -243,13 +254,14 @@ bool doubt_note_error(struct work *w)
     return false;
 }
 
-bool doubt_note_readers(struct work *w, uint8_t source)
+bool doubt_note_readers(struct work *w)
 {
     if (w->in->state->version < FSM_VERSION_DOUBTS) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i == w->cluster->master || evidence_channel_from(w->cluster, facts_of(w, i), source) == NULL) continue;
-        if (is_error_noted(w, i) || fsm_doubt_is_final(&w->cluster->servers[i].doubt)) continue;
-        WORK_WHY(w, "%s may lack what %s has skipped", work_name(w, i), work_name(w, source));
+        const struct fsm_server *s = &w->cluster->servers[i];
+        if (i == w->cluster->master || !doubt_reads_hole(w, i)) continue;
+        if (is_error_noted(w, i) || fsm_doubt_is_final(&s->doubt) || s->difference.is_found) continue;
+        WORK_WHY(w, "%s may lack what its source has skipped", s->name);
         return propose_incarnation(w, i, DOUBT_ACT_ERROR);
     }
     return false;

@@ -68,6 +68,20 @@ def test_a_failover_neither_promotes_nor_restarts_it(scene):
 
 
 @pytest.mark.mariadb_in_full
+def test_a_failover_promotes_none_of_its_replicas(scene):
+    stage = start(scene, servers_n=4, replicas_from="backup")
+    db1, db2, *readers = stage.cluster.servers
+    stage.cluster.wait_followers(db2, readers, 90)
+    with paused(stage):
+        make_hole(db1, db2)
+        stage.cluster.wait_caught_up(db2, readers)
+        db1.kill()
+    wait_for("the failover is refused", 30,
+             lambda: "of its source have skipped" in stage.group.regent("explain", "shop", check=False)[1])
+    assert not stage.cluster.writable()
+
+
+@pytest.mark.mariadb_in_full
 def test_the_head_of_a_standby_site_is_not_to_be_started_again(scene):
     sites = Sites(scene)
     primary, head = sites["east"].master, sites["west"].master
