@@ -226,13 +226,16 @@ static void test_who_never_reads_answers_of_tls_is_closed(void **state)
 {
     struct world *w = *state;
     size_t held_max = 0;
-    uint8_t record[256];
+    uint8_t record[256] = {0};
     world_connect(w);
     conn_set_user_timeout(w->in.conn, 60000); /* A slow machine must not look like a peer that is gone. */
     conn_set_user_timeout(w->out.conn, 60000);
     conn_pause(w->out.conn);
     while (conn_queued(w->in.conn) + 40000 < CONN_QUEUE_MAX)
         assert_int_equal(write_pattern(w->in.conn, 0, 32000), 0);
+    /* Answers alone would need so long to fill the rest that a busy machine gives the connection up first. */
+    while (conn_queued(w->in.conn) + 40000 < CONN_QUEUE_MAX + CONN_QUEUE_HIGH)
+        assert_int_equal(conn_raw_write(w->in.conn, record, sizeof record), 0);
     for (unsigned i = 0; i < 60000 && w->in.closed_n == 0; i++) {
         SSL *ssl = w->out.conn->ssl;
         assert_int_equal(SSL_key_update(ssl, SSL_KEY_UPDATE_REQUESTED), 1);
