@@ -50,7 +50,8 @@ def test_it_is_quarantined_and_its_replica_is_compared(scene):
     wait_server(stage, db2, "quarantined", "have skipped a transaction", "--rebuild")
     db1.sql(f"INSERT INTO shop.lines VALUES ({WORKERS_N})")  # Another replica acknowledges.
     assert db2.slave()["Slave_SQL_Running"] == "No"
-    stage.group.wait_cluster(lambda c: "doubt" in c["servers"][2], "db3 is in doubt")
+    stage.group.wait_cluster(lambda c: (c["servers"][2]["doubt"] or {}).get("cause") == "replication_error",
+                             "db3 is in doubt")
 
 
 @pytest.mark.mariadb_in_full
