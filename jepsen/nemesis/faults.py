@@ -111,9 +111,15 @@ class Stage:
 
     def wait_whole(self, master, backup, seconds=30):
         """Until all servers are in their places, the backup alone acknowledges, and the reign is proven."""
+        def is_passed_over(server):
+            """A failover prefers another one until it was compared after an error of its applier."""
+            doubt = server.get("doubt") or {}  # Released programs do not have the key.
+            return (doubt.get("cause"), doubt.get("state")) == ("replication_error", "counts")
+
         def is_whole(c):
             return ((c["state"], c["master"], c["ackers"]) == ("ok", master.name, [backup.name]) and not c["plan"]
-                    and not (self.cluster.own_accounts and c["advice"]))
+                    and not (self.cluster.own_accounts and c["advice"])
+                    and not any(is_passed_over(s) for s in c["servers"] if s["name"] == backup.name))
 
         return self.group.wait_cluster(is_whole, f"the cluster is whole: master {master.name}, backup {backup.name}",
                                        seconds, self.cluster.name)

@@ -62,6 +62,21 @@ def test_flush_on_every_server_leaves_the_failover_working(scene):
     assert stage.finish_under(db2) == []
 
 
+@pytest.mark.mariadb_in_full
+def test_a_backup_that_a_flush_has_stopped_is_the_successor_again(scene):
+    stage = start(scene)
+    db1, db2, _ = stage.cluster.servers
+    with paused(stage):
+        db2.sql("FLUSH PRIVILEGES")
+        db1.sql("FLUSH PRIVILEGES")
+        stage.group.wait_cluster(lambda c: c["servers"][1]["doubt"] and c["failover"]["to"] != "db2",
+                                 "the leader has seen the error")
+    wait_neutralised(stage, db2, "FLUSH PRIVILEGES")
+    assert stage.wait_whole(db1, db2, 60)["failover"]["to"] == "db2"
+    stage.fault("kill")
+    stage.wait_replaced(60)
+
+
 @pytest.mark.only_in_full
 @pytest.mark.also_on_8_0
 def test_the_only_acker(scene):
