@@ -7,6 +7,7 @@
 #include "fsm/doubt.h"
 #include "fsm/fork.h"
 #include "model/position.h"
+#include "plan/doubt.h"
 #include "plan/jobs/jobs_private.h"
 #include "plan/rules/choose.h"
 
@@ -64,6 +65,7 @@ static bool is_source(const struct work *w, uint8_t server)
     if (f->filters[0] != '\0' || channel->filters[0] != '\0' || f->unlogged.filters[0] != '\0') return false;
     if (fsm_doubt_keeps_out(&s->doubt) || s->difference.is_found) return false; /* It logs the rows that it has. */
     if (channel->sql_errno == POSITION_OUT_OF_ORDER) return false;              /* Another has taken a number. */
+    if (position_has_hole(f) || doubt_reads_hole(w, server)) return false;      /* Likewise, with another error. */
     if (w->plan != NULL && w->plan->kind == PLAN_NEUTRALISE && w->plan->from == server) return false;
     return !choose_is_errant(w, f->binlog);
 }

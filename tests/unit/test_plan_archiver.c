@@ -8,6 +8,7 @@
 
 #include "fsm/history.h"
 #include "fsm/internal.h"
+#include "model/position.h"
 #include "plan/archiver.h"
 #include "plan_world.h"
 
@@ -105,6 +106,11 @@ static void a_replica_that_keeps_up_is_chosen(void **state)
     AGENT(MASTER)->running_ms = 300000;
     assert_int_equal(chosen(), REPLICA);
     AGENT(MASTER)->runs = false;
+    FACTS(REPLICA)->channels[0].sql_errno = POSITION_PRIOR_FAILED;
+    assert_int_equal(chosen(), REPLICA);
+    FACTS(REPLICA)->has_passed_own = true; /* Its workers have skipped a transaction. */
+    assert_int_equal(chosen(), MASTER);
+    FACTS(REPLICA)->channels[0].sql_errno = 0;
     (void)TEXT_COPY(FACTS(REPLICA)->binlog, "0-3-9000"); /* Errant. */
     assert_int_equal(chosen(), MASTER);
     AGENT(MASTER)->is_failing = true;
