@@ -54,7 +54,7 @@ static bool is_passing_applier_error(uint32_t error)
 
 bool passing_is_halted(const struct view_facts *facts, const struct view_channel *channel)
 {
-    if (channel->applier || channel->io == VIEW_IO_NO || position_has_hole(facts)) return false;
+    if (channel->applier || channel->io == VIEW_IO_NO || position_may_have_hole(facts)) return false;
     if (is_passing_applier_error(channel->sql_errno)) return true;
     return facts->channels_n == 1 && position_is_in_order_again(facts);
 }
@@ -77,6 +77,10 @@ static bool is_broken(const struct view_facts *facts, const struct view_channel 
 const char *passing_applier_advice(const struct view_facts *facts, const struct view_channel *channel)
 {
     if (position_has_hole(facts)) return POSITION_HOLE " as one of its own: rebuild it";
+    if (position_may_have_hole(facts)) {
+        return "it was written to, so its parallel workers may have skipped a transaction: do not start them before "
+               "Regent has read its binary log";
+    }
     if (channel->gtid && position_is_logged_twice(channel)) {
         return "it has logged that GTID already, as happens when a statement opens a MEMORY table that a restart has "
                "emptied. It may lack rows, and a start fails again: rebuild it";
@@ -86,7 +90,7 @@ const char *passing_applier_advice(const struct view_facts *facts, const struct 
 
 const char *passing_applier_problem(const struct view_facts *facts, const struct view_channel *channel)
 {
-    if (position_has_hole(facts)) return passing_applier_advice(facts, channel);
+    if (position_may_have_hole(facts)) return passing_applier_advice(facts, channel);
     if (!is_broken(facts, channel)) return NULL;
     bool keeps_relay_log = channel->io != VIEW_IO_NO || words_is_mysql(facts->version);
     if (keeps_relay_log) return ADVICE(facts, "its SQL thread stopped on an error: " CORRECT, ADVICE_START, THERE);

@@ -154,6 +154,20 @@ bool position_has_hole_in(const struct view_facts *facts, const struct view_chan
     return last != NULL && last->server == refused.server && last->seq > refused.seq;
 }
 
+bool position_may_have_hole(const struct view_facts *facts)
+{
+    if (position_has_hole(facts)) return true;
+    if (facts->channels_n == 0 || !facts->channels[0].gtid) return false;
+    if (facts->channels[0].sql_errno != POSITION_PRIOR_FAILED) return false;
+    return position_is_own(FLAVOUR_MARIADB, facts->binlog, facts->executed, facts->server_id);
+}
+
+uint64_t position_window_n(const struct view_facts *facts)
+{
+    enum { GROUPS_MAX = 4 };
+    return (uint64_t)GROUPS_MAX * facts->workers_n;
+}
+
 bool position_is_in_order_again(const struct view_facts *facts)
 {
     struct gtid_pos pos;

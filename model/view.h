@@ -275,6 +275,7 @@ struct view_facts {
     bool gtid_strict;
     bool has_passed_own;   /* MariaDB: a worker has failed, and the last few transactions in its binary log follow one
                             * of its own. In this manager's own view only. */
+    uint16_t workers_n;    /* MariaDB: slave_parallel_threads. In this manager's own view only. */
     bool binlog_on;
     bool resolves_names;   /* skip_name_resolve is off: each login waits for the server's name server. */
     uint32_t running_n;    /* Sessions that run a statement, this one and those that send the binary log included. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/bytes.h"
+#include "model/position.h"
 #include "mysql/binlog/row_image.h"
 #include "mysql/binlog/tail_event.h"
 
@@ -170,6 +171,8 @@ bool own_add(struct own *own, const uint8_t *bytes, size_t size)
         if (own->seen_n == own->wanted_n) return false;
         own->is_wanted = is_wanted(own, &event);
         if (own->is_wanted) own->seen_n = own->gtids != NULL ? own->seen_n + 1 : bytes_u64(bytes + TAIL_EVENT_HEAD);
+        bool is_foreign = own->author != 0 && bytes_u32(bytes + TAIL_EVENT_SERVER) != own->author;
+        if (own->is_wanted && is_foreign) own_refuse(own, POSITION_HOLE);
     } else if (own->is_wanted) {
         judge(own, type, &event);
     }

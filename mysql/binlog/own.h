@@ -10,10 +10,11 @@
 
 enum { OWN_STATEMENT_SIZE = 140 };
 
-/* Begins with zeros, and the first three fields. */
+/* Begins with zeros, and the first four fields. */
 struct own {
     const struct gtid_set *gtids; /* MySQL: those to judge. Borrowed. NULL on MariaDB, */
     uint32_t domain;              /* where all of this domain are judged. */
+    uint32_t author;              /* MariaDB, not 0: one of another server among them shows a skipped transaction. */
     /* MySQL counts them. MariaDB has their last number: it leaves out one that its applier had begun to execute. */
     uint64_t wanted_n;
     uint64_t seen_n;

@@ -46,6 +46,7 @@ void undo_write(const struct undo *u, struct text *to)
         text_add(to, own);
         add_number(to, u->own_n);
         add_number(to, u->own_domain);
+        add_number(to, u->own_author);
     }
     if (u->is_mixed) text_add(to, mixed);
     if (undo_is_mysql(u)) text_add(to, by_set);
@@ -78,10 +79,11 @@ bool undo_read(const char *text, struct undo *u)
     char mode[sizeof("fetch")];
     if (!take_field(&u->sql, mode, sizeof(mode))) return false;
     u->only_fetches = mode[0] != '\0';
-    u->own_n = u->own_domain = 0;
+    u->own_n = u->own_domain = u->own_author = 0;
     if (strncmp(u->sql, own, sizeof(own) - 1) == 0) {
         u->sql += sizeof(own) - 1;
         if (!take_number(&u->sql, &u->own_n) || !take_number(&u->sql, &u->own_domain)) return false;
+        if (!take_number(&u->sql, &u->own_author)) return false;
     }
     u->is_mixed = strncmp(u->sql, mixed, sizeof(mixed) - 1) == 0;
     if (u->is_mixed) u->sql += sizeof(mixed) - 1;

@@ -16,6 +16,7 @@ struct undo {
     bool only_fetches;             /* Nothing is changed; the answer has one more set, of undo_columns. */
     bool is_mixed;                 /* Transactions of other clusters may follow the tail, and stay. */
     uint64_t own_n, own_domain;    /* Not 0: they are only judged (struct own); the set is of undo_own_columns. */
+    uint64_t own_author;           /* MariaDB, not 0: as in struct own. 'after' may then name a GTID that never was. */
     char user[128], password[256]; /* The replication account: it may read the binary log. */
     char after[FSM_GTID_SIZE];     /* MariaDB: the last transaction that stays. */
     char gtids[FSM_GTID_SIZE];     /* MySQL: the tail itself, since the set of all others can be very long. */

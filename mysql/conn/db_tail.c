@@ -36,8 +36,9 @@ static bool ask_mariadb(MYSQL *mysql, const struct undo *u)
 {
     char sql[STATEMENT_SIZE];
     struct text text = TEXT_ON(sql);
-    text_add(&text, "SET @master_binlog_checksum = @@GLOBAL.binlog_checksum, @mariadb_slave_capability = 4,"
-                    " @slave_gtid_strict_mode = 1, @slave_connect_state = ");
+    /* Without strict mode the server begins at the next transaction of the same author, if that GTID is missing. */
+    text_addf(&text, "SET @master_binlog_checksum = @@GLOBAL.binlog_checksum, @mariadb_slave_capability = 4,"
+                     " @slave_gtid_strict_mode = %d, @slave_connect_state = ", u->own_author == 0);
     undo_add_after(u, &text);
     return mysql_query(mysql, sql) == 0 && db_ask_for_log(mysql, "", TAIL_MAGIC_SIZE, 0);
 }
@@ -145,7 +146,7 @@ void db_tail_judge(struct db_session *session, const struct undo *u, struct db_r
     struct gtid_set *gtids = calloc(1, sizeof(*gtids));
     MUST(gtids != NULL && gtid_set_parse(gtids, u->gtids) == 0);
     struct own own = {.gtids = undo_is_mysql(u) ? gtids : NULL, .domain = (uint32_t)u->own_domain,
-                      .wanted_n = u->own_n};
+                      .author = (uint32_t)u->own_author, .wanted_n = u->own_n};
     const struct db_result before = *result;
     bool is_read = read_log(session, u, judge_event, &own, result);
     free(gtids);

@@ -32,7 +32,7 @@ void maria_change_channel(struct script *s, const char *channel, const char *opt
 void maria_start_applier(struct script *s, const char *channel)
 {
     if (s->facts->outside_n > 0) return;
-    if (position_has_hole(s->facts)) return; /* Its error is all that shows the missing transaction. */
+    if (position_may_have_hole(s->facts)) return; /* Its error is all that shows the missing transaction. */
     script_guard(s);
     text_add(&s->sql, "IF EXISTS (SELECT 1 FROM information_schema.PROCESSLIST WHERE STATE = 'Connecting to master'"
                       " OR COMMAND = 'Slave_IO') THEN\n"); /* It has that name only after its first connection. */

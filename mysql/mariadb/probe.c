@@ -179,6 +179,7 @@ static bool read_variables(const struct db_result *result, struct view_facts *fa
     facts->server_id = db_read_u32(&in, 0, "server_id");
     facts->read_only = facts_is_on(db_text(&in, 0, "is_read_only"));
     bool is_whole = facts_set_position(facts->binlog, db_text(&in, 0, "binlog_pos"));
+    facts->workers_n = (uint16_t)db_read_u64(&in, 0, "workers_n", 0); /* At most 16,383. */
     facts->ring.has_no_workers = text_equal(db_text(&in, 0, "workers_n"), "0");
     facts->gtid_strict = facts_is_on(db_text(&in, 0, "gtid_strict"));
     facts->binlog_on = facts_is_on(db_text(&in, 0, "binlog_on"));
@@ -247,11 +248,9 @@ static bool read_executed(const struct db_result *result, struct view_facts *fac
     return facts_set_position(facts->executed, db_text(&in, 0, is_replica ? "executed_replica" : "executed_any"));
 }
 
-/* gtid_binlog_state has the last transaction of each server in each domain. Workers commit at most one transaction each
- * in the group in which one is refused; an own transaction far before the end is from its time as master. */
+/* gtid_binlog_state has the last transaction of each server in each domain. */
 static bool has_passed_own(const struct db_result *result, const struct view_facts *facts)
 {
-    enum { GROUPS_MAX = 4 };
     struct db_reader in = db_reader_of(result, "server_now");
     struct gtid_pos binlog, one;
     char gtid[FSM_NAME_SIZE];
@@ -262,7 +261,7 @@ static bool has_passed_own(const struct db_result *result, const struct view_fac
     }
     if (!has_failed || gtid_pos_parse(&binlog, facts->binlog) != 0) return false;
     const char *state = db_text(&in, 0, "binlog_state");
-    uint64_t near_n = GROUPS_MAX * db_read_u64(&in, 0, "workers_n", 0);
+    uint64_t near_n = position_window_n(facts);
     for (size_t n; *state != '\0'; state += n + (state[n] == ',')) {
         n = strcspn(state, ",");
         (void)text_copy(gtid, n < sizeof(gtid) ? n + 1 : sizeof(gtid), state);

@@ -35,6 +35,17 @@ static bool has_any(const struct script *s)
     return last != NULL && last->server != target.d[0].server;
 }
 
+/* After which GTID they are read. A failed worker may have committed transactions of the master behind the first of
+ * them, so then the reading begins earlier, at the first one of this server. */
+static struct gtid_domain find_start(const struct script *s, struct gtid_domain last_kept, struct undo *u)
+{
+    if (goes_back(s) || !position_may_have_hole(s->facts)) return last_kept;
+    uint64_t window_n = position_window_n(s->facts);
+    u->own_author = last_kept.server = s->facts->server_id;
+    last_kept.seq = last_kept.seq > window_n ? last_kept.seq - window_n : 1;
+    return last_kept;
+}
+
 /* Fills 'u', and outcome.own.after. Returns NULL, or why they cannot be read. */
 static const char *name_own(const struct script *s, struct undo *u)
 {
@@ -49,7 +60,7 @@ static const char *name_own(const struct script *s, struct undo *u)
         const struct gtid_domain end = binlog.d[i], *last = gtid_pos_last(&kept, end.domain);
         uint64_t seq = last != NULL ? last->seq : 0;
         bool is_own = end.seq > seq && (goes_back(s) ? last != NULL : end.server == s->facts->server_id);
-        if (!is_own || last != NULL) binlog.d[n++] = is_own ? *last : end;
+        if (!is_own || last != NULL) binlog.d[n++] = is_own ? find_start(s, *last, u) : end;
         if (!is_own) continue;
         if (u->own_n > 0) return "they are in several domains";
         u->own_n = end.seq;

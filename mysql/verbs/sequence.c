@@ -13,6 +13,7 @@
  * - The session was lost between two requests, and the lock with it: the guard refuses, and the takeover is done again,
  *   once.
  * - A request gets no answer: the outcome is UNKNOWN. */
+#include "model/passing.h"
 #include "model/position.h"
 #include "mysql/probe.h"
 #include "mysql/verbs/verbs.h"
@@ -248,9 +249,10 @@ static bool needs_whole_history(enum verb_kind kind)
 
 static enum verb_next fail_at_hole(struct script *s)
 {
-    s->run->outcome.diverged = s->run->outcome.broken = true;
+    s->run->outcome.diverged = position_has_hole(s->facts);
+    s->run->outcome.broken = true;
     s->run->outcome.stuck = s->run->verb.kind == VERB_SALVAGE;
-    return script_fail(s, POSITION_HOLE " as one of its own: rebuild it");
+    return script_fail(s, "%s", passing_applier_advice(s->facts, &s->facts->channels[0]));
 }
 
 static enum verb_next decide(struct script *s)
@@ -269,7 +271,7 @@ static enum verb_next decide(struct script *s)
      * JUDGE_OWN only reads. */
     bool needs_lock = !verb_enrols(kind) && kind != VERB_REIGN_ROW && kind != VERB_JUDGE_OWN;
     if (needs_lock && !is_ours) return taken ? retake(s) : take_over(s);
-    if (needs_whole_history(kind) && position_has_hole(facts)) return fail_at_hole(s);
+    if (needs_whole_history(kind) && position_may_have_hole(facts)) return fail_at_hole(s);
     bool begins = run->phase != PHASE_SCRIPT;
     run->phase = PHASE_SCRIPT;
     if (begins && s->dialect->loads_cascades != NULL && s->dialect->loads_cascades(s)) return script_send(s);

@@ -48,7 +48,7 @@ static bool give_up(struct work *w)
 static bool stays_stopped(const struct work *w, uint8_t server)
 {
     const struct view_channel *ch = &facts_of(w, server)->channels[0];
-    if (position_has_hole(facts_of(w, server))) return true; /* FOLLOW refuses it. */
+    if (position_may_have_hole(facts_of(w, server))) return true; /* FOLLOW refuses it. */
     if (work_outcome(w, server, VERB_FOLLOW) != NULL) return false;
     bool is_refused = ch->io == VIEW_IO_NO && ch->applier && passing_source_refuses(ch->io_errno);
     if (is_refused) MARK(protect_leaves_refused);

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "model/passing.h"
 #include "model/position.h"
 #include "mysql/binlog/own.h"
 #include "plan/due/neutralise.h"
@@ -76,6 +77,28 @@ static void test_each_one_must_be_read(void **arg)
         own_end(&own);
         assert_int_equal(own.may_change_rows, n == 2);
     }
+}
+
+static void test_a_transaction_of_another_server_among_them_is_a_hole(void **arg)
+{
+    (void)arg;
+    own = (struct own){.author = 3, .wanted_n = 2};
+    add_gtid(7);
+    assert_false(own.may_change_rows);
+    add_gtid(0);
+    assert_true(own.may_change_rows);
+    assert_string_equal(own.statement, POSITION_HOLE);
+}
+
+static void test_own_transactions_behind_a_failed_worker_keep_the_applier_stopped(void **arg)
+{
+    static struct view_facts f = {.server_id = 3, .channels_n = 1, .executed = "0-1-21", .binlog = "0-1-21",
+                                  .channels[0] = {.gtid = true, .io = VIEW_IO_YES, .sql_errno = POSITION_PRIOR_FAILED}};
+    (void)arg;
+    assert_true(passing_is_halted(&f, &f.channels[0]));
+    (void)TEXT_COPY(f.binlog, "0-3-22");
+    assert_false(passing_is_halted(&f, &f.channels[0]));
+    assert_non_null(strstr(passing_applier_problem(&f, &f.channels[0]), "do not start"));
 }
 
 static void test_a_hole_is_found(void **arg)
@@ -186,6 +209,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_the_list_is_harmless),
         cmocka_unit_test(test_each_one_must_be_read),
+        cmocka_unit_test(test_a_transaction_of_another_server_among_them_is_a_hole),
+        cmocka_unit_test(test_own_transactions_behind_a_failed_worker_keep_the_applier_stopped),
         cmocka_unit_test(test_a_hole_is_found),
         cmocka_unit_test(test_what_is_in_the_way),
         cmocka_unit_test(test_stopped_applier_stays_stopped),
