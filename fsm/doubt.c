@@ -12,6 +12,7 @@ static const struct cause {
     enum phrase phrase;
 } causes[] = {
     {DOUBT_BY_CRASH, PHRASE_crash},
+    {DOUBT_BY_SKIP, PHRASE_skip},
     {DOUBT_BY_DUMP, PHRASE_dump},
     {DOUBT_BY_HAND, PHRASE_manual_rebuild},
     {DOUBT_BY_COPY, PHRASE_copy},
@@ -42,7 +43,8 @@ const char *fsm_doubt_cause_text(const struct fsm_doubt *doubt)
 
 enum fsm_check fsm_doubt_next_check(const struct fsm_doubt *doubt)
 {
-    bool is_about_all = (doubt->causes & (DOUBT_BY_CRASH | DOUBT_BY_DUMP | DOUBT_BY_HAND | DOUBT_BY_ERROR)) != 0;
+    enum { ANY_ROW = DOUBT_BY_CRASH | DOUBT_BY_SKIP | DOUBT_BY_DUMP | DOUBT_BY_HAND | DOUBT_BY_ERROR };
+    bool is_about_all = (doubt->causes & ANY_ROW) != 0;
 
     if (doubt->state == DOUBT_CRASHED) return CHECK_ACCESS;
     if (doubt->state == DOUBT_OPEN) return is_about_all ? CHECK_ALL : CHECK_PART;
@@ -218,7 +220,7 @@ static void give_up(struct change *x)
         pass(x);
         return;
     }
-    doubt->state = (doubt->causes & DOUBT_BY_CRASH) != 0 ? DOUBT_IMPOSSIBLE : DOUBT_NOT_COMPARED;
+    doubt->state = (doubt->causes & (DOUBT_BY_CRASH | DOUBT_BY_SKIP)) != 0 ? DOUBT_IMPOSSIBLE : DOUBT_NOT_COMPARED;
     record_result(x, PHRASE_not_compared);
 }
 
@@ -287,6 +289,7 @@ enum fsm_code fsm_apply_doubt(struct fsm_apply *a)
     case DOUBT_ACT_START: return start(&x);
     case DOUBT_ACT_RELAX: return relax(&x);
     case DOUBT_ACT_ERROR: fsm_doubt_add(a, x.cluster, x.server, DOUBT_BY_ERROR); return FSM_OK;
+    case DOUBT_ACT_SKIP: fsm_doubt_add(a, x.cluster, x.server, DOUBT_BY_SKIP); return FSM_OK;
     case DOUBT_ACT_RESULT: return take_result(&x);
     case DOUBT_ACT_TRUST: return trust(&x);
     case DOUBT_ACT_REBUILT: return admit_rebuilt(&x);

@@ -30,6 +30,13 @@ static inline bool fsm_doubt_is_routine(const struct fsm_doubt *doubt)
     return (doubt->causes & ~(uint32_t)DOUBT_BY_ROUTINE) == 0;
 }
 
+/* True when a comparison that cannot begin is tried again. All replicas may have this doubt at once: they must not be
+ * promoted, but in quarantine none of them could become the acker. */
+static inline bool fsm_doubt_awaits_access(const struct fsm_doubt *doubt)
+{
+    return (doubt->causes & (DOUBT_BY_SKIP | DOUBT_BY_CRASH)) == DOUBT_BY_SKIP;
+}
+
 /* True for the head of a standby site after an undo or a copy. Its replicas have had the same one, so only the master
  * of the primary site can show a fault. */
 static inline bool fsm_doubt_needs_primary(const struct fsm_cluster *cluster, uint8_t server)

@@ -386,13 +386,18 @@ static bool run_task(struct task *t, uint64_t term, bool is_due)
 
 /* --- servers in doubt --- */
 
+static bool awaits_access(const struct task *t)
+{
+    return t->check == CHECK_ALL && fsm_doubt_awaits_access(&cluster_of(t)->servers[t->server].doubt);
+}
+
 static void start_check(struct task *t, const struct plan_input *input)
 {
     struct err e = {0};
     bool is_lasting;
     const char *problem = doubt_check_problem(input, t->server, t->check, &is_lasting);
     if (waits_out(t, is_lasting)) return;
-    if (is_lasting) propose_outcome(t, OUTCOME_NOT_BEGUN, problem, "");
+    if (is_lasting && !awaits_access(t)) propose_outcome(t, OUTCOME_NOT_BEGUN, problem, "");
     if (problem != NULL || mono_before(clock_mono(), t->start_at) || !has_room_for(t)) return;
     json_t *order = order_for_check(input, t->server, t->check, &e);
     if (order == NULL || child_start(&t->child, order, t->owner->relays, &e) != 0) retry(t, e.text);
@@ -410,6 +415,7 @@ static void carry_on_check(struct task *t, const struct plan_input *input)
     else if (t->child.process.pid == 0) start_check(t, input);
     else if (json_object_get(t->asked, "ask") != NULL) permit(t, input);
     else if (outcome == OUTCOME_RETRY) retry(t, text_at(t->asked, "text"));
+    else if (outcome == OUTCOME_NOT_BEGUN && awaits_access(t)) retry(t, text_at(t->asked, "text"));
     else if (t->asked != NULL) propose_outcome(t, outcome, text_at(t->asked, "text"), text_at(t->asked, "table"));
 }
 

@@ -11,8 +11,11 @@ struct work;
 bool doubt_awaits_shutdown(const struct fsm_server *server, const struct view_facts *facts);
 /* True unless a crash may have taken commits from it. No server is trusted across a restart without this. */
 bool doubt_has_all_commits(const struct work *w, uint8_t server);
-/* True when its source is a replica whose workers have skipped a transaction. It shows no error itself. */
+/* True when its source is a replica whose workers have skipped a transaction; it shows no error itself. In a standby
+ * site that is true of all servers if it is of the head. */
 bool doubt_reads_hole(const struct work *w, uint8_t server);
+/* True also after it has left that source, until it was compared. */
+bool doubt_may_have_hole(const struct work *w, uint8_t server);
 /* Why the server is neither candidate nor donor: a static text, or NULL. */
 const char *doubt_problem(const struct work *w, uint8_t server);
 /* Why Regent does not let it replicate: a static text, or NULL. */

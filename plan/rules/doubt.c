@@ -31,13 +31,43 @@ bool doubt_has_all_commits(const struct work *w, uint8_t server)
     return !awaits_shutdown(w, server) && (w->cluster->servers[server].doubt.causes & DOUBT_BY_CRASH) == 0;
 }
 
+/* Where only its binary log could tell, NEUTRALISE has read that, and quarantined it. */
+static bool is_replica_with_hole(const struct work *w, uint8_t server)
+{
+    if (server == w->cluster->master) return false;
+    if (w->cluster->servers[server].state == SERVER_QUARANTINED) return position_may_have_hole(facts_of(w, server));
+    return position_has_hole(facts_of(w, server));
+}
+
+/* True when the head of a standby site has skipped a transaction, or its source in the primary site has. */
+static bool has_hole_in_link(const struct work *w)
+{
+    const struct fsm_channel *channel = fsm_site_is_standby(w->cluster) ? fsm_site_channel(w->cluster) : NULL;
+    if (channel == NULL || w->cluster->master == FSM_SERVER_NONE) return false;
+    const struct view_facts *head = facts_of(w, w->cluster->master);
+    const struct view_channel *link = ring_link(head, channel);
+    if (link != NULL && position_has_hole_in(head, link)) return true;
+    struct ring_other room;
+    const struct work *there = ring_primary_site(w, &room);
+    if (there == NULL || !text_equal(channel->source.cluster, there->cluster->name)) return false;
+    uint8_t source = fsm_server_with_id(there->cluster, channel->source.server_id);
+    return source != FSM_SERVER_NONE && is_replica_with_hole(there, source);
+}
+
 bool doubt_reads_hole(const struct work *w, uint8_t server)
 {
+    if (!traits_of(w->cluster)->has_gtid_domains) return false;
+    if (has_hole_in_link(w)) return true;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i == w->cluster->master || !position_has_hole(facts_of(w, i))) continue;
+        if (!is_replica_with_hole(w, i)) continue;
         if (evidence_channel_from(w->cluster, facts_of(w, server), i) != NULL) return true;
     }
     return false;
+}
+
+bool doubt_may_have_hole(const struct work *w, uint8_t server)
+{
+    return (w->cluster->servers[server].doubt.causes & DOUBT_BY_SKIP) != 0 || doubt_reads_hole(w, server);
 }
 
 const char *doubt_problem(const struct work *w, uint8_t server)
@@ -153,6 +183,7 @@ const char *doubt_check_problem(const struct plan_input *input, uint8_t server, 
     if (!work_reads(&w, server)) return "the leader does not read it";
     if (fsm_job_runs(&s->job) && s->job.kind == JOB_START) return "its agent is starting it";
     if (check == CHECK_SHUTDOWN) return NULL;
+    if (check != CHECK_FLUSH && doubt_reads_hole(&w, server)) return "it still replicates from where that is missing";
     if (check != CHECK_FLUSH) return find_comparison_problem(&w, server, check, is_lasting);
     if (s->maintenance || w.cluster->paused) return "Regent changes nothing there now";
     /* A new binary log would wait for them, and hold up all other sessions. */
@@ -259,10 +290,11 @@ bool doubt_note_readers(struct work *w)
     if (w->in->state->version < FSM_VERSION_DOUBTS) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
-        if (i == w->cluster->master || !doubt_reads_hole(w, i)) continue;
-        if (is_error_noted(w, i) || fsm_doubt_is_final(&s->doubt) || s->difference.is_found) continue;
+        if ((s->doubt.causes & DOUBT_BY_SKIP) != 0 || fsm_doubt_is_final(&s->doubt) || gets_new_data(s)) continue;
+        if (i == w->cluster->master && !fsm_site_is_standby(w->cluster)) continue;
+        if (!doubt_reads_hole(w, i)) continue;
         WORK_WHY(w, "%s may lack what its source has skipped", s->name);
-        return propose_incarnation(w, i, DOUBT_ACT_ERROR);
+        return propose_incarnation(w, i, DOUBT_ACT_SKIP);
     }
     return false;
 }

@@ -191,6 +191,31 @@ static void only_an_operator_promotes_a_server_in_doubt(void **state)
     assert_false(w->servers[DB3].read_only); /* One in doubt acknowledges for it. */
 }
 
+static void one_that_read_a_skipped_transaction_stays_out_until_all_is_compared(void **state)
+{
+    (void)state;
+    for (uint8_t i = DB3; i < SERVERS_N; i++) assert_int_equal(ASK(i, .act = DOUBT_ACT_SKIP), FSM_OK);
+    assert_false(gets_readers(DB3));
+    end_check(DB3, CHECK_ALL, OUTCOME_PASSED);
+    end_check(DB4, CHECK_ALL, OUTCOME_IMPOSSIBLE);
+    world_run(w, 1500);
+    assert_true(gets_readers(DB3));
+    assert_int_equal(shop->servers[DB4].state, SERVER_QUARANTINED);
+}
+
+static void nothing_is_fetched_from_it(void **state)
+{
+    (void)state;
+    assert_int_equal(ASK(DB2, .act = DOUBT_ACT_SKIP), FSM_OK);
+    world_write(&w->servers[DB1], 1);
+    w->servers[DB2].received++;
+    kill_master();
+    assert_int_equal(shop->master, DB1);
+    assert_int_equal(ASK(DB2, .act = DOUBT_ACT_TRUST), FSM_OK);
+    world_run(w, 40000);
+    assert_int_not_equal(shop->master, DB1);
+}
+
 static void a_master_that_was_not_durable_is_replaced_and_not_taken_back(void **state)
 {
     (void)state;
@@ -351,6 +376,8 @@ int main(void)
         TEST(a_copy_that_is_promoted_early_is_still_compared),
         TEST(a_copy_displaces_no_backup_before_all_is_compared),
         TEST(only_an_operator_promotes_a_server_in_doubt),
+        TEST(one_that_read_a_skipped_transaction_stays_out_until_all_is_compared),
+        TEST(nothing_is_fetched_from_it),
         TEST(a_master_that_was_not_durable_is_replaced_and_not_taken_back),
         TEST(such_a_master_proves_nothing),
         TEST(a_replica_that_has_crashed_so_follows_once_it_can_be_compared),
