@@ -183,6 +183,7 @@ def test_the_page(scene, monkeypatch):
         server.append_option(OPTIONS[scene.flavour].replace("replica", "slave"))  # The stage renames it by version.
     reader.type("cluster confirm")
     group.wait_ok(reader.name(cluster.master))
+    group.wait_cluster(lambda c: c["ackers"] == [reader.name(cluster.backup)] and not c["plan"], "it acknowledges", 60)
     out = reader.type("status")
     assert "failover: possible now" in out and "lossless now" in out
     stage.fault("kill")

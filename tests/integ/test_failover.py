@@ -96,7 +96,7 @@ def test_fault_evidence_is_in_the_events(stage, steps):
     stage.writer.stop()
     events = [e for e in stage.group.events() if e["cluster"] == "shop"]
     texts = [f"{e['kind']} {e['text']}" for e in events]
-    begins = [e for e in events if e["kind"] == "plan.begin" and e["evidence"]]
+    begins = [e for e in events if e["kind"] == "plan.begin" and e["fields"].get("plan") == "failover"]
     assert begins, texts
     assert "refused" in begins[-1]["evidence"]
     fields = [e["fields"] for e in events if "step_done" in e["codes"]]

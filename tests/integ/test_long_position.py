@@ -3,6 +3,7 @@ import json
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from jepsen.stage.scene import wait_for
 
 pytestmark = pytest.mark.both_in_full
 
@@ -46,6 +47,7 @@ def test_failover_with_hundreds_of_domains(stage):
     follower.kill()
     follower.process.wait()
     follower.start()
+    wait_for("it answers", 30, lambda: stage.group.status(follower))
     plans = json.loads(stage.group.regent("--json", "plan", "list")[1])["plans"]
     token = next(plan["token"] for plan in plans if plan["kind"] == "failover")
     plan = json.loads(stage.group.regent("--json", "plan", "show", str(token), manager=follower)[1])

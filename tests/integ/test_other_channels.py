@@ -78,6 +78,7 @@ def test_other_channel_goes_on_on_the_new_master(fed, billing):
     new.sql("START SLAVE 'from_billing' IO_THREAD")
     fed.write(20)
     billing.reaches(new)
+    fed.wait_whole(fed.cluster.master, new, 60)  # Another replica may have taken its place meanwhile.
 
     fed.fault("kill")
     fed.write(20)
