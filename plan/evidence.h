@@ -62,6 +62,8 @@ const struct view_channel *evidence_channel_from(const struct fsm_cluster *clust
                                                  uint8_t source);
 /* The channel by which a replica gets the master's writes: from the master, or from the backup if that is declared. */
 const struct view_channel *evidence_feed(const struct fsm_cluster *cluster, const struct view_facts *facts);
+/* How far a replica is behind the master; -1: not known. Behind a backup that lags, the server itself reports none. */
+int64_t evidence_lag_ms(const struct fsm_cluster *cluster, const struct view *view, const struct view_facts *facts);
 
 /* Splits "host:port" ("[v6]:port" too). Returns false, with host empty and port 0, when it has another shape. */
 bool evidence_address(const char *address, char host[FSM_ADDRESS_SIZE], uint16_t *port);

@@ -15,6 +15,7 @@
 #include "manager/ops/problems/problem.h"
 #include "manager/ops/report_private.h"
 #include "plan/channels.h"
+#include "plan/evidence.h"
 #include "plan/foresee.h"
 #include "plan/privileged.h"
 #include "plan/temporary.h"
@@ -168,8 +169,8 @@ static void put_facts(json_t *object, const struct report_cluster *c, uint8_t se
 {
     const struct view_channel *channel = f != NULL && f->channels_n > 0 ? &f->channels[0] : NULL;
     bool is_master = server == c->cluster->master;
-    if (is_master && f != NULL) put_number(object, "lag_ms", 0);
-    else if (channel != NULL && channel->lag_ms >= 0) put_number(object, "lag_ms", (uint64_t)channel->lag_ms);
+    int64_t lag_ms = f == NULL ? -1 : is_master ? 0 : evidence_lag_ms(c->cluster, c->view, f);
+    if (lag_ms >= 0) put_number(object, "lag_ms", (uint64_t)lag_ms);
     else set_at(object, "lag_ms", json_null());
     put_name(object, "gtid", f != NULL ? longtext_get(f->executed) : NULL);
     if (f != NULL && f->mysql.uuid[0] != '\0') put_string(object, "uuid", f->mysql.uuid);

@@ -174,6 +174,19 @@ const struct view_channel *evidence_feed(const struct fsm_cluster *cluster, cons
     return evidence_channel_from(cluster, facts, cluster->backup);
 }
 
+int64_t evidence_lag_ms(const struct fsm_cluster *cluster, const struct view *view, const struct view_facts *facts)
+{
+    int64_t lag_ms = facts->channels_n > 0 ? facts->channels[0].lag_ms : -1;
+    if (lag_ms < 0 || cluster->backup == FSM_SERVER_NONE || cluster->backup == cluster->master) return lag_ms;
+    if (evidence_channel_from(cluster, facts, cluster->backup) != &facts->channels[0]) return lag_ms;
+    const struct view_observation *o = evidence_asked_last(cluster, view, cluster->backup);
+    if (o == NULL || o->facts.channels_n == 0) return lag_ms;
+    int64_t source_ms = o->facts.channels[0].lag_ms;
+    const struct view_backlog *backlog = &evidence_self(view, cluster->backup)->facts.backlog;
+    if (source_ms < 0 && backlog->transactions_n > 0) source_ms = backlog->age_ms; /* Its applier is stopped. */
+    return source_ms > lag_ms ? source_ms : lag_ms;
+}
+
 bool evidence_is_serving(const struct fsm_cluster *cluster, const struct view_facts *master)
 {
     if (!master->read_only) return true;

@@ -148,7 +148,7 @@ static struct traffic_verdict judge_replication(const struct traffic_question *q
         return verdict(TRAFFIC_NO, "a delayed replica");
     }
     if (receives(q, q->server) && channel->applier && channel->lag_ms >= 0) {
-        bool lags = q->lag_max_ms >= 0 && channel->lag_ms > q->lag_max_ms;
+        bool lags = q->lag_max_ms >= 0 && evidence_lag_ms(q->cluster, q->view, f) > q->lag_max_ms;
         return lags ? verdict(TRAFFIC_NO, "it lags") : verdict(TRAFFIC_YES, "replica");
     }
     if (!is_between_masters(q)) return verdict(TRAFFIC_NO, "its replication is stopped");
