@@ -265,10 +265,10 @@ struct fsm_cmd_verify {
 
 /* START: a new incarnation was read. RELAX: one was read with settings that are not durable. RESULT: of a check. TRUST:
  * an operator vouches for the data. REBUILT: a server that was being rebuilt replicates again. These two also end
- * its quarantine. ERROR: its applier has stopped at a difference. SKIP: as DOUBT_BY_SKIP. */
+ * its quarantine. ERROR: its applier has stopped at a difference. SOURCE: as DOUBT_BY_SOURCE. */
 #define FSM_DOUBT_ACTS(X)                                                                                             \
     X(START, start) X(RELAX, relax) X(RESULT, result) X(TRUST, trust) X(REBUILT, rebuilt) X(ERROR, error)            \
-    X(SKIP, skip)
+    X(SOURCE, source)
 #define FSM_ENUM_ITEM_fsm_doubt_act(id, text) DOUBT_ACT_##id,
 FSM_ENUM(fsm_doubt_act, FSM_DOUBT_ACTS);
 

@@ -12,7 +12,7 @@ static const struct cause {
     enum phrase phrase;
 } causes[] = {
     {DOUBT_BY_CRASH, PHRASE_crash},
-    {DOUBT_BY_SKIP, PHRASE_skip},
+    {DOUBT_BY_SOURCE, PHRASE_source},
     {DOUBT_BY_DUMP, PHRASE_dump},
     {DOUBT_BY_HAND, PHRASE_manual_rebuild},
     {DOUBT_BY_COPY, PHRASE_copy},
@@ -43,7 +43,7 @@ const char *fsm_doubt_cause_text(const struct fsm_doubt *doubt)
 
 enum fsm_check fsm_doubt_next_check(const struct fsm_doubt *doubt)
 {
-    enum { ANY_ROW = DOUBT_BY_CRASH | DOUBT_BY_SKIP | DOUBT_BY_DUMP | DOUBT_BY_HAND | DOUBT_BY_ERROR };
+    enum { ANY_ROW = DOUBT_BY_CRASH | DOUBT_BY_SOURCE | DOUBT_BY_DUMP | DOUBT_BY_HAND | DOUBT_BY_ERROR };
     bool is_about_all = (doubt->causes & ANY_ROW) != 0;
 
     if (doubt->state == DOUBT_CRASHED) return CHECK_ACCESS;
@@ -192,11 +192,30 @@ static void pass(struct change *x)
     }
 }
 
+/* If an operator has skipped a transaction on it, the servers that read it lack that one too. */
+static void doubt_readers(const struct change *x)
+{
+    struct fsm_cluster *cluster = x->cluster;
+
+    for (uint8_t i = 0; cluster->replicas_from_backup && x->server == cluster->backup && i < cluster->servers_n; i++) {
+        if (i == cluster->master || i == x->server || cluster->servers[i].difference.is_found) continue;
+        fsm_doubt_add(x->a, cluster, i, DOUBT_BY_ERROR);
+    }
+    FOR_EACH_STANDBY(x->a->state, cluster, standby) {
+        const struct fsm_channel *channel = fsm_site_channel(standby);
+
+        if (channel == NULL || !text_equal(channel->source.cluster, cluster->name)) continue;
+        if (channel->source.server_id != x->s->server_id || standby->master == FSM_SERVER_NONE) continue;
+        fsm_doubt_add(x->a, fsm_apply_cluster(x->a, standby->name), standby->master, DOUBT_BY_SOURCE);
+    }
+}
+
 static void find_difference(struct change *x)
 {
     struct fsm_difference *known = &x->s->difference;
     bool has_other_table = known->is_found && !text_equal(known->table, x->c->table);
     bool is_reference = x->server == x->cluster->master && !fsm_doubt_needs_primary(x->cluster, x->server);
+    bool may_have_skipped = (x->s->doubt.causes & DOUBT_BY_ERROR) != 0 && x->server != x->cluster->master;
 
     x->s->doubt.state = DOUBT_DIFFERS;
     /* Such tables often differ long before, on all replicas. That counts as if a verification had found it. */
@@ -204,6 +223,7 @@ static void find_difference(struct change *x)
     known->is_found = true;
     FSM_TEXT_SET(known->table, has_other_table ? "" : x->c->table);
     record_result(x, is_reference ? PHRASE_master_differs : PHRASE_differs);
+    if (may_have_skipped) doubt_readers(x);
 }
 
 static void give_up(struct change *x)
@@ -220,7 +240,7 @@ static void give_up(struct change *x)
         pass(x);
         return;
     }
-    doubt->state = (doubt->causes & (DOUBT_BY_CRASH | DOUBT_BY_SKIP)) != 0 ? DOUBT_IMPOSSIBLE : DOUBT_NOT_COMPARED;
+    doubt->state = (doubt->causes & DOUBT_BY_CRASH) != 0 ? DOUBT_IMPOSSIBLE : DOUBT_NOT_COMPARED;
     record_result(x, PHRASE_not_compared);
 }
 
@@ -289,7 +309,7 @@ enum fsm_code fsm_apply_doubt(struct fsm_apply *a)
     case DOUBT_ACT_START: return start(&x);
     case DOUBT_ACT_RELAX: return relax(&x);
     case DOUBT_ACT_ERROR: fsm_doubt_add(a, x.cluster, x.server, DOUBT_BY_ERROR); return FSM_OK;
-    case DOUBT_ACT_SKIP: fsm_doubt_add(a, x.cluster, x.server, DOUBT_BY_SKIP); return FSM_OK;
+    case DOUBT_ACT_SOURCE: fsm_doubt_add(a, x.cluster, x.server, DOUBT_BY_SOURCE); return FSM_OK;
     case DOUBT_ACT_RESULT: return take_result(&x);
     case DOUBT_ACT_TRUST: return trust(&x);
     case DOUBT_ACT_REBUILT: return admit_rebuilt(&x);

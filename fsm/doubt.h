@@ -30,11 +30,17 @@ static inline bool fsm_doubt_is_routine(const struct fsm_doubt *doubt)
     return (doubt->causes & ~(uint32_t)DOUBT_BY_ROUTINE) == 0;
 }
 
+/* True from the replication of wrong data until its comparison. */
+static inline bool fsm_doubt_is_by_source(const struct fsm_doubt *doubt)
+{
+    return (doubt->causes & DOUBT_BY_SOURCE) != 0 && fsm_doubt_keeps_out(doubt);
+}
+
 /* True when a comparison that cannot begin is tried again. All replicas may have this doubt at once: they must not be
  * promoted, but in quarantine none of them could become the acker. */
 static inline bool fsm_doubt_awaits_access(const struct fsm_doubt *doubt)
 {
-    return (doubt->causes & (DOUBT_BY_SKIP | DOUBT_BY_CRASH)) == DOUBT_BY_SKIP;
+    return fsm_doubt_is_by_source(doubt) && (doubt->causes & DOUBT_BY_CRASH) == 0;
 }
 
 /* True for the head of a standby site after an undo or a copy. Its replicas have had the same one, so only the master

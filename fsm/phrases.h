@@ -281,7 +281,7 @@ PHRASE(durable_again, "server.durable",
 PHRASE(shut_down, "server.durable", "{server} has all its commits on its disk: it has shut down cleanly", server)
 PHRASE(in_doubt, "doubt.begin", "{server} is in doubt until it is compared with the master, because of ", server)
 PHRASE(crash, "doubt.begin", "a crash while it was not durable")
-PHRASE(skip, "doubt.begin", "a transaction that parallel workers have skipped")
+PHRASE(source, "doubt.begin", "replication that may have given it wrong data")
 PHRASE(dump, "doubt.begin", "a rebuild from a dump")
 PHRASE(manual_rebuild, "doubt.begin", "a rebuild by hand")
 PHRASE(copy, "doubt.begin", "a rebuild from a copy of files")

@@ -84,8 +84,8 @@ struct fsm_difference {
 
 /* Why the data of a server is in doubt. HAND: an operator has rebuilt it, in a way that is not known. RESTART:
  * even a durable server loses rows in a crash if their engine has no transactions. ERROR: its applier has met other
- * data than the master had, and an operator may skip that transaction. SKIP: it has read a server of MariaDB whose
- * parallel workers have skipped a transaction. */
+ * data than the master had, and an operator may skip that transaction. SOURCE: it has read a replica with wrong data;
+ * or it is the head of a standby site, and may have left data out itself. */
 enum {
     DOUBT_BY_UNDO = 1,
     DOUBT_BY_CUT = 2,
@@ -96,7 +96,7 @@ enum {
     DOUBT_BY_RESTART = 64,
     DOUBT_BY_REPEAT = 128,
     DOUBT_BY_ERROR = 256,
-    DOUBT_BY_SKIP = 512,
+    DOUBT_BY_SOURCE = 512,
     DOUBT_BY_ANY = 1023,
     /* These may hit all servers at once, which stay in use. */
     DOUBT_BY_ROUTINE = DOUBT_BY_RESTART | DOUBT_BY_REPEAT | DOUBT_BY_ERROR,

@@ -398,7 +398,9 @@ static void start_check(struct task *t, const struct plan_input *input)
     const char *problem = doubt_check_problem(input, t->server, t->check, &is_lasting);
     if (waits_out(t, is_lasting)) return;
     if (is_lasting && !awaits_access(t)) propose_outcome(t, OUTCOME_NOT_BEGUN, problem, "");
-    if (problem != NULL || mono_before(clock_mono(), t->start_at) || !has_room_for(t)) return;
+    if (mono_before(clock_mono(), t->start_at)) return;
+    if (is_lasting && awaits_access(t)) retry(t, problem);
+    if (problem != NULL || !has_room_for(t)) return;
     json_t *order = order_for_check(input, t->server, t->check, &e);
     if (order == NULL || child_start(&t->child, order, t->owner->relays, &e) != 0) retry(t, e.text);
 }

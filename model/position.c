@@ -134,12 +134,7 @@ static bool read_refusal(const struct view_channel *channel, struct gtid_domain 
     return true;
 }
 
-bool position_has_hole(const struct view_facts *facts)
-{
-    return facts->channels_n > 0 && position_has_hole_in(facts, &facts->channels[0]);
-}
-
-bool position_has_hole_in(const struct view_facts *facts, const struct view_channel *channel)
+static bool has_hole_in(const struct view_facts *facts, const struct view_channel *channel)
 {
     struct gtid_pos pos;
     struct gtid_domain refused, obstacle;
@@ -154,11 +149,20 @@ bool position_has_hole_in(const struct view_facts *facts, const struct view_chan
     return last != NULL && last->server == refused.server && last->seq > refused.seq;
 }
 
+bool position_has_hole(const struct view_facts *facts)
+{
+    return facts->channels_n > 0 && has_hole_in(facts, &facts->channels[0]);
+}
+
 bool position_may_have_hole(const struct view_facts *facts)
 {
-    if (position_has_hole(facts)) return true;
-    if (facts->channels_n == 0 || !facts->channels[0].gtid) return false;
-    if (facts->channels[0].sql_errno != POSITION_PRIOR_FAILED) return false;
+    return facts->channels_n > 0 && position_may_have_hole_in(facts, &facts->channels[0]);
+}
+
+bool position_may_have_hole_in(const struct view_facts *facts, const struct view_channel *channel)
+{
+    if (has_hole_in(facts, channel)) return true;
+    if (!channel->gtid || channel->sql_errno != POSITION_PRIOR_FAILED) return false;
     return position_is_own(FLAVOUR_MARIADB, facts->binlog, facts->executed, facts->server_id);
 }
 

@@ -41,11 +41,11 @@ enum { POSITION_OUT_OF_ORDER = 1950, POSITION_PRIOR_FAILED = 1964 }; /* MariaDB'
 /* MariaDB: true when the applier has refused a transaction whose number another server had taken, and has executed
  * later ones. Parallel workers do that within one group of commits; a start would continue behind the missing one. */
 bool position_has_hole(const struct view_facts *facts);
-/* The same for any of its channels, such as the link of a standby site's head. */
-bool position_has_hole_in(const struct view_facts *facts, const struct view_channel *channel);
 /* True also when its error leaves that open, and its last transaction is its own: that one hides an earlier one. Only
  * its binary log can tell, from position_window_n() transactions before its position on. */
 bool position_may_have_hole(const struct view_facts *facts);
+/* The same for any of its channels, such as the link of a standby site's head. */
+bool position_may_have_hole_in(const struct view_facts *facts, const struct view_channel *channel);
 /* Workers commit at most one transaction each in the group in which one is refused. An own transaction further back is
  * from its time as master. */
 uint64_t position_window_n(const struct view_facts *facts);

@@ -11,11 +11,14 @@ struct work;
 bool doubt_awaits_shutdown(const struct fsm_server *server, const struct view_facts *facts);
 /* True unless a crash may have taken commits from it. No server is trusted across a restart without this. */
 bool doubt_has_all_commits(const struct work *w, uint8_t server);
-/* True when its source is a replica whose workers have skipped a transaction; it shows no error itself. In a standby
- * site that is true of all servers if it is of the head. */
-bool doubt_reads_hole(const struct work *w, uint8_t server);
-/* True also after it has left that source, until it was compared. */
-bool doubt_may_have_hole(const struct work *w, uint8_t server);
+/* The last reading of a server that has just crashed still counts; an older one must not undo an operator's trust. */
+bool doubt_is_read_lately(const struct work *w, uint8_t server);
+/* Why its replication gives it wrong data now: a static text, or NULL. Of masters, only a standby's head has one. */
+const char *doubt_source_problem(const struct work *w, uint8_t server);
+/* True from then on until it was compared: its binary log may be wrong too. */
+bool doubt_has_wrong_log(const struct work *w, uint8_t server);
+/* True from a replication error until the end of the comparison that follows it. */
+bool doubt_may_have_skipped(const struct work *w, uint8_t server);
 /* Why the server is neither candidate nor donor: a static text, or NULL. */
 const char *doubt_problem(const struct work *w, uint8_t server);
 /* Why Regent does not let it replicate: a static text, or NULL. */

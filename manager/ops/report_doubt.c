@@ -32,9 +32,12 @@ static bool add_pending(const struct report_cluster *c, uint8_t server, struct t
     const struct fsm_doubt *d = &c->cluster->servers[server].doubt;
     const char *delay = find_delay(c, server);
     if (d->state == DOUBT_COUNTS) text_addf(text, "Regent still compares it after %s", fsm_doubt_cause_text(d));
+    else if (fsm_doubt_needs_primary(c->cluster, server))
+        text_addf(text, "in doubt after %s: Regent compares it with the primary site", fsm_doubt_cause_text(d));
     else text_addf(text, "in doubt after %s: Regent compares it with the master before it promotes it or sends it "
                          "readers", fsm_doubt_cause_text(d));
     if (delay != NULL) text_addf(text, " (that waits: %s)", delay);
+    if (fsm_doubt_awaits_access(d) && d->text[0] != '\0') text_add(text, ". If that cannot change, rebuild it");
     return d->state != DOUBT_COUNTS || d->text[0] != '\0';
 }
 
@@ -49,14 +52,16 @@ bool report_add_doubt(const struct report_cluster *c, uint8_t server, struct tex
         text_addf(text, "not compared after %s (%s): regent verify %s does that", cause, s->doubt.text, cluster);
         return false;
     }
-    if (server == c->cluster->master && fsm_doubt_keeps_out(&s->doubt)) {
+    bool is_head = fsm_doubt_needs_primary(c->cluster, server); /* Its replicas have the same data. */
+    if (server == c->cluster->master && !is_head && fsm_doubt_keeps_out(&s->doubt)) {
         text_addf(text, "in doubt after %s, so the replicas may have rows that it lacks: regent verify %s compares "
                         "them; regent server trust %s %s accepts its data", cause, cluster, cluster, s->name);
     } else if (!fsm_doubt_is_final(&s->doubt)) {
         return add_pending(c, server, text);
     } else {
-        text_addf(text, "after %s it %s (%s): rebuild it", cause,
-                  s->doubt.state == DOUBT_DIFFERS ? "differs" : "cannot be compared", s->doubt.text);
+        text_addf(text, "after %s it %s (%s): %s", cause,
+                  s->doubt.state == DOUBT_DIFFERS ? "differs" : "cannot be compared", s->doubt.text,
+                  is_head ? "make this site a new copy" : "rebuild it");
     }
     return true;
 }

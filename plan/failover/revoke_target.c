@@ -58,7 +58,7 @@ static bool is_fit_to_send(const struct work *w, const struct revoke *r, uint8_t
     if (revoke_is_taken(w, r, server)) return false; /* A8: it may still receive from an earlier master. */
     if (fsm_set_has(r->errant, server)) return false; /* It would pass its errant transactions on. */
     if (filter_problem(w, server) != NULL) return false; /* Its position covers transactions that it has left out. */
-    if (doubt_may_have_hole(w, server)) return false;     /* Likewise, one that its source has skipped. */
+    if (doubt_has_wrong_log(w, server)) return false;     /* Likewise, those that its source has left out. */
     if (overrun_problem(w, server) != NULL) return false; /* It would send undone transactions in place of new ones. */
     return !revoke_has_written(w, server); /* Its own writes would be fetched in place of the master's. */
 }

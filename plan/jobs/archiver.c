@@ -65,7 +65,8 @@ static bool is_source(const struct work *w, uint8_t server)
     if (f->filters[0] != '\0' || channel->filters[0] != '\0' || f->unlogged.filters[0] != '\0') return false;
     if (fsm_doubt_keeps_out(&s->doubt) || s->difference.is_found) return false; /* It logs the rows that it has. */
     if (channel->sql_errno == POSITION_OUT_OF_ORDER) return false;              /* Another has taken a number. */
-    if (position_has_hole(f) || doubt_reads_hole(w, server)) return false;      /* Likewise, with another error. */
+    if (position_has_hole(f)) return false;                                     /* Likewise, with another error. */
+    if (doubt_has_wrong_log(w, server)) return false;
     if (w->plan != NULL && w->plan->kind == PLAN_NEUTRALISE && w->plan->from == server) return false;
     return !choose_is_errant(w, f->binlog);
 }

@@ -271,6 +271,7 @@ const char *rebuild_source_problem(const struct work *w, uint8_t server)
     if (server == w->cluster->master) return NULL;
     if (ch == NULL || ch->io != VIEW_IO_YES || !ch->applier) return "it does not follow the master";
     if (w->cluster->servers[server].difference.is_found) return "its data differs from the master's";
+    if (doubt_may_have_skipped(w, server)) return "it is still compared after a replication error";
     if (ch->delay_s > 0) return "it is a delayed replica";
     if (choose_is_errant(w, facts_of(w, server)->binlog)) return "it has a transaction that is not its master's";
     const char *problem = overrun_problem(w, server);

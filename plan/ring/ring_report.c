@@ -35,9 +35,9 @@ static void add_start(const struct work *w, const struct view_channel *link, str
 /* NULL: it runs. */
 static const char *judge_link(const struct work *w, const struct view_channel *link, struct text *t)
 {
-    if (fsm_site_is_standby(w->cluster) && position_has_hole_in(ring_master(w, w->in->cluster), link)) {
-        text_addf(t, "%s was written to, and its parallel workers have skipped a transaction with the same number. Do "
-                     "not start it again: make %s a new copy", work_name(w, w->cluster->master), w->cluster->name);
+    if (fsm_site_is_standby(w->cluster) && position_may_have_hole_in(ring_master(w, w->in->cluster), link)) {
+        text_addf(t, "%s was written to, and its parallel workers may have skipped a transaction with the same number. "
+                     "Do not start it again: make %s a new copy", work_name(w, w->cluster->master), w->cluster->name);
         return "broken";
     }
     if (link->sql_errno != 0) {

@@ -294,13 +294,6 @@ static bool is_better(const struct work *w, uint8_t server, uint8_t than, fsm_se
     return is_acker != than_is ? is_acker : has_more(w, server, than);
 }
 
-/* True from a replication error until the end of the comparison that follows it. */
-static bool may_have_skipped(const struct work *w, uint8_t server)
-{
-    const struct fsm_doubt *doubt = &w->cluster->servers[server].doubt;
-    return (doubt->causes & DOUBT_BY_ERROR) != 0 && doubt->state == DOUBT_COUNTS;
-}
-
 /* Right rows count first, then a version that the other one can follow, then rows that are not in doubt, then that
  * clients would find it. */
 static bool is_sounder(const struct work *w, uint8_t server, uint8_t than)
@@ -309,7 +302,7 @@ static bool is_sounder(const struct work *w, uint8_t server, uint8_t than)
     if (differs != w->cluster->servers[than].difference.is_found) return !differs;
     if (series_is_older(w->in->view, server, than)) return true;
     if (series_is_older(w->in->view, than, server)) return false;
-    if (may_have_skipped(w, server) != may_have_skipped(w, than)) return may_have_skipped(w, than);
+    if (doubt_may_have_skipped(w, server) != doubt_may_have_skipped(w, than)) return doubt_may_have_skipped(w, than);
     return traffic_lacks_vip(w->in, than) && !traffic_lacks_vip(w->in, server);
 }
 

@@ -5,16 +5,12 @@
 #include "fsm/job.h"
 #include "fsm/version.h"
 #include "model/passing.h"
-#include "model/position.h"
 #include "plan/due/returning.h"
 #include "plan/evidence.h"
 #include "plan/rules/ring.h"
 #include "plan/verify.h"
 
-enum {
-    READ_LATELY_MS = 10000, /* The last reading of a server that has just crashed still counts. */
-    AGENT_AWAY_MS = 15000,  /* Longer than the restart of an agent, or its search for a new leader. */
-};
+enum { AGENT_AWAY_MS = 15000 }; /* Longer than the restart of an agent, or its search for a new leader. */
 
 bool doubt_awaits_shutdown(const struct fsm_server *server, const struct view_facts *facts)
 {
@@ -31,48 +27,30 @@ bool doubt_has_all_commits(const struct work *w, uint8_t server)
     return !awaits_shutdown(w, server) && (w->cluster->servers[server].doubt.causes & DOUBT_BY_CRASH) == 0;
 }
 
-/* Where only its binary log could tell, NEUTRALISE has read that, and quarantined it. */
-static bool is_replica_with_hole(const struct work *w, uint8_t server)
+static bool is_doubted_for_source(const struct work *w, uint8_t server)
 {
-    if (server == w->cluster->master) return false;
-    if (w->cluster->servers[server].state == SERVER_QUARANTINED) return position_may_have_hole(facts_of(w, server));
-    return position_has_hole(facts_of(w, server));
+    return fsm_doubt_is_by_source(&w->cluster->servers[server].doubt);
 }
 
-/* True when the head of a standby site has skipped a transaction, or its source in the primary site has. */
-static bool has_hole_in_link(const struct work *w)
+bool doubt_may_have_skipped(const struct work *w, uint8_t server)
 {
-    const struct fsm_channel *channel = fsm_site_is_standby(w->cluster) ? fsm_site_channel(w->cluster) : NULL;
-    if (channel == NULL || w->cluster->master == FSM_SERVER_NONE) return false;
-    const struct view_facts *head = facts_of(w, w->cluster->master);
-    const struct view_channel *link = ring_link(head, channel);
-    if (link != NULL && position_has_hole_in(head, link)) return true;
-    struct ring_other room;
-    const struct work *there = ring_primary_site(w, &room);
-    if (there == NULL || !text_equal(channel->source.cluster, there->cluster->name)) return false;
-    uint8_t source = fsm_server_with_id(there->cluster, channel->source.server_id);
-    return source != FSM_SERVER_NONE && is_replica_with_hole(there, source);
+    const struct fsm_doubt *doubt = &w->cluster->servers[server].doubt;
+    return (doubt->causes & DOUBT_BY_ERROR) != 0 && doubt->state == DOUBT_COUNTS;
 }
 
-bool doubt_reads_hole(const struct work *w, uint8_t server)
+bool doubt_has_wrong_log(const struct work *w, uint8_t server)
 {
-    if (!traits_of(w->cluster)->has_gtid_domains) return false;
-    if (has_hole_in_link(w)) return true;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!is_replica_with_hole(w, i)) continue;
-        if (evidence_channel_from(w->cluster, facts_of(w, server), i) != NULL) return true;
-    }
-    return false;
-}
-
-bool doubt_may_have_hole(const struct work *w, uint8_t server)
-{
-    return (w->cluster->servers[server].doubt.causes & DOUBT_BY_SKIP) != 0 || doubt_reads_hole(w, server);
+    return is_doubted_for_source(w, server) || doubt_source_problem(w, server) != NULL;
 }
 
 const char *doubt_problem(const struct work *w, uint8_t server)
 {
-    if (doubt_reads_hole(w, server)) return "the workers of its source have skipped a transaction, so it lacks it too";
+    const char *inherited = doubt_source_problem(w, server);
+    uint8_t head = fsm_site_is_standby(w->cluster) ? w->cluster->master : FSM_SERVER_NONE;
+    if (inherited != NULL) return inherited;
+    if (head != FSM_SERVER_NONE && server != head && is_doubted_for_source(w, head)) {
+        return "it has the same data as its head, which is in doubt";
+    }
     if (!awaits_shutdown(w, server) && !fsm_doubt_keeps_out(&w->cluster->servers[server].doubt)) return NULL;
     return "its data is in doubt until it is compared with the master; regent server trust accepts it as it is";
 }
@@ -183,7 +161,8 @@ const char *doubt_check_problem(const struct plan_input *input, uint8_t server, 
     if (!work_reads(&w, server)) return "the leader does not read it";
     if (fsm_job_runs(&s->job) && s->job.kind == JOB_START) return "its agent is starting it";
     if (check == CHECK_SHUTDOWN) return NULL;
-    if (check != CHECK_FLUSH && doubt_reads_hole(&w, server)) return "it still replicates from where that is missing";
+    const char *inherited = check == CHECK_PART || check == CHECK_ALL ? doubt_source_problem(&w, server) : NULL;
+    if (inherited != NULL) return inherited; /* It could be wrong again right after the comparison. */
     if (check != CHECK_FLUSH) return find_comparison_problem(&w, server, check, is_lasting);
     if (s->maintenance || w.cluster->paused) return "Regent changes nothing there now";
     /* A new binary log would wait for them, and hold up all other sessions. */
@@ -226,7 +205,7 @@ static bool is_read_lately(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_observation *o = evidence_self(w->in->view, server);
-    if (w->in->state->version < FSM_VERSION_DOUBTS || !o->facts.set || o->ok_age_ms > READ_LATELY_MS) return false;
+    if (w->in->state->version < FSM_VERSION_DOUBTS || !doubt_is_read_lately(w, server)) return false;
     if (s->identity[0] == '\0' || !text_equal(o->facts.identity, s->identity)) return false;
     return o->facts.started_s != 0 && !gets_new_data(s);
 }
@@ -290,11 +269,11 @@ bool doubt_note_readers(struct work *w)
     if (w->in->state->version < FSM_VERSION_DOUBTS) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
-        if ((s->doubt.causes & DOUBT_BY_SKIP) != 0 || fsm_doubt_is_final(&s->doubt) || gets_new_data(s)) continue;
-        if (i == w->cluster->master && !fsm_site_is_standby(w->cluster)) continue;
-        if (!doubt_reads_hole(w, i)) continue;
-        WORK_WHY(w, "%s may lack what its source has skipped", s->name);
-        return propose_incarnation(w, i, DOUBT_ACT_SKIP);
+        if (is_doubted_for_source(w, i) || fsm_doubt_is_final(&s->doubt) || gets_new_data(s)) continue;
+        const char *problem = doubt_source_problem(w, i);
+        if (problem == NULL) continue;
+        WORK_WHY(w, "%s is in doubt: %s", s->name, problem);
+        return propose_incarnation(w, i, DOUBT_ACT_SOURCE);
     }
     return false;
 }

@@ -457,7 +457,7 @@ static bool report_by_domains(const struct work *w, uint8_t server, struct text 
     } else {
         text_addf(t, "rebuild it: regent server rejoin %s %s --rebuild", w->cluster->name, s->name);
         const struct view_facts *f = facts_of(w, server);
-        if (choose_is_errant(w, f->executed) || position_has_hole(f)) return true; /* A reset cures neither. */
+        if (choose_is_errant(w, f->executed) || position_may_have_hole(f)) return true; /* A reset cures neither. */
         if (!position_has_own(w->cluster->flavour, f->binlog, f->executed, f)) {
             text_addf(t, ". Or, if its rows are the master's: regent server trust %s %s", w->cluster->name, s->name);
             return true;

@@ -1,6 +1,7 @@
 /* Whether the primary site can be changed now, and what that would do: site_move.h. PURE. */
 #include <string.h>
 
+#include "fsm/doubt.h"
 #include "fsm/fork.h"
 #include "plan/channels.h"
 #include "plan/dry_run.h"
@@ -51,6 +52,10 @@ static void describe_opening(const struct work *to, struct text *dry)
 {
     if (fsm_site_channel(to->cluster)->difference.is_found) {
         text_addf(dry, DRY_WARNING "a verification has found that the data of %s differs\n", to->cluster->name);
+    }
+    if (fsm_doubt_keeps_out(&to->cluster->servers[to->cluster->master].doubt)) {
+        text_addf(dry, DRY_WARNING "the data of %s is in doubt after %s, and will not be compared any more\n",
+                  to->cluster->name, fsm_doubt_cause_text(&to->cluster->servers[to->cluster->master].doubt));
     }
     if (events_count_stopped_by_move(to) > 0) {
         text_addf(dry, DRY_WARNING "the scheduled events will not run until you SET GLOBAL event_scheduler = ON on "

@@ -61,6 +61,14 @@ def restart(server, how):
     server.wait_ready()
 
 
+def skip_last_transaction(scene, master, replica):
+    if scene.flavour == "mariadb":
+        replica.sql("STOP ALL SLAVES", f"SET GLOBAL gtid_slave_pos = '{master.position()}'", "START ALL SLAVES")
+    else:
+        gtid = master.value(f"GTID_SUBTRACT(@@gtid_executed, '{replica.position()}')")
+        replica.sql(f"SET gtid_next = '{gtid}'", "BEGIN", "COMMIT", "SET gtid_next = AUTOMATIC", "START SLAVE")
+
+
 @pytest.mark.only_in_full
 def test_a_replica_is_compared_after_an_error_was_skipped(scene):
     stage = set_up(scene, GRANT, "CREATE TABLE shop.orders (id INT PRIMARY KEY)")
@@ -68,11 +76,7 @@ def test_a_replica_is_compared_after_an_error_was_skipped(scene):
     replica.force("INSERT INTO shop.orders VALUES (1)", logged=False)
     master.sql("INSERT INTO shop.orders VALUES (1), (2)")
     assert wait_doubt(stage, replica, "counts", "broken")["doubt"]["cause"] == "replication_error"
-    if scene.flavour == "mariadb":
-        replica.sql("STOP SLAVE", f"SET GLOBAL gtid_slave_pos = '{master.position()}'", "START SLAVE")
-    else:
-        gtid = master.value(f"GTID_SUBTRACT(@@gtid_executed, '{replica.position()}')")
-        replica.sql(f"SET gtid_next = '{gtid}'", "BEGIN", "COMMIT", "SET gtid_next = AUTOMATIC", "START SLAVE")
+    skip_last_transaction(scene, master, replica)
     assert wait_doubt(stage, replica, None, "attention")["differs"]
 
 

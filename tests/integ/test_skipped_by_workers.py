@@ -73,7 +73,7 @@ def test_it_is_quarantined_and_its_replica_is_not_promoted_before_it_is_compared
     assert db2.slave()["Slave_SQL_Running"] == "No"
     stage.cluster.wait_followers(db1, [db3], 60)
     status = stage.group.wait_cluster(lambda c: "GRANT SELECT" in c["servers"][2]["reason"], "the comparison waits")
-    assert status["servers"][2]["doubt"]["cause"] == "skip" and not status["failover"]["possible"]
+    assert status["servers"][2]["doubt"]["cause"] == "source" and not status["failover"]["possible"]
     db1.sql(f"INSERT INTO shop.lines VALUES ({WORKERS_N + 1})")  # Commits go on meanwhile.
     db1.sql("GRANT SELECT ON *.* TO 'regent'@'%'")
     wait_server(stage, db3, "quarantined", "shop.lines: a missing row, id = 0")
@@ -89,6 +89,7 @@ def test_a_second_statement_does_not_hide_it(scene):
         stage.group.wait_cluster(lambda c: "Regent reads them" in str(c["problems"]), "the leader has seen it")
     wait_server(stage, db3, "quarantined", "have skipped a transaction")
     assert db3.slave()["Slave_SQL_Running"] == "No"
+    assert "server trust" not in stage.group.status_now()["servers"][2]["reason"]
 
 
 @pytest.mark.mariadb_in_full

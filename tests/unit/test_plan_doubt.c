@@ -191,13 +191,13 @@ static void only_an_operator_promotes_a_server_in_doubt(void **state)
     assert_false(w->servers[DB3].read_only); /* One in doubt acknowledges for it. */
 }
 
-static void one_that_read_a_skipped_transaction_stays_out_until_all_is_compared(void **state)
+static void one_that_read_wrong_data_stays_out_until_all_is_compared(void **state)
 {
     (void)state;
-    for (uint8_t i = DB3; i < SERVERS_N; i++) assert_int_equal(ASK(i, .act = DOUBT_ACT_SKIP), FSM_OK);
+    for (uint8_t i = DB3; i < SERVERS_N; i++) assert_int_equal(ASK(i, .act = DOUBT_ACT_SOURCE), FSM_OK);
     assert_false(gets_readers(DB3));
     end_check(DB3, CHECK_ALL, OUTCOME_PASSED);
-    end_check(DB4, CHECK_ALL, OUTCOME_IMPOSSIBLE);
+    end_check(DB4, CHECK_ALL, OUTCOME_DIFFERS);
     world_run(w, 1500);
     assert_true(gets_readers(DB3));
     assert_int_equal(shop->servers[DB4].state, SERVER_QUARANTINED);
@@ -206,7 +206,7 @@ static void one_that_read_a_skipped_transaction_stays_out_until_all_is_compared(
 static void nothing_is_fetched_from_it(void **state)
 {
     (void)state;
-    assert_int_equal(ASK(DB2, .act = DOUBT_ACT_SKIP), FSM_OK);
+    assert_int_equal(ASK(DB2, .act = DOUBT_ACT_SOURCE), FSM_OK);
     world_write(&w->servers[DB1], 1);
     w->servers[DB2].received++;
     kill_master();
@@ -376,7 +376,7 @@ int main(void)
         TEST(a_copy_that_is_promoted_early_is_still_compared),
         TEST(a_copy_displaces_no_backup_before_all_is_compared),
         TEST(only_an_operator_promotes_a_server_in_doubt),
-        TEST(one_that_read_a_skipped_transaction_stays_out_until_all_is_compared),
+        TEST(one_that_read_wrong_data_stays_out_until_all_is_compared),
         TEST(nothing_is_fetched_from_it),
         TEST(a_master_that_was_not_durable_is_replaced_and_not_taken_back),
         TEST(such_a_master_proves_nothing),
