@@ -13,6 +13,7 @@ static const struct cause {
 } causes[] = {
     {DOUBT_BY_CRASH, PHRASE_crash},
     {DOUBT_BY_SOURCE, PHRASE_source},
+    {DOUBT_BY_LINK, PHRASE_channel_error},
     {DOUBT_BY_DUMP, PHRASE_dump},
     {DOUBT_BY_HAND, PHRASE_manual_rebuild},
     {DOUBT_BY_COPY, PHRASE_copy},
@@ -43,7 +44,7 @@ const char *fsm_doubt_cause_text(const struct fsm_doubt *doubt)
 
 enum fsm_check fsm_doubt_next_check(const struct fsm_doubt *doubt)
 {
-    enum { ANY_ROW = DOUBT_BY_CRASH | DOUBT_BY_SOURCE | DOUBT_BY_DUMP | DOUBT_BY_HAND | DOUBT_BY_ERROR };
+    enum { ANY_ROW = DOUBT_BY_CRASH | DOUBT_BY_SOURCE | DOUBT_BY_DUMP | DOUBT_BY_HAND | DOUBT_BY_ANY_ERROR };
     bool is_about_all = (doubt->causes & ANY_ROW) != 0;
 
     if (doubt->state == DOUBT_CRASHED) return CHECK_ACCESS;
@@ -110,6 +111,15 @@ void fsm_doubt_replace(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t
     fsm_doubt_add(a, cluster, server, cause);
 }
 
+void fsm_doubt_note_new_head(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t old)
+{
+    if (!fsm_site_is_standby(cluster) || old == FSM_SERVER_NONE || old == cluster->master) return;
+    const struct fsm_doubt *doubt = &cluster->servers[old].doubt;
+
+    if (!fsm_doubt_keeps_out(doubt) || (doubt->causes & (DOUBT_BY_SOURCE | DOUBT_BY_LINK)) == 0) return;
+    fsm_doubt_add(a, cluster, cluster->master, fsm_doubt_is_of_site(doubt) ? DOUBT_BY_SOURCE : DOUBT_BY_LINK);
+}
+
 void fsm_doubt_note_verified(struct fsm_cluster *cluster)
 {
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
@@ -143,6 +153,14 @@ static enum fsm_code start(struct change *x)
 
     x->s->started_s = x->c->id;
     if (is_restart) fsm_doubt_add(x->a, x->cluster, x->server, DOUBT_BY_RESTART);
+    return FSM_OK;
+}
+
+static enum fsm_code add_error(struct change *x)
+{
+    bool is_head = fsm_site_is_standby(x->cluster) && x->server == x->cluster->master;
+
+    fsm_doubt_add(x->a, x->cluster, x->server, is_head ? DOUBT_BY_LINK : DOUBT_BY_ERROR);
     return FSM_OK;
 }
 
@@ -308,7 +326,7 @@ enum fsm_code fsm_apply_doubt(struct fsm_apply *a)
     switch (c->act) {
     case DOUBT_ACT_START: return start(&x);
     case DOUBT_ACT_RELAX: return relax(&x);
-    case DOUBT_ACT_ERROR: fsm_doubt_add(a, x.cluster, x.server, DOUBT_BY_ERROR); return FSM_OK;
+    case DOUBT_ACT_ERROR: return add_error(&x);
     case DOUBT_ACT_SOURCE: fsm_doubt_add(a, x.cluster, x.server, DOUBT_BY_SOURCE); return FSM_OK;
     case DOUBT_ACT_RESULT: return take_result(&x);
     case DOUBT_ACT_TRUST: return trust(&x);

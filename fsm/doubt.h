@@ -43,6 +43,20 @@ static inline bool fsm_doubt_awaits_access(const struct fsm_doubt *doubt)
     return fsm_doubt_is_by_source(doubt) && (doubt->causes & DOUBT_BY_CRASH) == 0;
 }
 
+/* True when this doubt of a head keeps its replicas out too. After a mere error nothing may have been skipped. */
+static inline bool fsm_doubt_is_of_site(const struct fsm_doubt *doubt)
+{
+    return fsm_doubt_is_by_source(doubt) || ((doubt->causes & DOUBT_BY_LINK) != 0 && doubt->state == DOUBT_DIFFERS);
+}
+
+/* True for a replica of such a head. It has the same data, and no doubt of its own. */
+static inline bool fsm_doubt_is_shared(const struct fsm_cluster *cluster, uint8_t server)
+{
+    if (!fsm_site_is_standby(cluster) || cluster->master == FSM_SERVER_NONE || server == cluster->master) return false;
+    return fsm_doubt_is_of_site(&cluster->servers[cluster->master].doubt);
+}
+#define FSM_DOUBT_SHARED "it has the same data as the head of its site, which is in doubt: see the status of the head"
+
 /* True for the head of a standby site after an undo or a copy. Its replicas have had the same one, so only the master
  * of the primary site can show a fault. */
 static inline bool fsm_doubt_needs_primary(const struct fsm_cluster *cluster, uint8_t server)

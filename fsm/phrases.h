@@ -282,6 +282,7 @@ PHRASE(shut_down, "server.durable", "{server} has all its commits on its disk: i
 PHRASE(in_doubt, "doubt.begin", "{server} is in doubt until it is compared with the master, because of ", server)
 PHRASE(crash, "doubt.begin", "a crash while it was not durable")
 PHRASE(source, "doubt.begin", "replication that may have given it wrong data")
+PHRASE(channel_error, "doubt.begin", "an error of its channel")
 PHRASE(dump, "doubt.begin", "a rebuild from a dump")
 PHRASE(manual_rebuild, "doubt.begin", "a rebuild by hand")
 PHRASE(copy, "doubt.begin", "a rebuild from a copy of files")

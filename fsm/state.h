@@ -85,7 +85,7 @@ struct fsm_difference {
 /* Why the data of a server is in doubt. HAND: an operator has rebuilt it, in a way that is not known. RESTART:
  * even a durable server loses rows in a crash if their engine has no transactions. ERROR: its applier has met other
  * data than the master had, and an operator may skip that transaction. SOURCE: it has read a replica with wrong data;
- * or it is the head of a standby site, and may have left data out itself. */
+ * or it is the head of a standby site, and leaves data out itself. LINK: as ERROR, for the channel of such a head. */
 enum {
     DOUBT_BY_UNDO = 1,
     DOUBT_BY_CUT = 2,
@@ -97,7 +97,9 @@ enum {
     DOUBT_BY_REPEAT = 128,
     DOUBT_BY_ERROR = 256,
     DOUBT_BY_SOURCE = 512,
-    DOUBT_BY_ANY = 1023,
+    DOUBT_BY_LINK = 1024,
+    DOUBT_BY_ANY = 2047,
+    DOUBT_BY_ANY_ERROR = DOUBT_BY_ERROR | DOUBT_BY_LINK,
     /* These may hit all servers at once, which stay in use. */
     DOUBT_BY_ROUTINE = DOUBT_BY_RESTART | DOUBT_BY_REPEAT | DOUBT_BY_ERROR,
 };

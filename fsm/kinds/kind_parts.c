@@ -140,9 +140,12 @@ void fsm_reign_prove(const struct fsm_step_context *s)
 
 void fsm_reign_take_over(const struct fsm_step_context *s)
 {
+    uint8_t old = s->cluster->master;
+
     s->cluster->master = s->plan->to;
     s->cluster->backup = s->plan->acker;
     s->cluster->epoch = s->plan->epoch;
+    fsm_doubt_note_new_head(s->a, s->cluster, old);
     if (s->plan->from != s->plan->to) fsm_verify_note_promoted(s->a, s->cluster);
 }
 

@@ -37,7 +37,10 @@ static bool add_pending(const struct report_cluster *c, uint8_t server, struct t
     else text_addf(text, "in doubt after %s: Regent compares it with the master before it promotes it or sends it "
                          "readers", fsm_doubt_cause_text(d));
     if (delay != NULL) text_addf(text, " (that waits: %s)", delay);
-    if (fsm_doubt_awaits_access(d) && d->text[0] != '\0') text_add(text, ". If that cannot change, rebuild it");
+    if (fsm_doubt_awaits_access(d) && d->text[0] != '\0') {
+        text_addf(text, ". If that cannot change, rebuild it; or accept its data: regent server trust %s %s",
+                  c->cluster->name, c->cluster->servers[server].name);
+    }
     return d->state != DOUBT_COUNTS || d->text[0] != '\0';
 }
 
@@ -46,6 +49,11 @@ bool report_add_doubt(const struct report_cluster *c, uint8_t server, struct tex
     const struct fsm_server *s = &c->cluster->servers[server];
     const char *cluster = c->cluster->name, *cause = fsm_doubt_cause_text(&s->doubt);
     bool is_routine = s->doubt.causes == DOUBT_BY_RESTART && s->doubt.text[0] == '\0';
+    if (fsm_doubt_is_shared(c->cluster, server) && !fsm_doubt_keeps_out(&s->doubt)) {
+        begin_part(text);
+        text_add(text, FSM_DOUBT_SHARED);
+        return true;
+    }
     if (s->doubt.state == fsm_doubt_state_none || is_routine) return false;
     begin_part(text);
     if (s->doubt.state == DOUBT_NOT_COMPARED) {

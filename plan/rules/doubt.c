@@ -40,17 +40,15 @@ bool doubt_may_have_skipped(const struct work *w, uint8_t server)
 
 bool doubt_has_wrong_log(const struct work *w, uint8_t server)
 {
+    if (server == w->cluster->master) return false; /* Its replicas have nothing better. */
     return is_doubted_for_source(w, server) || doubt_source_problem(w, server) != NULL;
 }
 
 const char *doubt_problem(const struct work *w, uint8_t server)
 {
     const char *inherited = doubt_source_problem(w, server);
-    uint8_t head = fsm_site_is_standby(w->cluster) ? w->cluster->master : FSM_SERVER_NONE;
     if (inherited != NULL) return inherited;
-    if (head != FSM_SERVER_NONE && server != head && is_doubted_for_source(w, head)) {
-        return "it has the same data as its head, which is in doubt";
-    }
+    if (fsm_doubt_is_shared(w->cluster, server)) return FSM_DOUBT_SHARED;
     if (!awaits_shutdown(w, server) && !fsm_doubt_keeps_out(&w->cluster->servers[server].doubt)) return NULL;
     return "its data is in doubt until it is compared with the master; regent server trust accepts it as it is";
 }
@@ -246,8 +244,16 @@ bool doubt_note_start(struct work *w)
 static bool is_error_noted(const struct work *w, uint8_t server)
 {
     const struct fsm_doubt *doubt = &w->cluster->servers[server].doubt;
-    if ((doubt->causes & DOUBT_BY_ERROR) == 0) return false;
+    if ((doubt->causes & DOUBT_BY_ANY_ERROR) == 0) return false;
     return doubt->state != DOUBT_NOT_COMPARED || verify_lasting_problem(w->in, server) != NULL;
+}
+
+/* The channel that brings it the writes of the application; NULL: it has none. */
+static const struct view_channel *find_feed(const struct work *w, uint8_t server)
+{
+    if (server != w->cluster->master) return evidence_feed(w->cluster, facts_of(w, server));
+    const struct fsm_channel *channel = fsm_site_is_standby(w->cluster) ? fsm_site_channel(w->cluster) : NULL;
+    return channel != NULL ? ring_link(facts_of(w, server), channel) : NULL;
 }
 
 bool doubt_note_error(struct work *w)
@@ -255,9 +261,9 @@ bool doubt_note_error(struct work *w)
     if (w->cluster->master == FSM_SERVER_NONE) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
-        const struct view_channel *feed = evidence_feed(w->cluster, facts_of(w, i));
+        const struct view_channel *feed = find_feed(w, i);
         if (feed == NULL || !passing_is_lasting(feed)) continue; /* An operator may skip any of these. */
-        if (i == w->cluster->master || !is_read_lately(w, i)) continue;
+        if (!is_read_lately(w, i)) continue;
         if (is_error_noted(w, i) || fsm_doubt_is_final(&s->doubt)) continue;
         return propose_incarnation(w, i, DOUBT_ACT_ERROR);
     }

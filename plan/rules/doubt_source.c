@@ -4,7 +4,6 @@
  * same position, and nothing on that server shows the fault. */
 #include "fsm/filters.h"
 #include "fsm/kind.h"
-#include "model/passing.h"
 #include "model/position.h"
 #include "plan/doubt.h"
 #include "plan/evidence.h"
@@ -19,7 +18,8 @@ bool doubt_is_read_lately(const struct work *w, uint8_t server)
     return o->facts.set && o->ok_age_ms <= LATELY_MS;
 }
 
-static const char *find_fault(const struct work *w, uint8_t source, bool counts_errant)
+/* A filter may have been set after the reader has stopped, or have been harmless while its source was the master. */
+static const char *find_fault(const struct work *w, uint8_t source, bool is_receiving, bool counts_errant)
 {
     const struct fsm_server *s = &w->cluster->servers[source];
     const struct view_facts *f = facts_of(w, source);
@@ -27,7 +27,7 @@ static const char *find_fault(const struct work *w, uint8_t source, bool counts_
     bool is_judged = fsm_server_is_errant(s) && s->is_judged;
     if (position_has_hole(f)) return "the workers of its source have skipped a transaction";
     if (is_judged && position_may_have_hole(f)) return "the workers of its source may have skipped a transaction";
-    if (filter_problem(w, source) != NULL) return "its source leaves data out by a filter or a skip setting";
+    if (is_receiving && filter_problem(w, source) != NULL) return "its source has a filter or a skip setting";
     return is_judged && counts_errant ? "its source has errant transactions that may change rows" : NULL;
 }
 
@@ -36,11 +36,8 @@ static const char *find_fault_of_link(const struct work *w, const struct view_fa
                                       const struct view_channel *link)
 {
     if (position_may_have_hole_in(head, link)) return "its workers may have skipped a transaction";
-    if (head->filters[0] != '\0' || !fsm_filters_allow(w->cluster->filters, link->filters)) {
-        return "it leaves data out by a filter or a skip setting";
-    }
-    bool is_written_to = link->sql_errno == POSITION_OUT_OF_ORDER; /* That has its own report. */
-    return passing_is_divergence(link->sql_errno) && !is_written_to ? "its channel has stopped at a difference" : NULL;
+    bool is_filtered = head->filters[0] != '\0' || !fsm_filters_allow(w->cluster->filters, link->filters);
+    return is_filtered ? "it leaves data out by a filter or a skip setting" : NULL;
 }
 
 static const char *find_fault_of_head(const struct work *w)
@@ -55,7 +52,8 @@ static const char *find_fault_of_head(const struct work *w)
     const struct work *there = ring_primary_site(w, &room);
     if (there == NULL || !text_equal(channel->source.cluster, there->cluster->name)) return NULL;
     uint8_t source = fsm_server_with_id(there->cluster, channel->source.server_id);
-    return source != FSM_SERVER_NONE ? find_fault(there, source, true) : NULL;
+    bool is_receiving = link != NULL && link->io != VIEW_IO_NO;
+    return source != FSM_SERVER_NONE ? find_fault(there, source, is_receiving, true) : NULL;
 }
 
 const char *doubt_source_problem(const struct work *w, uint8_t server)
@@ -64,10 +62,12 @@ const char *doubt_source_problem(const struct work *w, uint8_t server)
     if (traits_of(w->cluster)->has_sql_nodes || w->cluster->epoch == 0) return NULL;
     if (server == w->cluster->master) return find_fault_of_head(w);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i == w->cluster->master || evidence_channel_from(w->cluster, f, i) == NULL) continue;
+        const struct view_channel *ch = i != w->cluster->master ? evidence_channel_from(w->cluster, f, i) : NULL;
+        if (ch == NULL) continue;
         /* Its own position shows errant transactions, except those in another domain of MariaDB. */
         bool may_be_hidden = traits_of(w->cluster)->has_gtid_domains && !choose_is_errant(w, f->executed);
-        const char *fault = find_fault(w, i, may_be_hidden);
+        bool is_receiving = doubt_is_read_lately(w, server) && ch->io != VIEW_IO_NO;
+        const char *fault = find_fault(w, i, is_receiving, may_be_hidden);
         if (fault != NULL) return fault;
     }
     return NULL;

@@ -175,6 +175,7 @@ bool plan_operator_trust(const struct plan_input *input, uint8_t server, struct 
                        doubt_problem(&w, server) != NULL;
     is_in_doubt |= server == w.cluster->master && w.cluster->site.is_unverified;
     const char *problem = is_in_doubt ? NULL : "it is not quarantined";
+    if (fsm_doubt_is_shared(w.cluster, server) && s->doubt.causes == 0) problem = FSM_DOUBT_SHARED;
     if (s->state == SERVER_QUARANTINED) problem = filter_distrust(&w, server);
     if (problem != NULL) text_addf(t, "%s: %s", work_name(&w, server), problem);
     return problem == NULL;

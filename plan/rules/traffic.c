@@ -197,6 +197,7 @@ static struct traffic_verdict judge_replica(const struct traffic_question *q)
     if (fsm_window_runs(&s->window)) return verdict(TRAFFIC_NO, "in maintenance");
     bool is_rebuilt = s->job.kind == JOB_REBUILD && s->job.state == PLAN_STATE_RUNNING;
     if (is_rebuilt && s->job.step < JOB_STEP_FOLLOW) return verdict(TRAFFIC_NO, "it is rebuilt");
+    if (fsm_doubt_is_shared(q->cluster, q->server)) return verdict(TRAFFIC_NO, "the data of its site is in doubt");
     if (fsm_doubt_keeps_out(&s->doubt) || (f != NULL && doubt_awaits_shutdown(s, f))) {
         return verdict(TRAFFIC_NO, "its data is in doubt");
     }

@@ -61,7 +61,8 @@ def is_in_doubt(server):
 
 
 def assert_west_differs(sites):
-    head = wait_west(sites, "west differs", lambda s: is_in_doubt(s) and s["doubt"]["state"] == "differs")
+    head = wait_west(sites, "west differs", lambda s: (s["doubt"] or {}).get("state") == "differs")
+    assert "same data as the head" in head["servers"][1]["reason"]
     assert "shop.lines" in head["servers"][0]["doubt"]["text"] and head["problems"][0]["code"] == "site_diverged"
     assert_west_stays_closed(sites)
 
@@ -98,6 +99,17 @@ def test_a_reader_that_has_missed_nothing_is_a_candidate_again(scene):
         wait_server(stage, db3, "is in doubt", is_in_doubt)
     wait_doubt(stage, db3, None, "ok")
     assert stage.group.wait_cluster(lambda c: c["ackers"] == ["db3"], "db3 acknowledges", 60)["backup"] == "db3"
+
+
+def test_a_stopped_reader_is_not_doubted_for_a_later_filter(scene):
+    stage = start_chain(scene)
+    _, db2, db3 = stage.cluster.servers
+    with paused(stage):
+        db3.sql("STOP SLAVE")
+        wait_server(stage, db3, "is stopped", lambda s: s["receiver"] == "stopped")
+        filter_lines(scene, db2)
+        wait_server(stage, db2, "is quarantined", lambda s: s["state"] == "quarantined")
+        assert stage.group.status_now()["servers"][2]["doubt"] is None
 
 
 @pytest.mark.mariadb_in_full
@@ -157,8 +169,33 @@ def test_a_site_whose_source_has_skipped(scene):
 def test_a_site_whose_head_has_skipped(scene):
     sites = start_sites(scene, GRANT)
     skip_a_duplicate(scene, sites["east"].master, sites["west"].master,
-                     lambda: wait_west(sites, "the error is noted", is_in_doubt))
+                     lambda: wait_west(sites, "the error is noted", lambda s: s["doubt"]))
     assert_west_differs(sites)
+
+
+def test_a_site_that_cannot_be_compared_is_used_again_after_an_error(scene):
+    sites = start_sites(scene)
+    head = sites["west"].master
+    head.force("INSERT INTO shop.lines VALUES (2)", logged=False)
+    sites["east"].master.sql("INSERT INTO shop.lines VALUES (2)")
+    wait_west(sites, "the error is noted", lambda s: (s["doubt"] or {}).get("cause") == "channel_error")
+    head.force("DELETE FROM shop.lines WHERE id = 2", logged=False)
+    head.sql("START ALL SLAVES" if scene.flavour == "mariadb" else "START SLAVE")
+    wait_west(sites, "the doubt ends", lambda s: s["doubt"]["state"] == "not_compared")
+    sites.group.wait_cluster(lambda c: c["state"] == "ok" and c["failover"]["possible"], "west is ok", 60, "west")
+
+
+def test_the_next_head_keeps_the_doubt(scene):
+    sites = start_sites(scene)
+    east, west = sites["east"], sites["west"]
+    east.backup.force(*(["SET gtid_domain_id = 7"] if scene.flavour == "mariadb" else []), "DELETE FROM shop.lines")
+    wait_west(sites, "the head is in doubt", is_in_doubt)
+    code, *said = sites.group.regent("server", "trust", "west", west.backup.name, "--yes", check=False)
+    assert code != 0 and "same data as the head" in str(said)
+    west.master.kill()
+    wait_for("an operator replaces the head", 60, lambda: sites.group.regent(
+        "failover", "west", "--to", west.backup.name, "--accept-loss", "--yes", check=False, seconds=60)[0] == 0, 1)
+    assert is_in_doubt(sites.group.status_now("west")["servers"][1])
 
 
 def test_a_site_whose_head_filters(scene):

@@ -193,10 +193,11 @@ static bool judge_data(const struct report_cluster *c, uint8_t server, struct pr
     bool differs = report_difference(c, server, detail);
     bool is_fragile = report_add_durability(c, server, detail);
     bool needs_attention = is_doubted || differs || is_fragile;
+    bool is_compared = fsm_doubt_keeps_out(doubt) && !fsm_doubt_is_final(doubt);
     if (!is_first) return needs_attention;
     if (differs && is_replica) {
         find_difference(c, server, p);
-    } else if (is_doubted && is_replica && !is_fragile && !fsm_doubt_is_final(doubt) && doubt->text[0] == '\0') {
+    } else if (is_doubted && is_replica && !is_fragile && is_compared && doubt->text[0] == '\0') {
         problem_is(p, PROBLEM_ATTENTION, "%s is in doubt after %s.", p->subject, fsm_doubt_cause_text(doubt));
         problem_doing(p, "Regent compares it with the master before it promotes it or sends it readers.");
     } else if (needs_attention) {
