@@ -28,6 +28,7 @@ enum {
     RETRY_MS = 1000,     /* After a check that did not finish; then it doubles, */
     DOUBLINGS_MAX = 6,   /* up to a minute. */
     PROOF_TRIES_MAX = 3,
+    PROOF_WAIT_MS = 30000, /* In each of those tries, for the server beside which the backup is restored. */
     PROOF = FSM_SERVERS_MAX, /* The place of the proof of a backup, behind the checks of the servers. */
     WHOLE,                   /* Then comes the cluster's verification, */
     FIRST_CHANNEL,           /* and those of its channels. */
@@ -466,7 +467,14 @@ static void start_proof(struct task *t, uint8_t server, const struct plan_input 
 {
     struct err e = {0};
     if (mono_before(clock_mono(), t->start_at) || !has_room_for(t)) return;
-    if (verify_problem(input, server) != NULL) return; /* The restored backup replicates from that server. */
+    const char *problem = verify_problem(input, server); /* The restored backup replicates from that server. */
+    if (problem != NULL) {
+        char why[FSM_TEXT_SIZE];
+        TEXT_FORMAT(why, "%s: %s", cluster_of(t)->servers[server].name, problem);
+        /* No end would mean no further proof, and no retention. */
+        if (mono_since_ms(clock_mono(), t->start_at) > PROOF_WAIT_MS) retry_proof(t, server, why);
+        return;
+    }
     json_t *order = order_for_proof(input, server, &e);
     if (order == NULL || child_start(&t->child, order, t->owner->relays, &e) != 0) retry_proof(t, server, e.text);
 }

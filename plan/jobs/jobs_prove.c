@@ -4,6 +4,7 @@
 #include "plan/backups.h"
 #include "plan/host_versions.h"
 #include "plan/jobs/jobs_private.h"
+#include "plan/verify.h"
 
 enum { RETRY_MS = 10000, CANCELLED_MS = 3600000 };
 
@@ -35,6 +36,7 @@ uint8_t prove_choose_server(const struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_job_problem(w->cluster, i, JOB_PROVE) != NULL || rebuild_source_problem(w, i) != NULL) continue;
         if (!jobs_agent(w, i)->can_use_store || prove_find_obstacle(w, i) != NULL) continue;
+        if (verify_lasting_problem(w->in, i) != NULL) continue; /* Nor could a copy that follows it be compared. */
         /* Commits wait for the disk of an acker, so the proof rather waits for a busy replica. */
         unsigned cost = 2u * fsm_set_has(ackers, i) + fsm_job_runs(&w->cluster->servers[i].job);
         if (!has_fitting_version(w, i)) cost += 4;

@@ -146,6 +146,18 @@ def test_what_cannot_be_compared_or_replicated_is_not_proven(stage: BackupStage)
 
 
 @pytest.mark.mariadb_in_full
+def test_a_proof_beside_a_stopped_replica_ends(stage: BackupStage) -> None:
+    master, replica = stage.cluster.servers
+    with master.connect() as holder:
+        holder.query("LOCK TABLES shop.prices WRITE")  # The comparison cannot end.
+        stage.declare(every="0s", prove="7d")
+        wait_following(stage)
+        replica.sql("STOP SLAVE SQL_THREAD")
+    job = stage.agents.wait_job(replica.name, "the proof fails", lambda job: job["state"] == "failed")
+    assert "db2: it does not follow the master" in job["text"]
+
+
+@pytest.mark.mariadb_in_full
 def test_a_table_that_no_run_can_compare_is_named_without_an_alarm(stage: BackupStage) -> None:
     columns = ", ".join(f"c{i} TEXT DEFAULT ('x')" for i in range(40))
     stage.cluster.master.sql(f"CREATE TABLE shop.keyless ({columns}, id INT)")
