@@ -168,6 +168,8 @@ static const char *find_obstacle(const struct work *w, uint8_t server)
     bool gives_copy = job->kind == JOB_DONATE || job->kind == JOB_BACKUP;
     const struct host_report *r = jobs_agent(w, server);
     if (gives_copy && r != NULL && !r->is_running) return "its mysqld has ended";
+    bool differs = w->cluster->servers[server].difference.is_found;
+    if (job->kind == JOB_BACKUP && differs) return "its data differs from the master's";
     const char *problem = fsm_job_problem(w->cluster, server, job->kind);
     if (problem == NULL && job->kind == JOB_PROVE) return prove_find_obstacle(w, server);
     return problem == NULL && fsm_job_has_donor(job) ? rebuild_find_donor_problem(w, server) : problem;

@@ -342,6 +342,25 @@ static void an_upload_does_not_keep_a_crashed_server_down(void **state)
     assert_string_equal(job_of(DB2)->text, "its mysqld has ended");
 }
 
+static void a_first_one_that_never_ends_is_a_problem(void **state)
+{
+    (void)state;
+    assert_int_equal(after(0), DB3);
+    assert_int_equal(after(INT64_C(23) * HOUR_MS), DB3);
+    assert_string_equal(problems(), "");
+    assert_int_equal(after(INT64_C(2) * HOUR_MS), DB3);
+    assert_string_equal(problems(), "backup_missing");
+}
+
+static void one_ends_when_its_server_is_found_to_differ(void **state)
+{
+    (void)state;
+    assert_int_equal(after(0), DB3);
+    world_cluster(w)->servers[DB3].difference.is_found = true;
+    assert_int_equal(after(0), FSM_SERVER_NONE);
+    assert_string_equal(job_of(DB3)->text, "its data differs from the master's");
+}
+
 static void each_fault_is_a_problem_of_its_own(void **state)
 {
     (void)state;
@@ -372,6 +391,8 @@ int main(void)
         TEST(a_backup_that_no_host_can_restore_gets_its_proof),
         TEST(a_later_mysql_restores_a_backup_with_its_own_redo_format),
         TEST(an_operator_holds_them_back),
+        TEST(a_first_one_that_never_ends_is_a_problem),
+        TEST(one_ends_when_its_server_is_found_to_differ),
         TEST(none_is_taken_without_the_archive),
         TEST(old_agents_take_none),
         TEST(a_name_is_used_once_in_the_cluster),

@@ -105,7 +105,8 @@ static bool find_missing_backup(const struct report_cluster *c, const struct hos
         problem_is(p, PROBLEM_BACKUP_FAILED, "The backup on %s has failed %u times: %s.", s->name, s->job.failures_n,
                    fsm_job_runs(&s->job) ? "see regent events" : s->job.text);
     } else if (a->backed_up.us == 0) {
-        if (is_on_its_way || a->has_gap) return false;
+        bool is_awaited = is_on_its_way && since_s(c, backups_last_taker(c->cluster)->job.changed) <= LONG_JOB_S;
+        if (is_awaited || a->has_gap) return false;
         problem_is(p, PROBLEM_BACKUP_MISSING, "The store has no backup from which the present data can be restored.");
     } else if (every_s != 0 && age_s > every_s + (is_on_its_way ? LONG_JOB_S : LATE_BACKUP_S)) {
         problem_is(p, PROBLEM_BACKUP_MISSING, "A backup has been due for %lld min, so a restore takes ever longer.",
