@@ -37,8 +37,8 @@ int copy_clone(struct task *task, const struct manifest *m, const char *to, stru
 int copy_dump(struct task *task, struct line *line, struct manifest *m, const char *to, struct err *e) MUST_CHECK;
 int copy_restore(struct task *task, const struct manifest *m, const char *to, struct err *e) MUST_CHECK;
 
-/* The manifest of the order's backup. */
-int copy_find_backup(const struct task *task, struct manifest *m, struct err *e) MUST_CHECK;
+/* The manifest of the order's backup. 'warning', unless NULL, gets a line if the store says that it is suspect. */
+int copy_find_backup(const struct task *task, struct manifest *m, struct text *warning, struct err *e) MUST_CHECK;
 /* Adds the command that takes a backup of the running MariaDB. */
 void copy_add_backup_tool(const struct site *site, struct tool *t);
 /* Applies the redo log to such a backup. 'owner' as in struct tool. */

@@ -161,7 +161,7 @@ static int close_store(const struct task *task, struct archive *a, int rv, struc
     return rv == -ENOENT || rv == -EBADMSG ? task_refuse(task, e, "%s", PATH("%s", e->text)) : rv;
 }
 
-static int find_in_store(const struct task *task, struct manifest *m, struct err *e)
+static int find_in_store(const struct task *task, struct manifest *m, struct text *warning, struct err *e)
 {
     const struct archive_backup *backup = NULL;
     struct archive *a;
@@ -169,6 +169,11 @@ static int find_in_store(const struct task *task, struct manifest *m, struct err
     if (rv == 0) rv = archive_find_backup(a, task->order->backup, &backup, e);
     if (rv == 0) rv = archive_check_backup(a, backup, e);
     if (rv == 0) rv = stored_read_manifest(backup, m, e);
+    if (rv == 0 && warning != NULL && archive_is_suspect(backup)) {
+        text_add(warning, "\n");
+        archive_add_suspicion(backup, warning);
+        text_mark_cut(warning);
+    }
     return close_store(task, a, rv, e);
 }
 
@@ -182,13 +187,13 @@ static int restore_from_store(struct task *task, const char *to, struct err *e)
     return close_store(task, a, rv, e);
 }
 
-int copy_find_backup(const struct task *task, struct manifest *m, struct err *e)
+int copy_find_backup(const struct task *task, struct manifest *m, struct text *warning, struct err *e)
 {
     const struct agent_config *config = task->site->config;
     const char *dir = PATH("%s/%s", config->backup_dir, task->order->backup);
     struct err why = {0};
     if (check_name(task, e) != 0) return e->code;
-    if (is_in_store(task)) return find_in_store(task, m, e);
+    if (is_in_store(task)) return find_in_store(task, m, warning, e);
     if (!tree_exists(dir)) return task_refuse(task, e, "its host has no backup %s: copy it there", dir);
     if (manifest_read(m, PATH("%s/manifest", dir), &why) != 0) return task_refuse(task, e, "%s", why.text);
     if (text_equal(m->cluster, config->cluster)) return 0;

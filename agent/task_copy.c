@@ -111,7 +111,7 @@ static int begin(struct task *task, struct line *line, struct manifest *m, uint6
     bool is_restore = task->order->backup[0] != '\0';
     struct losses losses = {0};
     int rv = prepare_host(task, e);
-    if (rv == 0) rv = is_restore ? copy_find_backup(task, m, e) : ask_donor(task, line, m, &losses, e);
+    if (rv == 0) rv = is_restore ? copy_find_backup(task, m, NULL, e) : ask_donor(task, line, m, &losses, e);
     if (rv == 0) rv = check_version(task, m, e);
     /* After a discard it is too late: task_foresee() has asked. */
     bool is_discarded = (task->order->flags & JOB_DISCARDS) != 0 && task->order->step != JOB_STEP_RUN;
@@ -149,7 +149,8 @@ int task_try_restore(struct task *task, struct err *e)
     }
     if (is_from_store) return replay_try(task, e);
     uint64_t freed_bytes = (task->order->flags & JOB_DISCARDS) != 0 ? 1 + tree_bytes(site->datadir, false) : 0;
-    rv = copy_find_backup(task, &m, e);
+    struct text warning = TEXT_ON(task->result->text);
+    rv = copy_find_backup(task, &m, &warning, e);
     if (rv == 0) rv = check_version(task, &m, e);
     if (rv == 0) rv = restore_check(task, &m, e);
     if (rv == 0 && tree_exists(site->datadir)) rv = task_check_space(task, site->datadir, m.bytes, freed_bytes, e);

@@ -75,3 +75,13 @@ int archive_put_backup(struct archive *a, const struct archive_backup *backup, c
     if (rv == 0) rv = catalogue_put_backup(a, CATALOGUE_BACKUP, &stored, e);
     return rv != 0 ? rv : catalogue_remove(a, CATALOGUE_UNFINISHED, backup->name, e);
 }
+
+void archive_add_suspicion(const struct archive_backup *backup, struct text *t)
+{
+    MUST(archive_is_suspect(backup));
+    if (archive_has_failed_proof(backup)) {
+        text_addf(t, "the proof of the backup %s has failed: %s", backup->name, backup->proof.text);
+    } else {
+        text_addf(t, "%s may have wrong rows: a later backup of %s has them", backup->name, backup->server);
+    }
+}

@@ -3,12 +3,14 @@
 #define REGENT_ARCHIVE_BACKUP_H
 
 #include "archive/archive.h"
+#include "lib/base/text.h"
 #include "lib/subprocess.h"
 
-/* What a restore has found unusable. Neither is set by a failure of the host, or of a comparison. */
+/* What a proof has found wrong. None is set by a failure of the host, or by a comparison that did not end. */
 struct archive_faults {
     bool in_backup; /* A file is damaged, or an archived transaction fails on it. */
     bool in_log;    /* A segment since the backup is damaged. Each older backup needs that too. */
+    bool in_rows;   /* They differ from the master's, or a transaction fails on them. Its server had them so. */
 };
 
 struct archive_proof {
@@ -33,12 +35,21 @@ struct archive_backup {
     struct archive_place anchor; /* The first place that contains 'at_most'. */
     uint64_t list_checksum;      /* Of the list of its files. */
     struct archive_proof proof;  /* Its last. */
+    bool may_have_wrong_rows;    /* A later one of its server has them, and none from this one to that is proven. */
 };
 
 static inline bool archive_has_failed_proof(const struct archive_backup *backup)
 {
     return backup->proof.time.us != 0 && !backup->proof.has_passed;
 }
+
+static inline bool archive_is_suspect(const struct archive_backup *backup)
+{
+    return archive_has_failed_proof(backup) || backup->may_have_wrong_rows;
+}
+
+/* Tells an operator why a backup is suspect. */
+void archive_add_suspicion(const struct archive_backup *backup, struct text *t);
 
 /* The complete backups of all branches, the newest first; NULL behind the last. Borrowed. */
 const struct archive_backup *archive_backup_at(const struct archive *a, size_t i);

@@ -128,6 +128,7 @@ int archive_put_proof(struct archive *a, const struct archive_proof *proof, stru
     if (!proof->has_passed && archive_find_backup(a, proof->backup, &b, &(struct err){0}) == 0) {
         faults.in_backup |= b->proof.faults.in_backup;
         faults.in_log |= b->proof.faults.in_log;
+        faults.in_rows |= b->proof.faults.in_rows;
     }
     json_t *r = json_object();
     record_set_text(r, "backup", proof->backup);
@@ -135,6 +136,7 @@ int archive_put_proof(struct archive *a, const struct archive_proof *proof, stru
     set_at(r, "has_passed", json_boolean(proof->has_passed));
     set_at(r, "fault_in_backup", json_boolean(faults.in_backup));
     set_at(r, "fault_in_log", json_boolean(faults.in_log));
+    set_at(r, "fault_in_rows", json_boolean(faults.in_rows));
     record_set_number(r, "restore_ms", proof->restore_ms);
     record_set_text(r, "text", proof->text);
     return put(a, CATALOGUE_PROOF, PROOF_NAME(proof), r, e);
@@ -148,7 +150,8 @@ int catalogue_remove_proof(const struct archive *a, const struct archive_proof *
 static struct archive_proof proof_of(json_t *r)
 {
     struct archive_proof proof = {.time = record_time(r, "time_us"), .has_passed = flag_at(r, "has_passed"),
-                                  .faults = {flag_at(r, "fault_in_backup"), flag_at(r, "fault_in_log")},
+                                  .faults = {flag_at(r, "fault_in_backup"), flag_at(r, "fault_in_log"),
+                                             flag_at(r, "fault_in_rows")},
                                   .restore_ms = number_at(r, "restore_ms")};
     (void)TEXT_COPY(proof.backup, text_at(r, "backup"));
     (void)TEXT_COPY(proof.text, text_at(r, "text"));
@@ -272,6 +275,17 @@ static void sort_records(struct catalogue *c)
     qsort(c->proofs, c->proofs_n, sizeof(*c->proofs), newest_proof_first);
 }
 
+/* The newer backups are linked already. */
+static bool may_have_wrong_rows(const struct catalogue *c, const struct archive_backup *b)
+{
+    if (b->proof.has_passed) return false;
+    for (size_t i = (size_t)(b - c->backups); i-- > 0;) {
+        const struct archive_backup *next = &c->backups[i];
+        if (text_equal(next->server, b->server)) return next->proof.faults.in_rows || next->may_have_wrong_rows;
+    }
+    return false;
+}
+
 static void link_records(struct archive *a)
 {
     struct catalogue *c = &a->catalogue;
@@ -286,6 +300,7 @@ static void link_records(struct archive *a)
         for (size_t i = 0; i < c->proofs_n && b->proof.time.us == 0; i++) {
             if (text_equal(c->proofs[i].backup, b->name)) b->proof = c->proofs[i];
         }
+        b->may_have_wrong_rows = may_have_wrong_rows(c, b);
     }
 }
 

@@ -51,7 +51,7 @@ static void pin_backups(struct retention *r)
     const struct catalogue *c = &r->archive->catalogue;
     for (size_t i = c->backups_n; i-- > 0;) {
         const struct archive_backup *b = &c->backups[i];
-        bool is_base = b->time.us <= r->since.us && !archive_has_failed_proof(b);
+        bool is_base = b->time.us <= r->since.us && !archive_is_suspect(b);
         if (!is_ours(r, b)) continue;
         if (last_passed(c, b->name) != NULL) r->pins[PIN_PROVEN_EVER] = b;
         if (is_base) r->pins[PIN_BASE_THEN] = b;

@@ -149,16 +149,16 @@ static bool leads_to(const struct chain *c, const struct archive_backup *b, cons
     return chain_has_backup(c, b);
 }
 
-/* The newest; one whose proof has failed is the last choice. */
+/* The newest; a suspect one is the last choice. */
 static const struct archive_backup *choose_backup(const struct chain *c, const struct archive_target *target)
 {
-    const struct archive_backup *b, *failed = NULL;
+    const struct archive_backup *b, *suspect = NULL;
     for (size_t i = 0; (b = archive_backup_at(c->archive, i)) != NULL; i++) {
         if (!leads_to(c, b, target)) continue;
-        if (target->takes_failed || !archive_has_failed_proof(b)) return b;
-        if (failed == NULL) failed = b;
+        if (target->takes_failed || !archive_is_suspect(b)) return b;
+        if (suspect == NULL) suspect = b;
     }
-    return failed;
+    return suspect;
 }
 
 static bool has_faults(const struct chain *c)
@@ -214,9 +214,9 @@ static void warn(const struct chain *c, const struct archive_target *target, boo
     if (archive_has_failed_proof(route->backup) && target->older_than.us != 0) {
         /* Brief, because the same result has to say why a newer backup was skipped. */
         text_addf(&t, "%s%s had failed its last proof", separator, route->backup->name);
-    } else if (archive_has_failed_proof(route->backup)) {
-        text_addf(&t, "%sthe proof of the backup %s has failed: %s", separator, route->backup->name,
-                  route->backup->proof.text);
+    } else if (archive_is_suspect(route->backup)) {
+        text_add(&t, separator);
+        archive_add_suspicion(route->backup, &t);
     } else if (a->catalogue.damage.code != 0) {
         text_addf(&t, "%s%s", separator, a->catalogue.damage.text);
     } else if (is_to_end && c->beyond.code != 0) {

@@ -9,7 +9,7 @@ struct archive_target {
     struct wall time;        /* On the branch that the cluster was on then. */
     const char *before_gtid; /* On the newest branch that has its number. The reader must meet this very GTID. */
     const char *backup;      /* Only from this backup. */
-    bool takes_failed;       /* From the newest backup, also if its last proof has failed. */
+    bool takes_failed;       /* From the newest backup, also if it is suspect. */
     struct wall older_than;  /* Only from a backup before this time: for another try after a damaged one. */
 };
 

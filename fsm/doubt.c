@@ -286,7 +286,7 @@ static void find_difference(struct change *x)
     x->s->doubt.state = DOUBT_DIFFERS;
     /* Such tables often differ long before, on all replicas. That counts as if a verification had found it. */
     if ((fsm_doubt_is_routine(&x->s->doubt) || is_reference) && !keep_replicated(x)) forget(x->s);
-    known->is_found = true;
+    fsm_difference_set(x->cluster, x->server, true);
     FSM_TEXT_SET(known->table, has_other_table ? "" : x->c->table);
     record_result(x, is_reference ? PHRASE_master_differs : PHRASE_differs);
     if (may_have_skipped) doubt_readers(x);

@@ -241,6 +241,9 @@ void fsm_watch_declared(struct fsm_apply *a, struct fsm_cluster *cluster);
 /* CMD_STOPPED */
 enum fsm_code fsm_apply_stopped(struct fsm_apply *a);
 
+/* Sets whether the data of the server is known to differ from the master's. */
+void fsm_difference_set(struct fsm_cluster *cluster, uint8_t server, bool is_found);
+
 /* CMD_DOUBT */
 enum fsm_code fsm_apply_doubt(struct fsm_apply *a);
 /* The data of the server is about to be changed by 'cause', one of DOUBT_BY_*. */

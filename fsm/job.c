@@ -282,7 +282,7 @@ static void note_proof(const struct change *x, bool has_failed)
 static enum fsm_code take_verdict(const struct change *x)
 {
     x->job->step = JOB_STEP_CLEAN;
-    x->job->flags |= x->c->flags & JOB_IS_PROVEN;
+    x->job->flags |= x->c->flags & (JOB_IS_PROVEN | JOB_FINDS_OTHER_ROWS);
     FSM_TEXT_SET(x->job->text, x->c->text);
     if ((x->c->flags & JOB_IS_PROVEN) == 0) note_proof(x, true);
     return record(x, PHRASE_job_step);

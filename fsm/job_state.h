@@ -38,7 +38,8 @@ enum {
     JOB_REMOVES = 1024,         /* BESIDE: the separate mysqld is removed. */
     JOB_IS_PROVEN = 2048,       /* PROVE: the comparison has found no difference. */
     JOB_KEEPS_ALL = 4096,       /* With JOB_KEEPS_OLD: also old files among which there is no database. */
-    JOB_FLAGS = 8191,
+    JOB_FINDS_OTHER_ROWS = 8192, /* PROVE: the comparison has found a difference. */
+    JOB_FLAGS = 16383,
     JOB_FLAGS_OF_VERSION_2 = 127,
 };
 

@@ -399,7 +399,7 @@ struct fsm_restore {
 
 /* The last proof of a backup that came to a verdict. */
 struct fsm_backup_proof {
-    struct wall ended;
+    struct wall ended; /* 0 again when a server is found to differ. */
     bool has_failed;
     char text[FSM_TEXT_SIZE];
 };

@@ -108,13 +108,22 @@ void fsm_verify_cancel(struct fsm_apply *a, struct fsm_cluster *cluster)
     if (s.verify->state == VERIFY_RUNNING) cancel(a, &s);
 }
 
+void fsm_difference_set(struct fsm_cluster *cluster, uint8_t server, bool is_found)
+{
+    struct fsm_difference *known = &cluster->servers[server].difference;
+
+    /* The newest backup may be of that server, so its proof is due at once. */
+    if (is_found && !known->is_found) cluster->backup_proof.ended = (struct wall){0};
+    known->is_found = is_found;
+}
+
 static void mark(struct fsm_cluster *cluster, const char *name, const struct fsm_difference *news)
 {
     uint8_t server = fsm_server_find(cluster, name);
 
     if (server == FSM_SERVER_NONE) return; /* It was removed meanwhile. */
     struct fsm_difference *known = &cluster->servers[server].difference;
-    known->is_found = news->is_found;
+    fsm_difference_set(cluster, server, news->is_found);
     known->needs_rebuild = news->is_found && news->needs_rebuild;
     FSM_TEXT_SET(known->table, news->is_found ? news->table : "");
     FSM_TEXT_SET(known->first, known->needs_rebuild ? news->first : "");

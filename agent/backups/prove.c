@@ -25,6 +25,7 @@ struct follower {
     struct task *task;
     struct scratch *restored;
     struct mono received_at; /* When its receiver last ran. */
+    struct archive_faults *faults;
 };
 
 static int start_replication(const struct follower *f, struct err *e)
@@ -49,6 +50,7 @@ static int check_replication(struct follower *f, struct err *e)
     if (text_equal(local_cell(has_new_words ? "Replica_SQL_Running" : "Slave_SQL_Running"), "No")) {
         struct err cause = {0};
         (void)!relay_take_error(f->restored, &cause);
+        f->faults->in_rows = true;
         return task_refuse(f->task, e, "the master's later transactions fail on it: %s", cause.text);
     }
     const char *receiver = local_cell(has_new_words ? "Replica_IO_Running" : "Slave_IO_Running");
@@ -92,9 +94,9 @@ static int catch_up(struct follower *f, struct err *e)
 }
 
 /* Returns only with a failure. */
-static int follow(struct task *task, struct replay *r, struct err *e)
+static int follow(struct task *task, struct replay *r, struct archive_faults *faults, struct err *e)
 {
-    struct follower f = {.task = task, .restored = &r->scratch, .received_at = clock_mono()};
+    struct follower f = {.task = task, .restored = &r->scratch, .received_at = clock_mono(), .faults = faults};
     int rv = attach(&f, e);
     if (rv == 0) rv = catch_up(&f, e);
     task->result->progress = (struct host_progress){.awaits_comparison = rv == 0};
@@ -133,7 +135,7 @@ static int restore_and_follow(struct task *task, struct err *e)
     (void)TEXT_COPY(proof.backup, r.backup);
     if (rv != 0) return fail(task, &proof, e);
     const char *note = PATH("%llu %s", (unsigned long long)proof.restore_ms, proof.backup);
-    if (file_write_atomic(NOTE(task), note, strlen(note), 0600, e) == 0) (void)follow(task, &r, e);
+    if (file_write_atomic(NOTE(task), note, strlen(note), 0600, e) == 0) (void)follow(task, &r, &proof.faults, e);
     scratch_remove(&r.scratch);
     return fail(task, &proof, e);
 }
@@ -151,7 +153,8 @@ static int read_note(const struct task *task, struct archive_proof *proof, struc
 
 static int take_verdict(struct task *task, struct err *e)
 {
-    struct archive_proof proof = {.has_passed = (task->order->flags & JOB_IS_PROVEN) != 0};
+    struct archive_proof proof = {.has_passed = (task->order->flags & JOB_IS_PROVEN) != 0,
+                                  .faults.in_rows = (task->order->flags & JOB_FINDS_OTHER_ROWS) != 0};
     if (read_note(task, &proof, e) != 0) return e->code;
     if (!proof.has_passed) {
         (void)task_refuse(task, e, "%s", task->order->verdict);

@@ -297,7 +297,8 @@ static int make_data(struct run *x, struct err *e)
     if (rv != 0) return rv;
     task_end_phase(x->task, "fetch");
     rv = roll_forward(x, e);
-    x->result->faults = (struct archive_faults){.in_backup = rv == -ENOTRECOVERABLE, .in_log = rv == -EBADMSG};
+    bool is_unfit = rv == -ENOTRECOVERABLE; /* A transaction fails on it. */
+    x->result->faults = (struct archive_faults){.in_backup = is_unfit, .in_log = rv == -EBADMSG, .in_rows = is_unfit};
     return rv;
 }
 

@@ -57,8 +57,12 @@ static bool try_restore(const struct trial *t, const struct client_request *r, s
         else add_outcome(answer->outcome, steps);
         return true;
     }
-    if (doubt[0] == '\0') text_addf(steps, "the backup %s can catch up with the master\n", job->backup);
-    else text_addf(steps, DRY_WARNING "it is not known whether the backup %s can catch up: %s\n", job->backup, doubt);
+    if (doubt[0] != '\0') {
+        text_addf(steps, DRY_WARNING "it is not known whether the backup %s can catch up: %s\n", job->backup, doubt);
+        return true;
+    }
+    text_addf(steps, "the backup %s can catch up with the master\n", job->backup);
+    add_outcome(answer->outcome, steps);
     return true;
 }
 

@@ -108,8 +108,13 @@ void prove_make_verdict(const struct fsm_cluster *cluster, uint8_t server, enum 
     to->act = JOB_ACT_ADVANCE;
     to->step = JOB_STEP_CLEAN;
     to->token = cluster->servers[server].job.token;
-    if (outcome == OUTCOME_PASSED) to->flags = JOB_IS_PROVEN;
-    else if (outcome == OUTCOME_DIFFERS) text_add(&verdict, "the restored data differs from the master's in ");
-    else text_add(&verdict, "the restored data could not be compared in full: ");
+    if (outcome == OUTCOME_PASSED) {
+        to->flags = JOB_IS_PROVEN;
+    } else if (outcome == OUTCOME_DIFFERS) {
+        to->flags = JOB_FINDS_OTHER_ROWS;
+        text_add(&verdict, "the restored data differs from the master's in ");
+    } else {
+        text_add(&verdict, "the restored data could not be compared in full: ");
+    }
     text_add(&verdict, text);
 }

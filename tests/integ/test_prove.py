@@ -59,6 +59,8 @@ def test_a_backup_with_other_rows_fails_and_the_next_is_proven(stage: BackupStag
     wait_for("status tells of it", PATIENCE_S, lambda: "its proof has failed" in stage.run("backup", "list", "shop"))
     stage.group.wait_cluster(lambda c: problems(c) == {"proof_failed"}, "no server has a problem", PATIENCE_S)
     assert not kinds_of_events(stage, events_n) & {"server", "doubt", "verify"}
+    said = stage.run("backup", "restore", "shop", stage.cluster.backup.name, "first", "--dry-run", "--accept-loss")
+    assert "the proof of the backup first has failed" in " ".join(said.split())
 
     stage.declare(every="0s")
     stage.run("backup", "take", "shop", "--name", "second")
@@ -69,6 +71,25 @@ def test_a_backup_with_other_rows_fails_and_the_next_is_proven(stage: BackupStag
     assert [backup["name"] for backup in listed if backup["proven"]] == ["second"]
     wait_removed(stage)
     assert stage.finish_under(stage.cluster.master) == []
+
+
+@pytest.mark.only_in_full
+def test_backups_of_a_server_that_differs_are_avoided(stage: BackupStage) -> None:
+    master, replica = stage.cluster.servers
+    stage.declare(every="0s", prove="7d")
+    stage.group.wait_cluster(lambda c: c["backups"]["last_proven"], "the first backup is proven", PATIENCE_S)
+    wait_removed(stage)
+    replica.force("UPDATE shop.prices SET cents = 201 WHERE id = 2", logged=False)
+    for name in "second", "third":
+        stage.run("backup", "take", "shop", "--name", name)
+    assert "from the backup third" in stage.run("restore", "shop", "--beside", replica.name, "--dry-run")
+    master.sql("GRANT SELECT, INSERT, DELETE, TRIGGER ON *.* TO 'regent-control'@'%'",
+               "GRANT SELECT ON *.* TO 'regent'@'%'")
+    said = stage.group.regent("verify", "shop", "--repair", seconds=PATIENCE_S, check=False)
+    assert [server.value("cents FROM shop.prices WHERE id = 2") for server in (master, replica)] == [200, 200], said[1]
+    stage.group.wait_cluster(lambda c: "proof_failed" in problems(c), "the newest backup is judged", PATIENCE_S)
+    wait_removed(stage)
+    assert "from the backup first" in stage.run("restore", "shop", "--beside", replica.name, "--dry-run")
 
 
 @pytest.mark.only_in_full

@@ -253,6 +253,35 @@ TEST(a_target_takes_the_newest_backup_before_it)
     assert_string_equal(route.warning, "a had failed its last proof");
 }
 
+TEST(wrong_rows_make_the_unproven_backups_of_their_server_suspect)
+{
+    for (const char *name = "bcd"; *name != '\0'; name++) {
+        commit(1);
+        back_up(TEXT("%c", *name));
+    }
+    prove("d", false);
+    RESTORES("c 0-1-3", .backup = NULL);
+    fail_proof("d", (struct archive_faults){.in_rows = true});
+    prove("d", false);
+    OK(RESTORE(.backup = "b"));
+    assert_string_equal(route.warning, "b may have wrong rows: a later backup of db2 has them");
+    prove("b", true);
+    RESTORES("b 0-1-2 0-1-3", .backup = NULL);
+    assert_string_equal(route.warning, "");
+
+    /* Another server's backup is not suspect, and clears none. */
+    struct archive_backup other = {.name = "e", .server = "db3", .time = AT(cluster.now_s), .at_least = "0-1-3",
+                                   .at_most = "0-1-3", .manifest = ""};
+    commit(1);
+    OK(archive_anchor_backup(a, &other, cluster.epoch, &e));
+    OK(archive_put_backup(a, &other, &(struct archive_files){.dir = TEXT("%s/data", dir)}, &e));
+    back_up("f");
+    fail_proof("f", (struct archive_faults){.in_rows = true});
+    RESTORES("e 0-1-4", .backup = NULL);
+    prove("e", true);
+    RESTORES("b 0-1-2 0-1-3", .time = AT(13));
+}
+
 TEST(late_segments_of_a_deposed_archiver_do_not_count)
 {
     struct archive *deposed = a;
@@ -677,6 +706,7 @@ int main(void)
         CASE(what_is_stored_comes_back),
         CASE(a_clock_that_was_ahead_hides_no_segment),
         CASE(a_target_takes_the_newest_backup_before_it),
+        CASE(wrong_rows_make_the_unproven_backups_of_their_server_suspect),
         CASE(late_segments_of_a_deposed_archiver_do_not_count),
         CASE(a_restore_within_a_segment_can_be_redone),
         CASE(a_gap_needs_a_new_backup),

@@ -593,6 +593,7 @@ static void give_verdict(enum fsm_outcome outcome)
     assert_int_equal(ask(DB3, verdict), FSM_OK);
     assert_int_equal(ask(DB3, verdict), FSM_STALE);
     assert_int_equal((job_of(DB3)->flags & JOB_IS_PROVEN) != 0, outcome == OUTCOME_PASSED);
+    assert_int_equal((job_of(DB3)->flags & JOB_FINDS_OTHER_ROWS) != 0, outcome == OUTCOME_DIFFERS);
 }
 
 static void a_proof_runs_on_its_schedule_beside_a_replica(void **state)
