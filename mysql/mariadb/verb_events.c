@@ -22,13 +22,17 @@ static enum verb_next alter_all(struct script *s, const char *where, const char 
 {
     script_block(s);
     script_guard(s);
+    text_add(&s->sql, "SET @is_locked = 0;\n");
     text_addf(&s->sql, "FOR r IN (SELECT CONCAT('ALTER DEFINER=', " DEFINER ", ' EVENT ', " EVENT_NAME ", %s) AS a,"
                        " character_set_client AS s, collation_connection AS c"
                        " FROM mysql.event WHERE %s) DO\n", then, where);
     script_guard(s);
-    /* No error of an event (denied, dropped meanwhile, no definer) ends the loop; an error of the guard does. */
-    text_add(&s->sql, "BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;"
-                      " SET character_set_client = r.s, collation_connection = r.c; EXECUTE IMMEDIATE r.a; END;\n"
+    /* No error of an event (denied, dropped meanwhile, no definer) ends the loop; an error of the guard does. Behind
+     * the lock of a backup each event would wait anew, until the verb is late. */
+    text_add(&s->sql, "IF NOT @is_locked THEN BEGIN DECLARE CONTINUE HANDLER FOR 1205 SET @is_locked = 1;"
+                      " DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;"
+                      " SET character_set_client = r.s, collation_connection = r.c; EXECUTE IMMEDIATE r.a; END;"
+                      " END IF;\n"
                       "SET character_set_client = 'utf8mb4', collation_connection = 'utf8mb4_general_ci';\n"
                       "END FOR;\n");
     return script_send(s);
