@@ -40,6 +40,7 @@ static const struct traits flavours[fsm_flavour_count] = {
         .restart_keeps_relay_log = true,
         .repoints_with_backlog = true,
         .has_ack_count = true,
+        .has_instance_lock = true,
         .hears_new_acker_late = true,
         .counts_acker_twice = true,
     },

@@ -29,6 +29,7 @@ struct traits {
     bool stop_waits_for_master; /* The receiver of an acker connects to its master once more as it stops. */
 
     bool has_super_read_only;
+    bool has_instance_lock;     /* LOCK INSTANCE FOR BACKUP: the applier runs on, but cannot be stopped. */
     bool has_extra_port;        /* For logins beyond max_connections. */
     bool has_filter_statement;  /* CHANGE REPLICATION FILTER. Else filters are variables. */
     bool applier_keeps_format;  /* It logs in its own binlog_format, which cannot be set while it runs. */

@@ -183,6 +183,7 @@ struct verb {
     uint8_t outside_n;             /* Channels of the server from outside of the cluster: */
     char outside[VIEW_CHANNELS_MAX][FSM_NAME_SIZE]; /* their names. */
     bool has_proxy;                /* GRACE: SETTLE will follow. */
+    bool is_candidate;             /* INSPECT: only the lock of a backup is in its way. */
     bool leaves_busy;              /* EVICT: sessions that are owed an answer are left to a later one. */
     bool ends_locks;               /* It ends sessions whose locks hold up the server for some seconds. */
     uint32_t limit_ms;             /* DRAIN: each progress renews its patience, but it waits no longer than this. */

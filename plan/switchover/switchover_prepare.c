@@ -184,11 +184,17 @@ bool switchover_inspect(struct work *w)
     return false;
 }
 
+static bool verify_candidate(struct work *w)
+{
+    if (!traits_of(w->cluster)->has_instance_lock) return SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN);
+    return SWITCHOVER_PERFORM(w, w->plan->to, VERB_INSPECT, VERB_DRAIN); /* Else PROMOTE finds it, while writes wait. */
+}
+
 void switchover_verify(struct work *w)
 {
     MUST(w->plan->step == STEP_VERIFY);
     if (switchover_yield_to_repair(w) || switchover_awaits_lock(w)) return;
-    if (!SWITCHOVER_PERFORM(w, w->plan->to, VERB_DRAIN)) {
+    if (!verify_candidate(w)) {
         if (is_out_of_patience(w)) switchover_blame(w);
     } else if (switchover_inspect(w)) {
         begin_prepare(w, is_acker_ready(w));

@@ -74,6 +74,7 @@ static void fill(const struct work *w, struct verb *v)
     if (v->kind == VERB_GRACE || v->kind == VERB_SETTLE) v->patience_ms = SWITCHOVER_CLIENTS_MS;
     if (v->kind == VERB_EVICT) v->patience_ms = ANSWERS_MS;
     v->has_proxy = v->kind == VERB_GRACE && switchover_has_proxy(w);
+    v->is_candidate = v->kind == VERB_INSPECT && v->server != plan->from;
     v->leaves_busy = plan->kind == PLAN_SWITCHOVER && plan->step == STEP_OPEN; /* Writes wait for it. */
     v->is_async = w->cluster->durability == DURABILITY_ASYNC && v->kind != VERB_UNLINK;
     v->may_refetch = v->kind == VERB_UNLINK && ring_is_whole(w->in->state, w->in->cluster) && !fork_needs_relay_log(w);
@@ -139,6 +140,7 @@ void switchover_add_culprit(const struct work *w, struct text *t)
 void switchover_blame(struct work *w)
 {
     const struct verb_outcome *inspected = work_outcome(w, w->plan->from, VERB_INSPECT);
+    if (inspected == NULL) inspected = work_outcome(w, w->plan->to, VERB_INSPECT);
     struct text reason = switchover_give_up(w);
     switchover_add_culprit(w, &reason);
     if (inspected != NULL) (void)TEXT_COPY(w->update->command.u.plan_step.evidence, inspected->sessions);
