@@ -19,6 +19,7 @@
 #include "plan/series.h"
 #include "plan/sick.h"
 #include "plan/switchover/switchover.h"
+#include "plan/temporary.h"
 #include "plan/traffic.h"
 #include "plan/verify.h"
 #include "plan/zones.h"
@@ -247,6 +248,10 @@ static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, s
               (unsigned long long)b->epoch, (unsigned long long)w->cluster->epoch_used + 1);
     verify_warn_of_promotion(w->cluster, b->to, dry);
     series_warn(w->cluster, w->in->view, b->to, dry);
+    if (temporary_count(w->cluster, w->in->view, b->to) > 0) {
+        text_addf(dry, DRY_WARNING "sessions on %s have temporary tables. Other replicas keep their copies until a "
+                       "restart, which then needs --anyway\n", from);
+    }
     zones_warn_of_promotion(w->cluster, b->to, fsm_set_one(b->acker) | b->partners, dry);
     text_addf(dry, DRY_STEP(verify) "%s keeps up; look for long transactions, DDL and locks on %s; ", to, from);
     if (b->kill_after_s > 0) text_addf(dry, "wait %u s for them, then end their sessions\n", b->kill_after_s);
