@@ -84,6 +84,11 @@ bool events_are_parked(const struct work *w)
     return events_would_start(w, facts_of(w, w->cluster->master)->events.parked_n);
 }
 
+uint32_t events_count_unmovable(const struct view_events *events)
+{
+    return !events->known && events->off_n > 0 ? events->on_n : 0;
+}
+
 bool events_are_unread(const struct work *w)
 {
     const struct view_events *old = last_read(w->in->view, w->plan->from);
@@ -124,6 +129,11 @@ void plan_report_events(const struct fsm_cluster *cluster, const struct view *vi
     if (cluster->epoch == 0 || cluster->master >= cluster->servers_n || server >= cluster->servers_n) return;
     const struct view_events *here = last_read(view, server), *master = last_read(view, cluster->master);
     const struct view_facts *f = words_speaker(cluster, view, server);
+    uint32_t unmovable_n = events_count_unmovable(&evidence_self(view, server)->facts.events);
+    if (server == cluster->master && unmovable_n > 0) {
+        text_addf(t, "its %u scheduled events would stop with a failover: " EVENTS_TOO_MANY, unmovable_n);
+        return;
+    }
     if (here == NULL) return;
     uint32_t idle_n = server == cluster->master ? here->parked_n : 0;
     if (in != NULL) idle_n = events_count_idle(&w, idle_n);

@@ -13,6 +13,11 @@ void events_hand_over(const struct work *w, struct verb *clear);
  * with a promotion. */
 bool events_are_parked(const struct work *w);
 
+#define EVENTS_TOO_MANY "over 128 are disabled, and a new master could not tell which are to run: drop some of those"
+
+/* How many of a master's events a new master would not start, since too many others are disabled. */
+uint32_t events_count_unmovable(const struct view_events *events);
+
 /* True when events are to run on the new master, and it was not read since 'clear' was done there. */
 bool events_are_unread(const struct work *w);
 

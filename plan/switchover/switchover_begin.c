@@ -125,6 +125,7 @@ static const char *master_problem(const struct work *w)
         return ADVICE(f, "has ", ADVICE_PARKED,
                       " events, which would begin to run: ALTER EVENT ... ENABLE or DISABLE them");
     }
+    if (events_count_unmovable(&f->events) > 0) return "has scheduled events that would stop: " EVENTS_TOO_MANY;
     return diagnose_circle(f);
 }
 

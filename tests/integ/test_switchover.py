@@ -18,6 +18,8 @@ from test_events import EVENTS, statuses
 
 pytestmark = pytest.mark.both_in_full
 
+TOMORROW = "ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY"
+
 
 @pytest.fixture
 def stage(scene):
@@ -152,15 +154,44 @@ def test_work_in_the_way(stage, background, monkeypatch):
 @pytest.mark.only_in_full
 def test_backup_lock_in_the_way(stage):
     db1, db2, _ = set_up(stage)
-    db1.sql("CREATE EVENT shop.e ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 1 DAY DO DO 1")
+    db1.sql(*(f"CREATE EVENT shop.e{i} {TOMORROW} DO DO 1" for i in range(4)))
     if stage.scene.flavour == "mysql":
         job = session(db1, "LOCK INSTANCE FOR BACKUP")
         assert_refused(stage, "db1 stays master", f"session {job.connection.thread_id()} of root")
     else:  # Without a plugin nothing shows this lock.
         job = session(db1, "BACKUP STAGE START", "BACKUP STAGE BLOCK_DDL")
     switch(stage, "--kill-after", "1s")
-    assert [server.value("STATUS = 'ENABLED' FROM information_schema.EVENTS") for server in (db1, db2)] == [0, 1]
+    assert [server.value("SUM(STATUS = 'ENABLED') FROM information_schema.EVENTS") for server in (db1, db2)] == [0, 4]
     assert stage.finish_under(db2) == []
+
+
+@pytest.mark.mysql_in_full
+def test_backup_lock_on_the_candidate_is_found_before_writes_pause(stage):
+    _, db2, _ = set_up(stage)
+    job = session(db2, "LOCK INSTANCE FOR BACKUP")
+    code, out, err = switch(stage, check=False)
+    assert code == 5 and "db2: " in err and f"session {job.connection.thread_id()} of root" in err, err
+    assert "checking lag" in out and "stopping writes" not in out
+    report = session(db2, "START TRANSACTION", f"SELECT COUNT(*) FROM {TABLE}")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        slow = pool.submit(report.execute, "SELECT SLEEP(8)")  # It is in nobody's way.
+        switch(stage, "--kill-after", "3s")
+        slow.result()
+    assert stage.finish_under(db2) == []
+
+
+@pytest.mark.only_in_full
+def test_events_that_would_stop_prevent_it(stage):
+    """Regent knows the disabled ones up to a limit. Beyond it a new master would start none."""
+    db1, db2, _ = set_up(stage)
+    db1.sql(f"CREATE EVENT shop.daily {TOMORROW} DO DO 1",
+            *(f"CREATE EVENT shop.e{i} {TOMORROW} DISABLE DO DO 1" for i in range(150)))
+    stage.group.wait_cluster(lambda c: "would stop with a failover" in c["servers"][0]["reason"], "status warns")
+    assert_refused(stage, "drop")
+    db1.sql(*(f"DROP EVENT shop.e{i}" for i in range(128, 150)))
+    stage.group.wait_cluster(lambda c: not c["servers"][0]["reason"], "the warning ends")
+    switch(stage)
+    assert db2.value("SUM(STATUS = 'ENABLED') FROM information_schema.EVENTS") == 1
 
 
 @pytest.mark.mysql_in_full
