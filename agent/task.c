@@ -50,6 +50,14 @@ void task_end_phase(struct task *task, const char *name)
     task->phase_began = now;
 }
 
+uint64_t task_discardable_bytes(const struct task *task)
+{
+    /* On a mount point the data of earlier rebuilds is inside, and stays. */
+    uint64_t kept = tree_bytes(PATH("%s/.regent", task->site->datadir), false);
+    uint64_t all = tree_bytes(task->site->datadir, false);
+    return all > kept ? all - kept : 0;
+}
+
 int task_check_space(const struct task *task, const char *dir, uint64_t bytes, uint64_t freed_bytes, struct err *e)
 {
     struct statvfs disk;
@@ -58,7 +66,7 @@ int task_check_space(const struct task *task, const char *dir, uint64_t bytes, u
     unsigned long long room = (unsigned long long)disk.f_bavail * disk.f_frsize + freed_bytes;
     if (room >= needed) return 0;
     bool has_option = task->order->kind == JOB_REBUILD && (task->order->flags & JOB_FROM_STORE) == 0;
-    bool may_discard = has_option && freed_bytes == 0 && room + tree_bytes(task->site->datadir, false) >= needed;
+    bool may_discard = has_option && freed_bytes == 0 && room + task_discardable_bytes(task) >= needed;
     return task_refuse(task, e, "the copy needs %llu MB, and %s has %llu MB: make room%s", needed / 1000000, dir,
                        room / 1000000, may_discard ? ", or rebuild with --discard, which deletes the old data first"
                                                    : "");

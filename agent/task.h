@@ -35,6 +35,8 @@ void task_say(const struct task *task, const char *format, ...) REGENT_PRINTF(2,
 void task_progress(const struct task *task, uint64_t done_bytes);
 /* Logs the time since the end of the last phase, so that a slow copy or restore can be explained. */
 void task_end_phase(struct task *task, const char *name);
+/* What --discard deletes. */
+uint64_t task_discardable_bytes(const struct task *task);
 /* Checks that 'bytes' fit into 'dir' and leave some room, when 'freed_bytes' are deleted first. */
 int task_check_space(const struct task *task, const char *dir, uint64_t bytes, uint64_t freed_bytes,
                      struct err *e) MUST_CHECK;

@@ -100,6 +100,8 @@ static int prepare_host(struct task *task, struct err *e)
     if (rv == 0) confined_label(site, site->work);
     if (rv == 0) rv = tree_remove(PATH("%s/manifest", site->work), e);
     if (rv == 0) rv = tree_remove(PATH("%s/new", site->work), e);
+    /* The agent may still be removing the copy of the last try, whose room this one needs. */
+    if (rv == 0) (void)!tree_remove(PATH("%s/new.gone", site->work), NULL);
     if (rv == 0 && role_has_problem(site, false, e)) rv = task_refuse(task, e, "%s", PATH("%s", e->text));
     return rv;
 }
@@ -129,7 +131,7 @@ int task_foresee(struct task *task, struct err *e)
     static struct manifest m;
     struct line line;
     line_init(&line, DIAL_MS);
-    int rv = begin(task, &line, &m, 1 + tree_bytes(task->site->datadir, false), e);
+    int rv = begin(task, &line, &m, 1 + task_discardable_bytes(task), e);
     line_close(&line);
     return rv == 0 && task->order->backup[0] != '\0' ? copy_check_backup(task, &m, e) : rv;
 }
@@ -148,7 +150,7 @@ int task_try_restore(struct task *task, struct err *e)
         return task_refuse(task, e, "%s", PATH("%s", e->text));
     }
     if (is_from_store) return replay_try(task, e);
-    uint64_t freed_bytes = (task->order->flags & JOB_DISCARDS) != 0 ? 1 + tree_bytes(site->datadir, false) : 0;
+    uint64_t freed_bytes = (task->order->flags & JOB_DISCARDS) != 0 ? 1 + task_discardable_bytes(task) : 0;
     struct text warning = TEXT_ON(task->result->text);
     rv = copy_find_backup(task, &m, &warning, e);
     if (rv == 0) rv = check_version(task, &m, e);

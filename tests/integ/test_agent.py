@@ -2,6 +2,7 @@
 import glob
 import json
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -515,6 +516,13 @@ def test_operator_decides_where_both_do_not_fit(scene, own_mounts):
     assert "is deleted first" in regent(stage, *words, "--discard", "--dry-run")
     assert "or rebuild with --discard" in regent(stage, *words, code=1)
     stage.wait_whole(stage.cluster.master, stage.cluster.backup)
+    ballast = pathlib.Path(replica.data, ".regent", "old-1", "ibdata1")
+    ballast.parent.mkdir(parents=True)
+    with ballast.open("wb") as f:  # Data that an earlier rebuild has kept, and that --discard leaves.
+        os.posix_fallocate(f.fileno(), 0, shutil.disk_usage(replica.data).free - 10**7)
+    assert "make room" in regent(stage, *words, "--discard", code=1)
+    assert replica.value("COUNT(*) FROM shop.blobs") == 100
+    ballast.parent.rename(ballast.parent.with_name("new.gone"))  # Now it is what is left of a failed try.
     regent(stage, *words, "--discard")
     assert replica.value("COUNT(*) FROM shop.blobs") == 100
     assert ".regent" not in os.listdir(replica.data) and not glob.glob(f"{logs}/regent-old-*")
