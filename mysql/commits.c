@@ -122,6 +122,7 @@ bool commits_read(const struct db_result *result, struct view_commits *commits)
     }
     read_syncs(result, commits);
     struct text holder = TEXT_ON(commits->holder);
-    if (commits->locked_n > 0) name_holder(result, waited_s, &holder);
+    /* A list that is cut lacks the youngest sessions, such as that of a backup job. */
+    if (commits->locked_n > 0 && !result->cut) name_holder(result, waited_s, &holder);
     return true;
 }

@@ -8,6 +8,7 @@
 
 #include "fake_ports.h"
 #include "manager/observe.h"
+#include "mysql/commits.h"
 #include "probe_answer.h"
 
 static struct fake *f;
@@ -203,6 +204,21 @@ static int64_t stuck_ms(const char *binlog, const char *state, const char *time_
     return seen(0, 0)->facts.commits.stuck_ms;
 }
 
+static void a_cut_process_list_names_no_holder(void **state)
+{
+    static const char *const names[] = {"Id", "State", "Time", "Command"};
+    static const char *const cells[] = {"7", "", "50", "Sleep", "8", "Waiting for backup lock", "20", "Query"};
+    struct answer_server s = answer_replica();
+    struct view_commits commits;
+    struct db_result answer;
+    (void)state;
+    answer_make(&s, &answer);
+    answer_add(&answer, names, ARRAY_LEN(names), cells, 2);
+    assert_true(commits_read(&answer, &commits) && commits.holder[0] == '7');
+    answer.cut = true;
+    assert_true(commits_read(&answer, &commits) && commits.locked_n == 1 && commits.holder[0] == '\0');
+}
+
 static void commit_is_stuck_only_as_long_as_it_was_seen(void **state)
 {
     (void)state;
@@ -262,6 +278,7 @@ int main(void)
         T(what_was_seen_here_grows_old),
         T(own_facts_move_when_a_voter_goes_and_returns),
         T(a_report_moves_with_its_manager_and_ends_with_it),
+        T(a_cut_process_list_names_no_holder),
         T(commit_is_stuck_only_as_long_as_it_was_seen),
         T(write_is_stuck_only_behind_a_sync_that_hangs),
         T(a_receiver_that_receives_nothing_has_not_resumed),
