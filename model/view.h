@@ -319,6 +319,13 @@ static inline void view_set_outside(struct view_facts *facts, const bool is_outs
 #define VIEW_LINK "regent-"
 #define VIEW_TAIL_LINK VIEW_LINK "_tail" /* By which a candidate fetches from another cluster. */
 
+#define VIEW_TOO_MANY_CHANNELS "it has too many channels (over 4), so Regent can do nothing on it: remove some"
+
+static inline bool view_has_too_many_channels(const struct view_facts *facts)
+{
+    return facts->channels_n > VIEW_CHANNELS_MAX;
+}
+
 static inline bool view_is_link(const struct view_channel *channel)
 {
     return strncmp(channel->name, VIEW_LINK, sizeof(VIEW_LINK) - 1) == 0;

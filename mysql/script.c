@@ -24,8 +24,8 @@ bool script_may_act(struct script *s)
     } else if (is_enrolled && !text_equal(facts->identity, run->verb.identity)) {
         script_fail(s, "another server answers at this address: its identity is %s, expected %s", facts->identity,
                     run->verb.identity);
-    } else if (facts->channels_n > VIEW_CHANNELS_MAX) {
-        script_fail(s, "the server has too many channels to be managed");
+    } else if (view_has_too_many_channels(facts)) {
+        script_fail(s, VIEW_TOO_MANY_CHANNELS);
     } else {
         return true;
     }

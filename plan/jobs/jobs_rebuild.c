@@ -197,6 +197,7 @@ const char *rebuild_find_hindrance(const struct work *w, uint8_t server)
     if (is_head) return fork_find_rebuild_hindrance(w);
     if (w->cluster->epoch == 0) return NULL; /* The rest is about replicas in service. */
     if (stopped_by_hand(w, server)) return "it was stopped by hand, perhaps to keep its data";
+    if (view_has_too_many_channels(f)) return VIEW_TOO_MANY_CHANNELS;
     if (f->outside_n > 0) return "it has a channel from outside of the cluster, which a rebuild drops";
     if (awaits_engine(w, server)) return "its agent has not read yet whether the table is a MEMORY table";
     if (rebuild_find_memory_table(w, server) != NULL) return "no copy has the rows of a MEMORY table";

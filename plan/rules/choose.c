@@ -32,6 +32,7 @@ static const char *settings_problem(const struct work *w, const struct view_fact
 {
     if (!f->supported) return "its version is not supported";
     if (f->mysql.is_offline) return VIEW_OFFLINE;
+    if (view_has_too_many_channels(f)) return VIEW_TOO_MANY_CHANNELS;
     if (!f->binlog_on) return "its binary log is off";
     if (!f->log_replica_updates) return ADVICE(f, "it does not log what it replicates (", ADVICE_LOG_UPDATES, ")");
     if (evidence_lacks_plugin(w->cluster, f)) return "it " EVIDENCE_NO_PLUGIN;
@@ -560,10 +561,16 @@ fsm_set choose_reached(const struct work *w)
     return work_select(w, ~(fsm_set)0, work_reads);
 }
 
+static bool has_too_many_channels(const struct work *w, uint8_t server)
+{
+    return view_has_too_many_channels(facts_of(w, server));
+}
+
 bool choose_master_proves(const struct work *w, const struct fsm_reign *reign)
 {
     if (reign->master != w->cluster->master || !evidence_reached(w->cluster, w->in->view, reign->master)) return false;
     if (sick_cannot_close(w->cluster, w->in->view, reign->master)) return false;
+    if (has_too_many_channels(w, reign->master)) return false;
     MARK(choose_master_proves);
     return !reign->lossless || (facts_of(w, reign->master)->durable && doubt_has_all_commits(w, reign->master));
 }
@@ -585,6 +592,9 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
         text_addf(t, "epoch %llu of %s was not lossless, so its replicas may lack writes: bring back %s (last resort: "
                      "regent failover %s --accept-loss)",
                   (unsigned long long)r->epoch, master, master, w->cluster->name);
+    } else if (work_select(w, missing & choose_reached(w), has_too_many_channels) != 0) {
+        work_names(t, w->cluster, work_select(w, missing, has_too_many_channels));
+        text_add(t, " has the acknowledged writes, but " VIEW_TOO_MANY_CHANNELS);
     } else if (missing != 0) {
         MARK(unprovable_acker_away);
         text_add(t, "bring back ");
@@ -640,6 +650,7 @@ bool choose_is_provable(const struct work *w, uint8_t to, bool may_close, struct
     uint64_t started_s[FSM_SERVERS_MAX];
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) started_s[i] = facts_of(w, i)->started_s;
     if (!head_can_reach_due(w, t)) return false;
+    reached &= ~work_select(w, reached, has_too_many_channels); /* No verb stops their receivers. */
     for (uint8_t i = 0; !fsm_site_stays_closed(w->cluster) && i < w->cluster->reigns_n; i++) {
         const struct fsm_reign *r = &w->cluster->reigns[i];
         if (r->master == to || r->loss_accepted) continue;

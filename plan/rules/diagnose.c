@@ -606,6 +606,7 @@ static const char *unread_trouble(const struct view_observation *o)
 
 const char *diagnose_circle(const struct view_facts *master)
 {
+    if (view_has_too_many_channels(master)) return "cannot be replaced while it runs: " VIEW_TOO_MANY_CHANNELS;
     for (uint8_t i = 0; i < master->channels_n && i < VIEW_CHANNELS_MAX; i++) {
         if (master->channels[i].io == VIEW_IO_NO) continue;
         return ADVICE(master, "is the master, and replicates from a server of its own cluster: ",
@@ -631,6 +632,7 @@ const char *diagnose_server(const struct fsm_cluster *cluster, const struct view
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     if (!facts->read_only) return "writable, but not the master";
     if (s->identity[0] != '\0' && !text_equal(s->identity, facts->identity)) return "not the registered server";
+    if (view_has_too_many_channels(facts)) return VIEW_TOO_MANY_CHANNELS;
     const char *trouble = channel_trouble(evidence_feed(cluster, facts));
     if (trouble != NULL) return trouble;
     if (evidence_lacks_plugin(cluster, facts)) return EVIDENCE_NO_PLUGIN;

@@ -322,6 +322,7 @@ static bool is_replica(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     if (traits_of(w->cluster)->has_gtid_domains || server == w->cluster->master) return false;
     if (w->cluster->servers[server].maintenance || !work_reads(w, server)) return false;
+    if (view_has_too_many_channels(f)) return false; /* What came from outside of the cluster is not set apart. */
     return f->read_only && f->channels_n > 0;
 }
 

@@ -57,6 +57,7 @@ const char *verify_lasting_problem(const struct plan_input *input, uint8_t serve
     const struct view_facts *f = &evidence_self(input->view, server)->facts;
     const struct view_channel *feed = evidence_feed(w.cluster, f);
     if (feed != NULL && feed->delay_s > 0) return "it is a delayed replica";
+    if (view_has_too_many_channels(f)) return VIEW_TOO_MANY_CHANNELS;
     if (f->outside_n > 0) return "it has a channel from outside of the cluster, whose rows the master lacks";
     return filter_problem(&w, server);
 }

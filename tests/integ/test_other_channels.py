@@ -95,6 +95,24 @@ def test_other_channel_goes_on_on_the_new_master(fed, billing):
              lambda: fed.group.status_now(fed.cluster.name)["servers"][1]["other_channels"] == shown)
 
 
+def test_too_many_channels_are_named(scene, billing):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    backup = stage.cluster.backup
+    for i in range(4):
+        backup.sql(f"CHANGE MASTER 'spare{i}' TO master_host='{billing.host}', master_port={billing.port + i}")
+    status = stage.group.wait_cluster(lambda c: "too many channels" in c["servers"][1]["reason"], "a warning")
+    assert status["state"] != "ok"
+    stage.group.wait_cluster(lambda c: "too many channels" in c["failover"]["reason"], "no failover")
+    assert not stage.group.status_now()["failover"]["possible"]
+    backup.sql("RESET SLAVE 'spare3' ALL")
+    stage.group.wait_cluster(lambda c: c["failover"]["possible"], "a failover is possible again")
+    stage.write(20)
+    stage.fault("kill")
+    stage.write(20)
+    stage.wait_replaced()
+
+
 def test_master_that_follows_its_own_replica(scene):
     """Set up by mistake: status names it, an exchange that would end with two open servers is refused, and the advice
     helps."""
