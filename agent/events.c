@@ -50,8 +50,13 @@ static void add_is_in(const struct site *site, const char *keys, struct text *t)
     text_add(t, ") > 0)");
 }
 
-static void add_is_newer(const struct site *site, const struct manifest *m, struct text *t)
+/* The manifest does not say whether such an event was off. */
+static void add_is_unlisted(const struct site *site, const struct manifest *m, struct text *t)
 {
+    if (text_equal(m->events_off, HOST_EVENTS_UNKNOWN)) {
+        text_add(t, "TRUE");
+        return;
+    }
     text_addf(t, "UNIX_TIMESTAMP(%s) >= %llu", site->is_mariadb ? "modified" : "LAST_ALTERED",
               (unsigned long long)m->time_us / 1000000);
 }
@@ -64,7 +69,7 @@ int copied_events_disable(const struct site *site, const struct host_order *orde
     text_add(&t, IS_PARKED " AND (");
     add_is_in(site, order->events_off, &t);
     text_add(&t, " OR IF(");
-    add_is_newer(site, m, &t);
+    add_is_unlisted(site, m, &t);
     text_add(&t, ", NOT ");
     add_is_in(site, order->events_on, &t);
     text_add(&t, ", ");
@@ -80,7 +85,7 @@ int copied_events_count_unknown(const struct scratch *s, const struct host_order
     struct text t = TEXT_ON(sql);
     text_addf(&t, "SELECT COUNT(*) AS n FROM %s WHERE " IS_PARKED " AND ",
               s->site->is_mariadb ? "mysql.event" : "information_schema.EVENTS");
-    add_is_newer(s->site, s->m, &t);
+    add_is_unlisted(s->site, s->m, &t);
     text_add(&t, " AND NOT ");
     add_is_in(s->site, order->events_on, &t);
     text_add(&t, " AND NOT ");

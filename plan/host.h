@@ -184,6 +184,8 @@ struct host_view {
 enum { HOST_GAIN_MS = 60000 };
 enum { HOST_REJECT_WAIT_MS = 100 }; /* A failover waits so long for an agent, from its order to reject. */
 
+#define HOST_EVENTS_UNKNOWN "unknown" /* As events_off: too many are off to be listed. */
+
 struct host_order {
     bool is_redirect;              /* This manager does not lead. Only 'leader' is set, or empty. */
     char leader[FSM_ADDRESS_SIZE];

@@ -28,7 +28,7 @@ static enum verb_next alter_all(struct script *s, const char *where, const char 
                        " FROM mysql.event WHERE %s) DO\n", then, where);
     script_guard(s);
     /* No error of an event (denied, dropped meanwhile, no definer) ends the loop; an error of the guard does. Behind
-     * the lock of a backup each event would wait anew, until the verb is late. */
+     * the lock of a backup each event would wait again, until the verb is late. */
     text_add(&s->sql, "IF NOT @is_locked THEN BEGIN DECLARE CONTINUE HANDLER FOR 1205 SET @is_locked = 1;"
                       " DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;"
                       " SET character_set_client = r.s, collation_connection = r.c; EXECUTE IMMEDIATE r.a; END;"

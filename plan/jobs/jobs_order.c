@@ -20,6 +20,9 @@ static void add_events(const struct work *w, struct host_order *order)
     const struct view_events *events = events_of_last_master(w);
     order->has_events = events != NULL;
     if (events != NULL) (void)TEXT_COPY(order->events_off, events->off);
+    if (w->cluster->master != FSM_SERVER_NONE && events_are_too_many(&facts_of(w, w->cluster->master)->events)) {
+        (void)TEXT_COPY(order->events_off, HOST_EVENTS_UNKNOWN);
+    }
     events_list_enabled(w, order->events_on);
 }
 

@@ -84,9 +84,14 @@ bool events_are_parked(const struct work *w)
     return events_would_start(w, facts_of(w, w->cluster->master)->events.parked_n);
 }
 
+bool events_are_too_many(const struct view_events *events)
+{
+    return !events->known && events->off_n > 0;
+}
+
 uint32_t events_count_unmovable(const struct view_events *events)
 {
-    return !events->known && events->off_n > 0 ? events->on_n : 0;
+    return events_are_too_many(events) ? events->on_n : 0;
 }
 
 bool events_are_unread(const struct work *w)
@@ -129,11 +134,13 @@ void plan_report_events(const struct fsm_cluster *cluster, const struct view *vi
     if (cluster->epoch == 0 || cluster->master >= cluster->servers_n || server >= cluster->servers_n) return;
     const struct view_events *here = last_read(view, server), *master = last_read(view, cluster->master);
     const struct view_facts *f = words_speaker(cluster, view, server);
-    uint32_t unmovable_n = events_count_unmovable(&evidence_self(view, server)->facts.events);
+    const struct view_events *own = &evidence_self(view, server)->facts.events;
+    uint32_t unmovable_n = events_count_unmovable(own);
     if (server == cluster->master && unmovable_n > 0) {
         text_addf(t, "its %u scheduled events would stop with a failover: " EVENTS_TOO_MANY, unmovable_n);
         return;
     }
+    if (events_are_too_many(own)) here = own; /* Its counts are right. */
     if (here == NULL) return;
     uint32_t idle_n = server == cluster->master ? here->parked_n : 0;
     if (in != NULL) idle_n = events_count_idle(&w, idle_n);

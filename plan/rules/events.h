@@ -15,7 +15,9 @@ bool events_are_parked(const struct work *w);
 
 #define EVENTS_TOO_MANY "over 128 are disabled, and a new master could not tell which are to run: drop some of those"
 
-/* How many of a master's events a new master would not start, since too many others are disabled. */
+/* True when more are disabled than a reading can list. */
+bool events_are_too_many(const struct view_events *events);
+/* How many of a master's events a new master would not start because of that. */
 uint32_t events_count_unmovable(const struct view_events *events);
 
 /* True when events are to run on the new master, and it was not read since 'clear' was done there. */

@@ -122,6 +122,25 @@ def test_dropped_events_come_back_enabled_only_if_they_were(scene: Scene, monkey
     assert "SHOW EVENTS" in said and "XA RECOVER" in said and ("InnoDB" in said) == (scene.flavour == "mysql")
 
 
+def test_events_stay_off_if_too_many_were_off_at_the_backup(scene: Scene) -> None:
+    stage = set_up(BackupStage(scene), "prefer-lossless")
+    names = [f"shop.old{i}" for i in range(150)]
+    stage.master().type(*(f"CREATE EVENT {name} ON SCHEDULE EVERY 1 SECOND DISABLE DO DELETE FROM shop.orders"
+                          for name in names))
+    stage.group.wait_cluster(lambda c: any("over 128" in s["reason"] for s in c["servers"]), "the leader has read it")
+    stage.run("backup", "take", "shop", "--name", "crowded")
+    moment = order(stage, 2)
+    stage.master().type(*(f"DROP EVENT {name}" for name in names))
+    stage.group.wait_cluster(lambda c: not any(s["reason"] for s in c["servers"]), "the events are known again")
+    order(stage, 3)
+    said = stage.run("restore", "shop", "--yes", "--to-time", moment)
+    stage.group.wait_cluster(lambda c: any("1 scheduled events do not run" in s["reason"] for s in c["servers"]),
+                             "status tells of the one that was on")
+    assert stage.master().value("SUM(STATUS = 'DISABLED') FROM information_schema.EVENTS") == 151
+    assert stage.master().value("COUNT(*) FROM shop.orders") == 2
+    assert "backup crowded" in said and "SHOW EVENTS" in said
+
+
 def test_a_server_that_was_away_loses_the_abandoned_rows(scene: Scene) -> None:
     stage = BackupStage(scene, servers_n=3)
     hooks = Hooks(stage.group)
