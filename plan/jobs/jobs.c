@@ -144,12 +144,21 @@ static bool holds_up_semi_sync(const struct work *w, uint8_t server)
     return fsm_set_has(fsm_plan_ackers(w->plan), server) && work_step_ms(w) >= HELD_UP_MS;
 }
 
+/* A rebuild whose new data is in service: another try would only replace that. */
+static bool is_in_service(const struct fsm_server *s)
+{
+    return s->job.kind == JOB_REBUILD && s->job.step > JOB_STEP_SWAP && s->state == SERVER_MEMBER;
+}
+
 /* Why a job that may be given up has to be: a static text, or NULL. */
 static const char *find_obstacle(const struct work *w, uint8_t server)
 {
     const struct fsm_job *job = &w->cluster->servers[server].job;
     bool is_wanted = w->plan != NULL && fsm_plan_moves_master(w->plan) &&
                      (w->plan->to == server || fsm_set_has(fsm_plan_ackers(w->plan), server));
+    if (jobs_is_away(w, server) && is_in_service(&w->cluster->servers[server])) {
+        return "its agent is away; it has the new data, and the old data stays on its host until you delete it";
+    }
     if (jobs_is_away(w, server)) return "its agent is away: see regent agent list";
     if (fsm_job_restores_cluster(job)) return NULL; /* It is judged again before its swap. */
     if (job->kind == JOB_BESIDE) return beside_find_obstacle(w, server);
@@ -196,9 +205,9 @@ static void carry_on(struct work *w, uint8_t server)
     } else if (obstacle != NULL) {
         MARK(job_given_up);
         end(w, server, PLAN_STATE_FAILED, obstacle);
-        if (job->kind == JOB_REBUILD && fsm_job_problem(w->cluster, server, job->kind) != NULL) {
-            w->update->command.u.job.flags = JOB_IS_FINAL;
-        }
+        bool is_unfit = job->kind == JOB_REBUILD && fsm_job_problem(w->cluster, server, job->kind) != NULL;
+        bool is_needless = jobs_is_away(w, server) && is_in_service(&w->cluster->servers[server]);
+        if (is_unfit || is_needless) w->update->command.u.job.flags = JOB_IS_FINAL;
     } else if (is_done) {
         rebuild_advance(w, server);
     }

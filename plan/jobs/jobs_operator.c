@@ -4,6 +4,7 @@
 #include "model/advice.h"
 #include "plan/due/returning.h"
 #include "plan/evidence.h"
+#include "plan/privileged.h"
 #include "plan/temporary.h"
 
 enum { FREE_MIN_PERCENT = 5, SYNC_MAX_US = 1000000, CLOCK_MAX_MS = 2000 };
@@ -11,9 +12,10 @@ enum { FREE_MIN_PERCENT = 5, SYNC_MAX_US = 1000000, CLOCK_MAX_MS = 2000 };
 /* Only a member that works is known to have nothing of its own. */
 static bool may_have_own(const struct work *w, uint8_t server)
 {
-    const struct view_facts *f = facts_of(w, server);
-    return w->cluster->servers[server].state != SERVER_MEMBER || rebuild_source_problem(w, server) != NULL ||
-           f->outside_n > 0;
+    const struct fsm_cluster *c = w->cluster;
+    if (c->servers[server].state != SERVER_MEMBER || rebuild_source_problem(w, server) != NULL) return true;
+    if (c->master < c->servers_n && c->servers[c->master].difference.is_found) return true; /* It may be right. */
+    return facts_of(w, server)->outside_n > 0 || privileged_has_written(c, w->in->view, server);
 }
 
 static const char *judge_rebuild(const struct work *w, uint8_t server, bool anyway, struct fsm_cmd_job *job)

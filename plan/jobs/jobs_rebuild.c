@@ -531,10 +531,11 @@ static bool has_recovered(const struct work *w, uint8_t server)
     return feed_of(w, server)->io == VIEW_IO_YES && repair_has_no_lag(facts_of(w, server));
 }
 
-/* S5. Whether the old data stays was decided when the job began. */
+/* S5. Whether the old data stays was decided when the job began. With --discard an operator has given it up. */
 static bool would_delete_writes(const struct work *w, uint8_t server)
 {
-    if ((w->cluster->servers[server].job.flags & JOB_KEEPS_OLD) != 0 || MUTANT(deletes_own_rows)) return false;
+    uint32_t flags = w->cluster->servers[server].job.flags;
+    if ((flags & (JOB_KEEPS_OLD | JOB_DISCARDS)) != 0 || MUTANT(deletes_own_rows)) return false;
     return privileged_has_written(w->cluster, w->in->view, server);
 }
 
@@ -561,7 +562,7 @@ static void set_aside(struct work *w, uint8_t server, enum fsm_job_step next)
         give_up(w, server, PLAN_STATE_ABORTED, "it replicates again");
     } else if (is_kept_by_hand(w, server)) {
         give_up(w, server, PLAN_STATE_ABORTED, "it was stopped by hand, perhaps to keep its data");
-    } else if (is_automatic && would_delete_writes(w, server)) {
+    } else if (would_delete_writes(w, server)) {
         give_up(w, server, PLAN_STATE_ABORTED, "it was written to during the copy, and those rows would be deleted");
     } else if (is_automatic && (is_last_acker || is_last_candidate(w, server))) {
         if (!has_rebuild_behind(w, server)) return; /* Else each of the two would wait for the other. */
@@ -583,17 +584,26 @@ static bool awaits_comparison(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     if (fsm_doubt_next_check(&s->doubt) == fsm_check_none || server == w->cluster->master) return false;
+    if (stopped_by_hand(w, server)) return false; /* Only a server that replicates can be compared. */
     return jobs_agent(w, server)->is_running && !fsm_window_runs(&s->window) && s->leaving == 0;
 }
 
 /* The same method would make the same copy again. */
-static void fail_comparison(struct work *w, uint8_t server)
+static void fail_copy(struct work *w, uint8_t server, const char *fault, const char *evidence)
 {
     char why[FSM_TEXT_SIZE];
-    TEXT_FORMAT(why, "the copy is not the master's data, and the old data stays: %s",
-                w->cluster->servers[server].doubt.text);
+    TEXT_FORMAT(why, "the copy %s, and the old data stays: %s", fault, evidence);
     give_up(w, server, PLAN_STATE_FAILED, why);
     w->update->command.u.job.flags = JOB_IS_FINAL;
+}
+
+/* True when only another copy lets the server replicate again. */
+static bool is_broken(const struct work *w, uint8_t server)
+{
+    const struct view_channel *ch = feed_of(w, server);
+    if (ch == NULL || w->plan != NULL || !follow_has_master(w)) return false;
+    if (is_purged(w, server, ch)) return true;
+    return !ch->applier && passing_is_divergence(ch->sql_errno) && !position_is_in_order_again(facts_of(w, server));
 }
 
 static void await_member(struct work *w, uint8_t server)
@@ -606,9 +616,10 @@ static void await_member(struct work *w, uint8_t server)
     if (MUTANT(cleans_early)) {
         advance(w, server, JOB_STEP_CLEAN);
     } else if (fsm_doubt_is_final(&s->doubt)) {
-        fail_comparison(w, server);
+        fail_copy(w, server, "is not the master's data", s->doubt.text);
     } else if (s->state == SERVER_MEMBER) {
         if (!awaits_comparison(w, server)) advance(w, server, JOB_STEP_CLEAN);
+        else if (is_broken(w, server)) fail_copy(w, server, "has stopped replicating", feed_of(w, server)->error);
     } else if (w->plan != NULL || !follow_has_master(w) || server == w->cluster->master) {
         return;
     } else if (is_read && overrun_outdates_copy(w, server)) {

@@ -518,6 +518,63 @@ static void rows_written_during_a_copy_are_not_deleted(void **state)
     assert_true(job_of(DB4)->flags & JOB_KEEPS_OLD);
 }
 
+static void nor_does_an_operators_rebuild_delete_them(void **state)
+{
+    (void)state;
+    const struct fsm_cmd_job begin = {
+        .act = JOB_ACT_BEGIN, .kind = JOB_REBUILD, .peer = "db3", .flags = JOB_BY_OPERATOR};
+    assert_int_equal(ask(DB4, begin), FSM_OK);
+    w->servers[DB4].executed++;
+    w->servers[DB4].wrote_by = DB4 + 1;
+    run(WORLD_TICK_MS);
+    uint64_t first = job_of(DB4)->id;
+    report(DB4, PLAN_STATE_FINISHED);
+    run(5000);
+    assert_true(job_of(DB4)->id != first || job_of(DB4)->state == PLAN_STATE_ABORTED);
+}
+
+/* db4 is a member with new data, and its rebuild waits for the comparison. */
+static void await_comparison(void)
+{
+    struct fsm_server *s = &world_cluster(w)->servers[DB4];
+    const struct fsm_cmd_job begin = {.act = JOB_ACT_BEGIN, .kind = JOB_REBUILD, .peer = "db3"};
+    w->state->version = 3;
+    s->state = SERVER_QUARANTINED;
+    (void)TEXT_COPY(s->reason, "it is being rebuilt");
+    assert_int_equal(ask(DB4, begin), FSM_OK);
+    assert_int_equal(ask(DB4, (struct fsm_cmd_job){.act = JOB_ACT_ADVANCE, .step = JOB_STEP_SWAP}), FSM_OK);
+    assert_int_equal(ask(DB4, (struct fsm_cmd_job){.act = JOB_ACT_ADVANCE, .step = JOB_STEP_FOLLOW}), FSM_OK);
+    memset(s->reason, 0, sizeof(s->reason));
+    s->state = SERVER_MEMBER;
+    report(DB4, PLAN_STATE_FINISHED);
+    run(10000);
+    assert_true(fsm_job_runs(job_of(DB4)) && job_of(DB4)->step == JOB_STEP_FOLLOW);
+}
+
+static void a_rebuild_fails_when_its_copy_stops_replicating(void **state)
+{
+    (void)state;
+    await_comparison();
+    diverge(DB4);
+    run(10000);
+    assert_true(job_of(DB4)->state == PLAN_STATE_FAILED && job_of(DB4)->step == JOB_STEP_FOLLOW);
+    assert_non_null(strstr(job_of(DB4)->text, "the old data stays"));
+}
+
+static void a_copy_in_service_is_not_made_again_after_a_reboot(void **state)
+{
+    (void)state;
+    await_comparison();
+    uint64_t first = job_of(DB4)->id;
+    hosts[DB4].is_connected = false;
+    hosts[DB4].age_ms = 60000;
+    run(30000);
+    hosts[DB4].is_connected = true;
+    hosts[DB4].age_ms = 0;
+    run(30000);
+    assert_true(job_of(DB4)->id == first && !fsm_job_runs(job_of(DB4)));
+}
+
 static void data_is_swapped_only_in_quarantine(void **state)
 {
     const struct fsm_cmd_job swap = {.act = JOB_ACT_ADVANCE, .step = JOB_STEP_SWAP};
@@ -730,6 +787,9 @@ int main(void)
         TEST(the_lag_after_a_copy_is_left_to_the_applier),
         TEST(a_rebuild_waits_for_temporary_tables),
         TEST(rows_written_during_a_copy_are_not_deleted),
+        TEST(nor_does_an_operators_rebuild_delete_them),
+        TEST(a_rebuild_fails_when_its_copy_stops_replicating),
+        TEST(a_copy_in_service_is_not_made_again_after_a_reboot),
         TEST(data_is_swapped_only_in_quarantine),
         TEST(jobs_that_would_hurt_the_master_are_refused),
         TEST(a_proof_runs_on_its_schedule_beside_a_replica),

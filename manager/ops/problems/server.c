@@ -255,6 +255,8 @@ static void find_rebuild(const struct report_cluster *c, uint8_t server, struct 
 {
     const struct fsm_job *job = &c->cluster->servers[server].job;
     if (job->kind != JOB_REBUILD || !fsm_job_runs(job) || p->code == PROBLEM_MAINTENANCE) return;
+    bool has_new_data = job->step > JOB_STEP_SWAP && c->cluster->servers[server].state == SERVER_MEMBER;
+    if (has_new_data && p->code == PROBLEM_STOPPED) return; /* The rebuild waits for that to end. */
     if (observed_has_agent(c, server)) {
         problem_is(p, PROBLEM_REBUILDING, "%s is being rebuilt.", p->subject);
         problem_doing(p, "Its agent replaces its data. Then it replicates again.");
