@@ -146,7 +146,8 @@ static void leave_former_primary(struct work *w)
         wait_for(w, head, HEAD_SALVAGING);
         return;
     }
-    (void)work_ask(w, head, VERB_UNLINK);
+    struct verb *v = work_ask(w, head, VERB_UNLINK);
+    if (v != NULL) v->ends_locks = true; /* No site takes writes, so a backup gives way as it does in a failover. */
     if (!await(w, head, VERB_UNLINK)) return;
     const struct view_reading *r = work_reading(w, head, VERB_UNLINK);
     if (r->started_s != work_reign(w)->started_s[head]) {

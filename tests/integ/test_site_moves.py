@@ -133,6 +133,21 @@ def test_switchover_minds_locks_and_moves_events(scene: Scene) -> None:
     sites.check()
 
 
+@pytest.mark.only_in_full
+@pytest.mark.both_in_full
+def test_backups_in_the_new_primary_site_give_way(scene: Scene) -> None:
+    """They show only after the old site has given up its role, when no site takes writes."""
+    sites = run(Sites(scene), "lossless")
+    head, acker = sites["west"].servers
+    with head.connect(timeout=60) as copy, acker.connect(timeout=60) as dump:
+        if scene.flavour == "mysql":
+            copy.query("LOCK INSTANCE FOR BACKUP")
+        dump.query("FLUSH TABLES WITH READ LOCK")
+        switch_over(sites, "west")
+    sites.wait_flowing()
+    sites.check()
+
+
 def hit_switchover(sites: Sites, to: str, words: str, fault: Callable[[], None]) -> None:
     leader = sites.group.wait_leader()
     follow = Follow(sites.group, leader)
