@@ -10,6 +10,7 @@
 #include "plan/privileged.h"
 #include "plan/promoted.h"
 #include "plan/rules/events.h"
+#include "plan/series.h"
 #include "plan/site/move.h"
 #include "plan/switchover/switchover.h"
 
@@ -51,8 +52,22 @@ static bool can_open(const struct work *to, const char *site, struct text *why)
     return false;
 }
 
+static bool is_newer_than_primary(const struct work *to)
+{
+    const struct fsm_cluster *primary = fsm_site_primary(to->in->state, to->cluster);
+    const struct view *view = to->in->others[fsm_cluster_index(to->in->state, primary)];
+    for (uint8_t i = 0; view != NULL && i < primary->servers_n; i++) {
+        if (series_of(view, i) != 0 && series_of(view, i) < series_of(to->in->view, to->cluster->master)) return true;
+    }
+    return false;
+}
+
 static void describe_opening(const struct work *to, struct text *dry)
 {
+    if (is_newer_than_primary(to)) {
+        text_addf(dry, DRY_WARNING "%s has an older release series than %s, and may fail to replicate from it until "
+                       "it is upgraded\n", to->cluster->site.primary, to->cluster->name);
+    }
     if (fsm_site_channel(to->cluster)->difference.is_found) {
         text_addf(dry, DRY_WARNING "a verification has found that the data of %s differs\n", to->cluster->name);
     }

@@ -215,6 +215,20 @@ static void a_standby_that_was_written_to_takes_over_only_by_a_failover(void **a
     assert_non_null(strstr(said, "WARNING: west was written to"));
 }
 
+static void a_newer_series_takes_over_with_a_warning(void **arg)
+{
+    struct text dry = TEXT_ON(said);
+    (void)arg;
+    (void)TEXT_COPY(facts(EAST, MASTER)->version, "10.11.14-MariaDB");
+    (void)TEXT_COPY(facts(WEST, MASTER)->version, "10.11.15-MariaDB");
+    assert_int_equal(plan_operator_site_failover(&in, WEST, false, &x->command, &dry), FSM_OK);
+    assert_null(strstr(said, "series"));
+    (void)TEXT_COPY(facts(WEST, MASTER)->version, "11.8.3-MariaDB");
+    dry = TEXT_ON(said);
+    assert_int_equal(plan_operator_site_failover(&in, WEST, false, &x->command, &dry), FSM_OK);
+    assert_non_null(strstr(said, "WARNING: east has an older release series than west"));
+}
+
 /* --- failover --- */
 
 static void one_failed_probe_of_the_head_only_delays_a_failover(void **arg)
@@ -896,6 +910,7 @@ int main(void)
         TEST(a_master_that_is_not_thawed_is_left_to_a_failover),
         TEST(proxies_hold_their_clients_until_the_new_primary_opens),
         TEST(a_standby_that_was_written_to_takes_over_only_by_a_failover),
+        TEST(a_newer_series_takes_over_with_a_warning),
         TEST(each_server_needs_its_fence),
         TEST(a_lease_counts_once_a_confirmer_has_stored_its_end),
         TEST(the_word_does_not_count_against_what_a_manager_sees),
