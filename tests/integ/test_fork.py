@@ -260,9 +260,11 @@ def test_a_site_that_an_undo_cannot_repair_is_rebuilt(sites: Sites, statements: 
 def test_a_standby_is_made_from_empty_hosts(sites: Sites) -> None:
     sites.start_primary("lossless")
     sites.start_writers()
-    start_agents(sites, "east")
     agents = start_agents(sites, "west")
     sites.group.add_cluster(sites.cluster_file("west"))
+    wait_for("an alarm for the copy that has no donor", 60,
+             lambda: "gets the data of the primary site" in " ".join(sites.regent("alarm", "list")[1].split()), 0.5)
+    start_agents(sites, "east")
     wait_compared(sites, "west")
     finish(sites)
     assert [text.split()[-1] for text in texts(sites, "job.begin")] == ["east3", "west1", "west1"]
