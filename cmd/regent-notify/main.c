@@ -167,6 +167,10 @@ static enum notify_exit send_message(bool is_mail, const struct notify_options *
     if (curl == NULL) return notify_fail(NOTIFY_RETRY, "libcurl does not start");
     (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer_error);
     (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)TIMEOUT_MS);
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
+    /* Else it waits for a silent name server after its timeout, and the hook is killed without a retry. */
+    (void)curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);
+#endif
     (void)curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, is_mail ? "smtp,smtps" : "http,https");
     if (o->ca_file != NULL) (void)curl_easy_setopt(curl, CURLOPT_CAINFO, o->ca_file);
     if (o->ca_file != NULL) (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);

@@ -5,6 +5,7 @@ import json
 import os
 import ssl
 import subprocess
+import sys
 
 import pytest
 from jepsen.nemesis.faults import Stage
@@ -407,3 +408,16 @@ def test_webhook_is_retried_and_its_alarm_outlasts_the_kept_events(scene):
     lost.start()
     wait_for("the next leader resolves it", 60, lambda: states()[1:])
     assert states() == ["raised", "resolved"]
+
+
+@pytest.mark.only_in_full
+def test_a_silent_name_server_leaves_time_to_ask_for_a_retry(scene):
+    """In namespaces of its own, where port 53 is free. A hook is killed after 10 s."""
+    resolver = scene.write("resolv.conf", "nameserver 127.0.0.1\noptions timeout:15\n")
+    silent = ("import socket, subprocess, sys; s = socket.socket(type=socket.SOCK_DGRAM); s.bind(('127.0.0.1', 53)); "
+              "sys.exit(subprocess.run(sys.argv[1:], timeout=10).returncode)")
+    inside = f'ip link set lo up && mount --bind {resolver} /etc/resolv.conf && exec "$@"'
+    done = subprocess.run(["unshare", "--map-root-user", "--net", "--mount", "sh", "-c", inside, "sh", sys.executable,
+                           "-c", silent, binary(NOTIFY), "webhook", "--test", "--url", "http://chat.example/"],
+                          capture_output=True, text=True, env={"PATH": os.environ["PATH"]})
+    assert done.returncode == 75, done.stderr
