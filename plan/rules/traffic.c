@@ -8,6 +8,9 @@
 #include "plan/doubt.h"
 #include "plan/evidence.h"
 #include "plan/host_times.h"
+#include "plan/rules/work.h"
+
+enum { TAKE_VIP_MS = 3000 }; /* From the end of a plan until the master's agent has reported the address. */
 
 static struct traffic_verdict verdict(enum traffic_answer answer, const char *why)
 {
@@ -292,8 +295,22 @@ bool traffic_lacks_vip(const struct plan_input *input, uint8_t server)
     return traffic_is_vip_reported(input) && lacks_vip_agent(input, server);
 }
 
+/* The agent may lack its interface or a capability, or not find its mysqld. */
+static bool fails_to_take_vip(const struct plan_input *input)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    const struct host_view *host = input->hosts[w.cluster->master];
+    if (host == NULL || !host->is_connected || !host->report.has_vip || host->report.vip_left_ms > 0) return false;
+    if (w.cluster->watch_only || w.cluster->epoch == 0 || fsm_site_stays_closed(w.cluster)) return false;
+    /* It takes the address at an order of this leader, for a master that is open. */
+    if (input->led_ms <= HOST_SEARCH_MS || w.cluster->plan != 0) return false;
+    if (work_ended_ms(&w) >= 0 && work_ended_ms(&w) < TAKE_VIP_MS) return false;
+    return work_reads(&w, w.cluster->master) && !facts_of(&w, w.cluster->master)->read_only;
+}
+
 bool traffic_master_lacks_vip(const struct plan_input *input)
 {
     const struct fsm_cluster *c = &input->state->clusters[input->cluster];
+    if (fails_to_take_vip(input)) return true;
     return (c->has_vip || traffic_is_vip_reported(input)) && lacks_vip_agent(input, c->master);
 }

@@ -205,7 +205,8 @@ static void list_missing_vip(const struct problem_search *s, const struct report
     problem_is(&p, PROBLEM_NO_VIP, "No agent reports the virtual IP on the master %s, so clients may not reach it.",
                p.subject);
     problem_doing(&p, "Regent does not replace a working master for that.");
-    problem_next(&p, "Check that regent-agent runs on %s, with the same `vip` as the others.", p.subject);
+    problem_next(&p, "Check that regent-agent runs on %s, with the same `vip` as the others, and read its log.",
+                 p.subject);
     s->found(s->arg, &p);
 }
 
