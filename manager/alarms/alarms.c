@@ -170,7 +170,7 @@ static uint64_t count_quiet_events(struct alarms *a, const struct fsm_state *sta
 {
     if (a->read_n < fsm_events_first(state)) a->read_n = fsm_events_first(state);
     for (; a->read_n < state->events_n; a->read_n++) {
-        if (text_equal(fsm_event_at(state, a->read_n)->kind, "hook.failed")) a->quiet_from = a->read_n + 1;
+        if (problems_is_of_failed_hook(fsm_event_at(state, a->read_n))) a->quiet_from = a->read_n + 1;
     }
     return a->quiet_from < state->events_n ? state->events_n - a->quiet_from : 0;
 }

@@ -22,10 +22,13 @@
 #include "manager/hooks/yield.h"
 
 enum {
-    QUEUE_MAX = 1024,
+    QUEUE_MAX = 2048,
+    ALARM_QUEUE_MAX = 1024, /* The rest is for the hooks that move clients. */
     RUNNING_MAX = 16,
+    RUNNING_OWN_MAX = 4,    /* So many runs of each hook start also when those of another hang. */
     TAKE_OVER_MS = 600000, /* A cause is delivered late by this much, or by the hook's time for retries. */
     PAUSE_FIRST_MS = 1000,
+    PAUSE_TOLD_MS = 8000, /* Before this pause the operator is told of the retries. */
     PAUSE_MAX_MS = 60000,
 };
 
@@ -55,6 +58,7 @@ struct deliveries {
     uint64_t plans[FSM_ALL_PLANS_MAX]; /* and the tokens that were found. */
     struct delivery *all[QUEUE_MAX]; /* In the order of their causes. */
     unsigned all_n, running_n;
+    unsigned running_of_n[CONFIG_HOOKS_MAX];
     bool had_leader, is_alone; /* 'is_alone': the alarm no_leader is open. */
     struct mono leader_at;     /* When 'had_leader' changed. */
     char alone_path[PATH_MAX]; /* An empty file, which exists until a hook has taken the end of that alarm. */
@@ -97,7 +101,7 @@ static bool is_recorded(const struct fsm_state *state, const struct delivery *ca
 {
     for (uint64_t n = fsm_events_from(state, cause->cause % FSM_TOKEN_STEP); n < state->events_n; n++) {
         const struct fsm_event *e = fsm_event_at(state, n);
-        if (strncmp(e->kind, "hook.", strlen("hook.")) != 0) continue;
+        if (strncmp(e->kind, "hook.", strlen("hook.")) != 0 || text_equal(e->kind, "hook.retry")) continue;
         if (!text_equal(EVENT_FIELD(e, "hook"), cause->hook->name)) continue;
         if (!text_equal(EVENT_FIELD(e, "point"), config_point_name(cause->hook->point))) continue;
         if (!text_equal(EVENT_FIELD(e, "cluster"), cause->cluster)) continue;
@@ -118,13 +122,13 @@ static void record_own_alarm(const struct deliveries *d, const struct delivery *
     else log_warn("alarm.unrecorded", "text=\"cannot create %s: %s\"", d->alone_path, strerror(errno));
 }
 
-static void record(struct deliveries *d, const struct delivery *done)
+static void record_as(struct deliveries *d, const struct delivery *done, const char *kind)
 {
     struct fsm_cmd_event event = {0};
     struct text t = TEXT_ON(event.text);
     bool is_well = done->process.child.exit_code == 0;
     (void)TEXT_COPY(event.cluster, done->cluster);
-    (void)TEXT_COPY(event.kind, is_well ? "hook.done" : "hook.failed");
+    (void)TEXT_COPY(event.kind, kind);
     uint32_t version = consensus_state(d->consensus)->version;
     const char *point = config_point_name(done->hook->point), *cause = PHRASE_NUMBER(done->cause);
     const char *source = done->hook->point == POINT_ALARM ? "event" : "plan";
@@ -138,6 +142,11 @@ static void record(struct deliveries *d, const struct delivery *done)
     else if (is_well) record_own_alarm(d, done);
 }
 
+static void record(struct deliveries *d, const struct delivery *done)
+{
+    record_as(d, done, done->process.child.exit_code == 0 ? "hook.done" : "hook.failed");
+}
+
 /* --- finding causes --- */
 
 static bool is_in_line(const struct delivery *a, const struct delivery *b)
@@ -147,10 +156,11 @@ static bool is_in_line(const struct delivery *a, const struct delivery *b)
 
 static void enqueue(struct deliveries *d, const struct delivery *made)
 {
-    struct delivery *added = d->all_n < QUEUE_MAX ? malloc(sizeof *added) : NULL;
+    unsigned limit = made->hook->point == POINT_ALARM ? ALARM_QUEUE_MAX : QUEUE_MAX;
+    struct delivery *added = d->all_n < limit ? malloc(sizeof *added) : NULL;
     if (added == NULL) {
-        log_limited(LOG_LEVEL_ERR, "hook.full", "hook=%s text=\"%d runs of hooks wait, and this one is left out: see "
-                    "regent events\"", made->hook->name, QUEUE_MAX);
+        log_limited(LOG_LEVEL_ERR, "hook.full", "hook=%s text=\"%u runs of hooks wait, and this one is left out: see "
+                    "regent events\"", made->hook->name, d->all_n);
         return;
     }
     *added = *made;
@@ -252,11 +262,26 @@ static void watch_leader(struct deliveries *d, bool has_leader)
 
 /* --- running --- */
 
+static size_t place_of(const struct deliveries *d, const struct delivery *one)
+{
+    return (size_t)(one->hook - d->config->hooks);
+}
+
+/* One program often serves both post- points. Its run for an older master must not end last. */
+static bool is_in_the_way(const struct delivery *other, const struct delivery *one)
+{
+    if (!other->runs || other->hook->point == POINT_ALARM || one->hook->point == POINT_ALARM) return false;
+    return text_equal(other->cluster, one->cluster) && text_equal(other->hook->run, one->hook->run);
+}
+
 static bool may_start(const struct deliveries *d, unsigned i)
 {
-    if (d->running_n == RUNNING_MAX || mono_before(clock_mono(), d->all[i]->due_at)) return false;
-    for (unsigned k = 0; k < i; k++)
-        if (is_in_line(d->all[k], d->all[i])) return false;
+    const struct delivery *one = d->all[i];
+    if (d->running_n >= RUNNING_MAX && d->running_of_n[place_of(d, one)] >= RUNNING_OWN_MAX) return false;
+    if (mono_before(clock_mono(), one->due_at)) return false;
+    for (unsigned k = 0; k < d->all_n; k++) {
+        if ((k < i && is_in_line(d->all[k], one)) || is_in_the_way(d->all[k], one)) return false;
+    }
     return true;
 }
 
@@ -265,6 +290,7 @@ static bool take_end(struct deliveries *d, struct delivery *one)
 {
     one->runs = false;
     d->running_n--;
+    d->running_of_n[place_of(d, one)]--;
     guard_stop(&one->guard);
     if (one->is_void) return false;
     if (one->has_yielded && one->process.child.signal == SIGKILL && !one->process.child.is_late) {
@@ -278,6 +304,9 @@ static bool take_end(struct deliveries *d, struct delivery *one)
     }
     log_limited(LOG_LEVEL_WARN, "hook.retry", "hook=%s in_ms=%lld text=\"%s\"", one->hook->name,
                 (long long)one->pause_ms, one->process.result);
+    /* Clients may go to the old master meanwhile. A leader before version 3 would take the event for the end. */
+    bool may_tell = one->hook->point != POINT_ALARM && consensus_state(d->consensus)->version >= 3;
+    if (may_tell && one->pause_ms == PAUSE_TOLD_MS) record_as(d, one, "hook.retry");
     one->due_at = mono_add_ms(clock_mono(), one->pause_ms);
     one->pause_ms = 2 * one->pause_ms < PAUSE_MAX_MS ? 2 * one->pause_ms : PAUSE_MAX_MS;
     return true;
@@ -319,6 +348,7 @@ static void start(struct deliveries *d, struct delivery *one)
     one->has_yielded = false;
     one->runs = true;
     d->running_n++;
+    d->running_of_n[place_of(d, one)]++;
 }
 
 static bool run_one(struct deliveries *d, unsigned i)

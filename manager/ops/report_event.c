@@ -84,7 +84,7 @@ static const char *severity_of(const struct fsm_event *event, bool is_ordered)
         "hook.failed",    "hook.veto",       "job.failed",         "reign.degraded",  "reign.lowered",
         "reign.unproven", "replica.stopped", "salvage.dropped",    "salvage.saved",   "server.crashed",
         "session.ended",  "verify.differs",  "server.not_durable", "verify.failed",   "verify.found",
-        "verify.incomplete", "watch.opinion", NULL};
+        "verify.incomplete", "watch.opinion", "hook.retry", NULL};
     if (kind_begins(event, "plan.")) return severity_of_plan(event);
     if (kind_begins(event, "verdict")) return severity_of_diagnosis(EVENT_FIELD(event, "verdict"));
     if (kind_begins(event, "alarm.resolved")) return "info";

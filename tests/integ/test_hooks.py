@@ -270,6 +270,61 @@ def test_full_queue_is_logged_and_the_manager_keeps_working(scene):
     group.stop()
 
 
+def set_up_with(stage, hooks):
+    hooks.configure(alarms="{after: 1s}")
+    stage.set_up(durability="lossless", timeout="3s")
+    stage.write(10)
+
+
+@pytest.mark.mariadb_in_full
+def test_a_hook_that_hangs_delays_no_other(scene):
+    stage = Stage(scene, servers_n=2)
+    hooks = Hooks(stage.group)
+    hooks.add("mail", "alarm", timeout="5m")
+    hooks.add("dns", "post-switchover")
+    hooks.let("mail", "sleep 600")
+    set_up_with(stage, hooks)
+    for i in range(17):
+        servers = [(f"db{k}", f"127.0.0.1:{scene.ports.take()}", role) for k, role in enumerate(("master", "backup"))]
+        stage.group.regent("cluster", "add", stage.cluster.file(name=f"c{i}", servers=servers, probe="5s",
+                                                                timeout="30s"))
+    wait_for("16 mails hang", 60, lambda: len(hooks.runs("mail")) == 16)
+    stage.group.regent("switchover", "shop", "--yes", seconds=60)
+    hooks.wait("dns", lambda run: run["master"] == "db2")
+
+
+@pytest.mark.mariadb_in_full
+def test_one_program_at_two_points_ends_on_the_last_master(scene):
+    stage = Stage(scene, servers_n=3)
+    hooks = Hooks(stage.group)
+    hooks.add("dns", "post-switchover", timeout="1m")
+    hooks.all.append({**hooks.all[0], "name": "dns-unplanned", "at": "post-failover"})
+    record = scene.write("record", "")
+    hooks.let("dns", f'[ "$REGENT_AT" = post-failover ] || sleep 12\necho "$REGENT_MASTER" >{record}')
+    set_up_with(stage, hooks)
+    stage.group.regent("switchover", "shop", "--yes", seconds=60)
+    stage.group.wait_ok("db2")
+    stage.cluster.server("db2").kill()
+    for at in "post-switchover", "post-failover":
+        hooks.wait_event("hook.done", at)
+    assert hooks.read("record").strip() == stage.group.status_now()["master"] != "db2"
+
+
+@pytest.mark.mariadb_in_full
+def test_a_hook_that_is_still_retried_shows_in_status(scene):
+    stage = Stage(scene, servers_n=2)
+    hooks = Hooks(stage.group)
+    hooks.add("dns", "post-switchover")
+    hooks.let("dns", "echo the provider is away; exit 75")
+    set_up_with(stage, hooks)
+    stage.group.regent("switchover", "shop", "--yes", seconds=60)
+    stage.group.wait_cluster(lambda c: any("the provider is away" in p["what"] for p in c["problems"]), "a warning", 40)
+    stage.group.wait_leader().kill()
+    hooks.let("dns", "true")
+    hooks.wait_event("hook.done", "dns")
+    stage.group.wait_cluster(lambda c: not any("hook" in p["what"] for p in c["problems"]), "the warning ends")
+
+
 @pytest.mark.parametrize("script", ["#!/usr/bin/env bash\r\ntrue\r\n", "true\n", "#!/no/python\n", ""])
 def test_check_finds_a_script_that_cannot_run(scene, script):
     manager = Group(scene, managers_n=1).managers[0]

@@ -54,5 +54,7 @@ void problem_of_no_quorum(const struct answer_world *w, struct problem *p);
 json_t *problems_cluster_json(const struct report_cluster *c, uint64_t quiet_events_n);
 json_t *problems_group_json(const struct answer_world *w);
 uint64_t problems_count_quiet_events(const struct fsm_state *state);
+/* True for "hook.failed" and "hook.retry". */
+bool problems_is_of_failed_hook(const struct fsm_event *event);
 
 #endif

@@ -86,11 +86,28 @@ static bool find_slow_failover(const struct problem_search *s, const struct repo
     return true;
 }
 
+bool problems_is_of_failed_hook(const struct fsm_event *event)
+{
+    return text_equal(event->kind, "hook.failed") || text_equal(event->kind, "hook.retry");
+}
+
 uint64_t problems_count_quiet_events(const struct fsm_state *state)
 {
     uint64_t n = state->events_n, first = fsm_events_first(state);
-    while (n > first && !text_equal(fsm_event_at(state, n - 1)->kind, "hook.failed")) n--;
+    while (n > first && !problems_is_of_failed_hook(fsm_event_at(state, n - 1))) n--;
     return state->events_n - n;
+}
+
+/* True when the hook of that event has succeeded for its cluster since. */
+static bool is_done_since(const struct fsm_state *state, uint64_t retry_n)
+{
+    const struct fsm_event *retry = fsm_event_at(state, retry_n);
+    for (uint64_t n = retry_n + 1; n < state->events_n; n++) {
+        const struct fsm_event *e = fsm_event_at(state, n);
+        if (!text_equal(e->kind, "hook.done") || !text_equal(e->cluster, retry->cluster)) continue;
+        if (text_equal(EVENT_FIELD(e, "hook"), EVENT_FIELD(retry, "hook"))) return true;
+    }
+    return false;
 }
 
 /* A name that was not moved to the new master is an outage that no probe shows. */
@@ -101,8 +118,15 @@ static bool find_failed_hook(const struct problem_search *s, const struct report
     for (uint64_t n = state->events_n - s->quiet_events_n, first = fsm_events_first(state); n > first; n--) {
         const struct fsm_event *e = fsm_event_at(state, n - 1);
         if (c->input->wall.us - e->time.us > HOOK_S * INT64_C(1000000)) return false;
-        if (!text_equal(e->kind, "hook.failed") || !text_equal(e->cluster, c->cluster->name)) continue;
+        if (!problems_is_of_failed_hook(e) || !text_equal(e->cluster, c->cluster->name)) continue;
         if (text_equal(EVENT_FIELD(e, "point"), "alarm")) continue; /* That is a problem of the managers. */
+        if (text_equal(e->kind, "hook.retry")) {
+            if (is_done_since(state, n - 1)) continue;
+            problem_is(p, PROBLEM_HOOK, "A hook has not succeeded yet: %s.", PHRASE_SHOWN(e->text));
+            problem_doing(p, "Regent tries it again.");
+            problem_next(p, "Correct what it waits for, or do its work by hand.");
+            return true;
+        }
         problem_is(p, PROBLEM_HOOK, "A hook has failed within the last hour: %s.", PHRASE_SHOWN(e->text));
         problem_doing(p, "Regent does not repeat that run.");
         problem_next(p, "Check whether its work is still to be done, and do it by hand.");
