@@ -206,6 +206,13 @@ static void promote(struct work *w)
     if (await(w, w->plan->to, VERB_PROMOTE)) (void)work_advance(w, STEP_ESTABLISH);
 }
 
+/* True when no client can write without the plan's ackers. The failover after this plan would end their locks too. */
+static bool needs_these_ackers(const struct work *w)
+{
+    if (fsm_site_stays_closed(w->cluster) || fsm_durability_now(w->cluster) != DURABILITY_LOSSLESS) return false;
+    return work_select(w, ~(fsm_plan_ackers(w->plan) | FSM_BIT(w->plan->to)), work_reads_replica) == 0;
+}
+
 /* Only the plan's ackers may be attached (A6). Later plans attach the others again, or take them out of A. */
 static bool attach_acker(struct work *w)
 {
@@ -217,7 +224,9 @@ static bool attach_acker(struct work *w)
     uint8_t late = w->plan->acker;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(fsm_plan_ackers(w->plan), i) || work_is_done(w, i, VERB_FOLLOW)) continue;
-        received_allow_refetch(w, work_ask_follow(w, i, w->plan->to, true));
+        struct verb *v = work_ask_follow(w, i, w->plan->to, true);
+        received_allow_refetch(w, v);
+        if (v != NULL) v->ends_locks = needs_these_ackers(w);
         late = i;
     }
     return await(w, late, VERB_FOLLOW);

@@ -144,6 +144,7 @@ def test_backups_in_the_new_primary_site_give_way(scene: Scene) -> None:
             copy.query("LOCK INSTANCE FOR BACKUP")
         dump.query("FLUSH TABLES WITH READ LOCK")
         switch_over(sites, "west")
+    assert not [e["text"] for e in sites.group.events() if e["kind"] == "plan.failed" and e["cluster"] == "west"]
     sites.wait_flowing()
     sites.check()
 
