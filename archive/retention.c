@@ -18,6 +18,7 @@ enum pin {
     PIN_PROVEN_EVER,  /* and the newest that ever passed one, on any branch: a proof also fails when a host does. */
     PIN_BASE,         /* The newest before the kept period, from which its first moments are restored, */
     PIN_BASE_THEN,    /* and the same on the branch that the cluster was on then. */
+    PIN_BASE_SOUND,   /* As PIN_BASE, but not suspect. That one stays too: its rows may be right. */
     PINS_N,
 };
 
@@ -51,7 +52,7 @@ static void pin_backups(struct retention *r)
     const struct catalogue *c = &r->archive->catalogue;
     for (size_t i = c->backups_n; i-- > 0;) {
         const struct archive_backup *b = &c->backups[i];
-        bool is_base = b->time.us <= r->since.us && !archive_is_suspect(b);
+        bool is_base = b->time.us <= r->since.us && !archive_has_failed_proof(b);
         if (!is_ours(r, b)) continue;
         if (last_passed(c, b->name) != NULL) r->pins[PIN_PROVEN_EVER] = b;
         if (is_base) r->pins[PIN_BASE_THEN] = b;
@@ -59,6 +60,7 @@ static void pin_backups(struct retention *r)
         r->pins[PIN_NEWEST] = b;
         if (b->proof.has_passed) r->pins[PIN_PROVEN] = b;
         if (is_base) r->pins[PIN_BASE] = b;
+        if (is_base && !archive_is_suspect(b)) r->pins[PIN_BASE_SOUND] = b;
     }
 }
 
@@ -66,8 +68,9 @@ static bool stays(const struct retention *r, const struct archive_backup *b)
 {
     for (unsigned i = 0; i < PINS_N; i++) {
         if (r->pins[i] == b) return true;
-        /* Only its proof tells that the older backup does not lead to the end. */
-        if (b->proof.faults.in_log && r->pins[i] != NULL && r->pins[i]->time.us < b->time.us) return true;
+        if (r->pins[i] == NULL || r->pins[i]->time.us >= b->time.us) continue;
+        /* Only its proof tells that the older backup does not lead to the end, or is suspect. */
+        if (b->proof.faults.in_log || (b->proof.faults.in_rows && r->pins[i]->may_have_wrong_rows)) return true;
     }
     return b->time.us > r->since.us || !is_ours(r, b);
 }

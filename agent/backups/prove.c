@@ -15,6 +15,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "model/passing.h"
 
 enum { POLL_US = 500000, CONNECT_MS = 60000, CLOSE_MS = 5000, SQL_SIZE = 2 * MANIFEST_POSITION_SIZE };
 
@@ -49,8 +50,10 @@ static int check_replication(struct follower *f, struct err *e)
     if (rv != 0) return rv;
     if (text_equal(local_cell(has_new_words ? "Replica_SQL_Running" : "Slave_SQL_Running"), "No")) {
         struct err cause = {0};
+        uint64_t code = 0;
+        (void)text_to_u64(local_cell("Last_SQL_Errno"), &code);
+        f->faults->in_rows = passing_is_divergence((uint32_t)code);
         (void)!relay_take_error(f->restored, &cause);
-        f->faults->in_rows = true;
         return task_refuse(f->task, e, "the master's later transactions fail on it: %s", cause.text);
     }
     const char *receiver = local_cell(has_new_words ? "Replica_IO_Running" : "Slave_IO_Running");

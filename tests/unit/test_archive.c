@@ -280,6 +280,9 @@ TEST(wrong_rows_make_the_unproven_backups_of_their_server_suspect)
     RESTORES("e 0-1-4", .backup = NULL);
     prove("e", true);
     RESTORES("b 0-1-2 0-1-3", .time = AT(13));
+    commit(1);
+    OK(expire((unsigned)cluster.now_s - 13));
+    HAS_BACKUPS("b c d e f");
 }
 
 TEST(late_segments_of_a_deposed_archiver_do_not_count)
