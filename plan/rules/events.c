@@ -91,7 +91,7 @@ bool events_are_too_many(const struct view_events *events)
 
 uint32_t events_count_unmovable(const struct view_events *events)
 {
-    return events_are_too_many(events) ? events->on_n : 0;
+    return events_are_too_many(events) && events->scheduler ? events->on_n : 0;
 }
 
 bool events_are_unread(const struct work *w)

@@ -124,6 +124,8 @@ def test_dropped_events_come_back_enabled_only_if_they_were(scene: Scene, monkey
 
 def test_events_stay_off_if_too_many_were_off_at_the_backup(scene: Scene) -> None:
     stage = set_up(BackupStage(scene), "prefer-lossless")
+    for server in stage.cluster.servers:
+        server.sql("SET GLOBAL event_scheduler = ON")
     names = [f"shop.old{i}" for i in range(150)]
     stage.master().type(*(f"CREATE EVENT {name} ON SCHEDULE EVERY 1 SECOND DISABLE DO DELETE FROM shop.orders"
                           for name in names))

@@ -184,6 +184,8 @@ def test_backup_lock_on_the_candidate_is_found_before_writes_pause(stage):
 def test_events_that_would_stop_prevent_it(stage):
     """Regent knows the disabled ones up to a limit. Beyond it a new master would start none."""
     db1, db2, _ = set_up(stage)
+    for server in db1, db2:
+        server.sql("SET GLOBAL event_scheduler = ON")
     db1.sql(f"CREATE EVENT shop.daily {TOMORROW} DO DO 1",
             *(f"CREATE EVENT shop.e{i} {TOMORROW} DISABLE DO DO 1" for i in range(150)))
     stage.group.wait_cluster(lambda c: "would stop with a failover" in c["servers"][0]["reason"], "status warns")
