@@ -4,6 +4,7 @@
 
 #include "fsm/kind.h"
 #include "plan/evidence.h"
+#include "plan/host_times.h"
 #include "plan/jobs.h"
 
 #define ALARM_NONE ALARM_CAUSES_N
@@ -51,9 +52,10 @@ static bool has_server_taken_out(const struct fsm_cluster *cluster)
     return false;
 }
 
-static bool has_working_agent(const struct report_cluster *c)
+static bool may_have_working_agent(const struct report_cluster *c)
 {
-    for (uint8_t i = 0; c->input != NULL && i < c->cluster->servers_n; i++) {
+    if (c->input == NULL || c->input->led_ms <= HOST_SEARCH_MS) return true; /* They still look for this leader. */
+    for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
         if (fsm_job_runs(&c->cluster->servers[i].job) && jobs_has_agent(c->input, i)) return true;
     }
     return false;
@@ -67,7 +69,7 @@ static bool raises_alarm(const struct search *s, const struct problem *p)
     /* These are why a standby site has stopped, and it never gets the alarm no_writes. */
     if (p->code == PROBLEM_STANDBY_DOWN) return true;
     if (p->code == PROBLEM_SITE_FORKED || p->code == PROBLEM_SITE_DIVERGED) return true;
-    if (p->code == PROBLEM_SITE_COPY) return !has_working_agent(s->c); /* The copy does not begin, or is stuck. */
+    if (p->code == PROBLEM_SITE_COPY) return !may_have_working_agent(s->c); /* It does not begin, or is stuck. */
     if (!s->takes_writes) return cause == ALARM_NO_WRITES || p->code == PROBLEM_NOT_REGISTERED;
     if (is_blind(s->c)) return p->code == PROBLEM_MASTER_SUSPECT;
     return (cause != ALARM_AT_RISK && cause != ALARM_DEGRADED) || !has_server_taken_out(s->c->cluster);

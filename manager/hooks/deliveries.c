@@ -28,7 +28,8 @@ enum {
     RUNNING_OWN_MAX = 4,    /* So many runs of each hook start also when those of another hang. */
     TAKE_OVER_MS = 600000, /* A cause is delivered late by this much, or by the hook's time for retries. */
     PAUSE_FIRST_MS = 1000,
-    PAUSE_TOLD_MS = 8000, /* Before this pause the operator is told of the retries. */
+    PAUSE_TOLD_MS = 8000, /* Before this pause the operator is told of the retries, */
+    TELL_AGAIN_MS = 1800000, /* and again before the warning would end. */
     PAUSE_MAX_MS = 60000,
 };
 
@@ -39,6 +40,7 @@ struct delivery {
     json_t *message;
     struct mono due_at, last_at; /* Of the next try, and of the last one that may be made. */
     int64_t pause_ms;
+    struct mono tell_at;         /* When an event about its retries is due again. */
     bool runs;
     bool is_void; /* This manager does not lead any more. */
     bool has_yielded; /* It was killed for a later move, or may have been by its guard. */
@@ -306,7 +308,10 @@ static bool take_end(struct deliveries *d, struct delivery *one)
                 (long long)one->pause_ms, one->process.result);
     /* Clients may go to the old master meanwhile. A leader before version 3 would take the event for the end. */
     bool may_tell = one->hook->point != POINT_ALARM && consensus_state(d->consensus)->version >= 3;
-    if (may_tell && one->pause_ms == PAUSE_TOLD_MS) record_as(d, one, "hook.retry");
+    if (may_tell && one->pause_ms >= PAUSE_TOLD_MS && !mono_before(clock_mono(), one->tell_at)) {
+        record_as(d, one, "hook.retry");
+        one->tell_at = mono_add_ms(clock_mono(), TELL_AGAIN_MS);
+    }
     one->due_at = mono_add_ms(clock_mono(), one->pause_ms);
     one->pause_ms = 2 * one->pause_ms < PAUSE_MAX_MS ? 2 * one->pause_ms : PAUSE_MAX_MS;
     return true;
