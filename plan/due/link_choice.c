@@ -95,13 +95,15 @@ static bool can_send(const struct work *f, uint8_t server)
     return server == f->cluster->master || (feed != NULL && feed->io == VIEW_IO_YES && feed->applier);
 }
 
-/* A stopped receiver is left to the repairs of its cluster; but only an operator starts an applier again. */
+/* A stopped receiver is left to the repairs of its cluster. But only an operator starts an applier again, or what was
+ * stopped by hand. */
 static bool keeps_sending(const struct work *f, uint8_t server)
 {
     if (!is_in_service(f, server)) return false;
     if (server == f->cluster->master) return true;
     const struct view_channel *feed = evidence_feed(f->cluster, &evidence_self(f->in->view, server)->facts);
     bool is_halted = feed != NULL && !feed->applier && (feed->sql_errno != 0 || feed->io == VIEW_IO_YES);
+    is_halted |= feed != NULL && feed->io == VIEW_IO_NO && f->cluster->servers[server].stopped != fsm_thread_none;
     return !repair_is_lost(f, server) && !(is_halted && f->cluster->plan == 0);
 }
 
@@ -176,7 +178,10 @@ static void choose_source(struct choosing *c)
     uint8_t kept = is_refused && f != NULL && can_send(f, server) ? FSM_SERVER_NONE : server;
     uint8_t best = is_settled ? choose_server(f, is_declared ? c->channel->spec.source : "", kept) : FSM_SERVER_NONE;
     if (best != FSM_SERVER_NONE) best = replace_if_unfit(c, f, server, best);
-    if (best != FSM_SERVER_NONE && (best == server || !ring_has_lost_tail(c->w, f, &c->problem))) server = best;
+    bool is_in_set = fsm_site_is_in_set(c->w->cluster); /* A standby is compared with the fork instead (G5). */
+    bool goes_on = best == server && (is_in_set || (c->link != NULL && c->link->io == VIEW_IO_YES));
+    if (best != FSM_SERVER_NONE && (goes_on || !ring_has_lost_tail(c->w, f, &c->problem))) server = best;
+    else if (best != FSM_SERVER_NONE && !is_in_set) server = FSM_SERVER_NONE; /* Its old source may reuse them too. */
     else if (server != FSM_SERVER_NONE && from->servers[server].state != SERVER_MEMBER) server = FSM_SERVER_NONE;
     if (best == FSM_SERVER_NONE && is_settled)
         text_addf(&c->problem, "no server of %s can send now: see regent status", from->name);

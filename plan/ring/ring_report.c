@@ -1,11 +1,24 @@
 /* The state of a channel in one word, with what to do: channels.h. PURE. */
+#include <sys/param.h>
+
 #include "fsm/fork.h"
 #include "fsm/words.h"
 #include "lib/base/mark.h"
 #include "model/advice.h"
 #include "model/position.h"
 #include "plan/due/fork.h"
+#include "plan/evidence.h"
 #include "plan/ndb/ndb.h"
+
+/* The link has no lag of its own while its source, a replica, stands still behind a lock. */
+static int64_t source_lag_ms(const struct work *w, uint8_t from, uint8_t server)
+{
+    struct ring_other room;
+    const struct work *f = ring_other(w, from, &room);
+    if (f == NULL || server == FSM_SERVER_NONE || server == f->cluster->master || !work_reads(f, server)) return 0;
+    const struct view_channel *feed = evidence_feed(f->cluster, facts_of(f, server));
+    return feed != NULL ? feed->lag_ms : 0;
+}
 
 static void measure(const struct work *w, const struct fsm_channel *channel, struct channel_report *report)
 {
@@ -18,6 +31,7 @@ static void measure(const struct work *w, const struct fsm_channel *channel, str
     uint8_t server = fsm_server_with_id(&state->clusters[from], channel->source.server_id);
     if (server != FSM_SERVER_NONE) report->source = state->clusters[from].servers[server].name;
     if (link != NULL) report->lag_ms = link->lag_ms;
+    if (report->lag_ms >= 0) report->lag_ms = MAX(report->lag_ms, source_lag_ms(w, from, server));
     if (master == NULL || source == NULL) return;
     if (fsm_has_other_history(w->cluster)) return; /* G5: the same numbers may stand for other transactions. */
     ring_executed(w->cluster, master, executed);

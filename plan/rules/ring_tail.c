@@ -10,12 +10,24 @@
 #include "plan/rules/overrun.h"
 #include "plan/rules/ring.h"
 
-/* True when the reader has been lost since before that promotion, and has no more than was undone on its server. */
-static bool has_missed(const struct work *w, const struct work *from, const struct fsm_plan *promotion, const char *has)
+/* A reader that nobody reads is never declared lost. But if it was there after a failover, it has got a new source. */
+static bool was_linked_since(const struct work *w, const struct work *from, const struct fsm_plan *failover)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_LINK || p->token < failover->token) continue;
+        if (text_equal(p->link.source.cluster, from->cluster->name)) return true;
+    }
+    return false;
+}
+
+/* True when the reader has been away since before that promotion, and has no more than was undone on its server. */
+static bool has_missed(const struct work *w, const struct work *from, const struct fsm_plan *failover,
+                       const struct fsm_plan *promotion, const char *has)
 {
     const struct fsm_cluster *c = from->cluster;
     const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, promotion->to);
-    if (w->cluster->ring.absence != ABSENCE_LOST || w->cluster->ring.since > promotion->token) return false;
+    bool is_lost = w->cluster->ring.absence == ABSENCE_LOST && w->cluster->ring.since <= promotion->token;
+    if (!is_lost && was_linked_since(w, from, failover)) return false;
     if (saved == NULL || saved->id > promotion->token) return false;
     if (overrun_is_of_other_data(c, saved, promotion->target)) return false;
     return !position_is_ahead(c->flavour, has, saved->tail.until, c->servers[promotion->to].server_id);
@@ -28,7 +40,7 @@ static bool may_be_of_later_reign(const struct work *w, const struct work *from,
     uint32_t id = from->cluster->servers[replaced->from].server_id;
     FOR_EACH_PLAN(from, p) {
         if (p->token <= replaced->token || !fsm_plan_moves_master(p) || p->to != replaced->from) continue;
-        if (has_missed(w, from, p, has)) continue;
+        if (has_missed(w, from, replaced, p, has)) continue;
         if (p->target[0] == '\0' || position_is_ahead(from->cluster->flavour, has, p->target, id)) return true;
     }
     return false;

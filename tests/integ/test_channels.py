@@ -290,6 +290,49 @@ def test_a_cluster_with_transactions_that_a_failover_has_lost_is_refused_its_ret
     assert ring.status()["west"]["state"] == "lost"
 
 
+@pytest.mark.both_in_full
+@pytest.mark.only_in_full
+def test_a_reader_with_lost_transactions_does_not_go_on_with_its_old_source(scene):
+    """Nobody reads west, so it is never declared lost. east1 uses the numbers of the lost rows again."""
+    ring = Ring(scene, names=("east", "west"))
+    ring.start()
+    ring.link((("east", "west"),), source="master")
+    old, new = ring["east"].servers
+    ring.wait_states({"east-west": "ok"})
+    new.kill()
+    rows = ring.burst("east", 3)
+    wait_for("west has the rows", 30, lambda: ring.has("west", rows))
+    ring.kill("west")
+    old.kill()
+    new.start()
+    new.wait_ready()
+    wait_for("east2 is master", 60, lambda: ring.master("east") is new
+             or ring.regent("failover", "east", "--yes", "--accept-loss", check=False)[0] == 0)
+    old.start()
+    old.wait_ready()
+    for words in ("server", "rejoin", "east", "east1", "--discard"), ("switchover", "east", "--yes"):
+        wait_for(" ".join(words), 60, lambda words=words: ring.regent(*words, check=False)[0] == 0, 0.5)
+    ring.burst("east", 10)
+    ring.restart("west")
+    assert "has transactions of east1" in ring.wait_states({"east-west": "blocked"})["east-west"]["problem"]
+
+
+@pytest.mark.mariadb_in_full
+def test_a_source_that_stands_still_is_left_or_shows_as_lag(scene):
+    ring = Ring(scene, names=("east", "west"), servers_n=3)
+    ring.start()
+    ring.link((("east", "west"),), source="east3")
+    ring.wait_states({"east-west": "ok"})
+    _, acker, named = ring["east"].servers
+    named.sql("STOP SLAVE")
+    rows = ring.burst("east", 3)
+    wait_for("west has the rows", 30, lambda: ring.has("west", rows))
+    with acker.connect(timeout=60) as dump:
+        dump.query("FLUSH TABLES WITH READ LOCK")
+        ring.burst("east", 1)
+        wait_for("the channel lags", 30, lambda: (ring.status()["east-west"]["lag_ms"] or 0) > 2000, 0.2)
+
+
 @pytest.mark.only_in_full
 def test_the_last_copy_behind_a_stopped_applier_is_kept_and_the_lost_cluster_given_up(scene):
     ring = running(scene)

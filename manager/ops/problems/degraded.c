@@ -167,7 +167,7 @@ static void find_channel(const struct problem_search *s, const struct report_clu
     } else if (s->lag_max_ms > 0 && r.lag_ms > s->lag_max_ms) {
         problem_is(&p, PROBLEM_CHANNEL, "The channel %s is %lld s behind: %s has old data of other clusters.",
                    p.subject, (long long)r.lag_ms / 1000, c->cluster->name);
-        problem_next(&p, "See what the SQL thread does on the server that reads it.");
+        problem_next(&p, "See what the SQL thread does on the server that reads it, and on its source.");
         (void)TEXT_COPY(p.command, "SHOW PROCESSLIST;");
     } else {
         return;
