@@ -408,7 +408,7 @@ struct view_observation {
     char error[VIEW_ERROR_SIZE];
     char accounts[VIEW_ACCOUNTS_SIZE]; /* Accounts that a failover needs and the server refuses (manager/accounts.h); of
                                        this manager's own observations only. */
-    bool refuses_control;           /* The control account is among them. */
+    bool refuses_control;           /* The control account is among them. This is sent to the leader. */
     bool takes_no_connections;      /* New ones fail, while that of the probe works. Own view only. */
     bool says_offline, says_expired; /* It has refused for offline_mode, or for an expired password. Own view only. */
     struct view_password passwords; /* Of any account. In this manager's own view only. */
@@ -416,6 +416,12 @@ struct view_observation {
     enum view_proxies proxies;
     struct view_facts facts; /* Of the last OK probe (facts.set false: none yet). */
 };
+
+/* True when the manager could never begin a probe, as without the credentials file. 'error' says why. */
+static inline bool view_cannot_probe(const struct view_observation *o)
+{
+    return o->outcome == VIEW_NONE && o->age_ms < 0 && o->error[0] != '\0';
+}
 
 /* True when its receiver seems connected, and not even heartbeats arrive. It shows no lag until its timeout, which a
  * connection keeps from the time when it was made. */

@@ -21,9 +21,10 @@ static fsm_set possible_ackers(const struct fsm_cluster *cluster, const struct f
     return kind != NULL && kind->ackers != NULL ? kind->ackers(cluster, plan) : 0;
 }
 
-/* True when probes have failed for the cluster's timeout: one that still runs does not count. */
+/* True when probes have failed for the cluster's timeout, or cannot begin. One that still runs does not count. */
 static bool is_lost(const struct fsm_cluster *cluster, const struct view_observation *o)
 {
+    if (view_cannot_probe(o)) return true;
     return o->age_ms >= 0 && !evidence_ok(cluster, o) && (o->ok_age_ms < 0 || o->ok_age_ms >= cluster->timeout_ms);
 }
 

@@ -11,9 +11,18 @@ bool report_refused_manager(const struct report_cluster *c, uint8_t server, stru
     for (uint8_t m = 0; c->view != NULL && m < c->view->managers_n && m < VIEW_MANAGERS_MAX; m++) {
         const struct view_manager *manager = &c->view->managers[m];
         const struct view_observation *o = &manager->servers[server];
-        if ((!manager->heard && m != c->view->self) || o->outcome != VIEW_LOGIN_REFUSED) continue;
-        text_addf(text, "refuses the login of manager %s (%s); the other managers watch it meanwhile", manager->name,
-                  o->error);
+        if (!manager->heard && m != c->view->self) continue;
+        if (o->outcome == VIEW_LOGIN_REFUSED) {
+            text_addf(text, "refuses the login of manager %s (%s); the other managers watch it meanwhile",
+                      manager->name, o->error);
+        } else if (view_cannot_probe(o)) {
+            text_addf(text, "is not watched by manager %s (%s): give it the credentials file", manager->name, o->error);
+        } else if (o->refuses_control && !c->view->managers[c->view->self].servers[server].refuses_control) {
+            text_addf(text, "refuses the control account of manager %s, which could not fail over as the leader: "
+                            "compare its credentials file with the others", manager->name);
+        } else {
+            continue;
+        }
         return true;
     }
     return false;

@@ -230,6 +230,29 @@ def test_what_is_refused_and_managers_with_copies(scene: Scene) -> None:
     assert "nothing was changed" in rotate(group, code=5)
 
 
+@pytest.mark.mariadb_in_full
+def test_a_manager_with_other_credentials_is_named_and_hands_over(scene: Scene) -> None:
+    stage, old = start(scene)
+    group, file = stage.group, Path(stage.cluster.defaults_file)
+    text = file.read_text()
+    copies = {m: Path(m.data_dir, "credentials" + str(file).replace("/", "%2F")) for m in group.managers}
+    for copy in copies.values():
+        scene.write(str(copy), text, mode=0o600)
+    file.unlink()
+    odd = next(m for m in group.managers if m is not group.wait_leader())
+    copies[odd].write_text(text.replace(old["regent-control"], "of-last-year"))
+    group.wait_cluster(lambda c: f"control account of manager {odd.name}" in c["text"], "the old password shows", 60)
+
+    copies[odd].unlink()
+    odd.stop()
+    odd.start()
+    group.wait_cluster(lambda c: f"not watched by manager {odd.name}" in c["text"], "the missing file shows")
+    group.regent("member", "transfer", odd.name)
+    stage.fault("kill")
+    stage.wait_replaced()
+    stage.write(5)
+
+
 @pytest.mark.parametrize("kind", [Ring, Sites])
 def test_linked_clusters_change_together(scene: Scene, kind: Any) -> None:
     linked = kind(scene, ("east", "west"))

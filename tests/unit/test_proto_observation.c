@@ -91,6 +91,7 @@ static void fill_observation(struct proto_observation *o)
         FILL(v->device.error);
         v->device.shares_host = true;
         v->proxies = VIEW_PROXIES_HOLD;
+        v->refuses_control = true;
         if (i != 5) fill_facts(&v->facts);
     }
 }
