@@ -15,9 +15,10 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/file.h"
-#include "model/passing.h"
 
 enum { POLL_US = 500000, CONNECT_MS = 60000, CLOSE_MS = 5000, SQL_SIZE = 2 * MANIFEST_POSITION_SIZE };
+
+enum { ROW_NOT_FOUND = 1032, DUPLICATE_KEY = 1062 };
 
 /* From RUN to CLEAN: the duration of the restore, a space, and the name of the backup. */
 #define NOTE(task) PATH("%s/proof", (task)->site->config->state_dir)
@@ -52,7 +53,7 @@ static int check_replication(struct follower *f, struct err *e)
         struct err cause = {0};
         uint64_t code = 0;
         (void)text_to_u64(local_cell("Last_SQL_Errno"), &code);
-        f->faults->in_rows = passing_is_divergence((uint32_t)code);
+        f->faults->in_rows = code == ROW_NOT_FOUND || code == DUPLICATE_KEY;
         (void)!relay_take_error(f->restored, &cause);
         return task_refuse(f->task, e, "the master's later transactions fail on it: %s", cause.text);
     }
