@@ -153,6 +153,19 @@ bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *fro
     return source == plan->from || !position_contains(from->flavour, plan->target, plan->found[source].received);
 }
 
+static bool is_receiving(const struct choosing *c)
+{
+    return c->link != NULL && c->link->io == VIEW_IO_YES;
+}
+
+/* A reader with a lost tail must leave its old source too, which may be master again and use the same numbers. */
+static bool may_cut_for_tail(const struct choosing *c, const struct work *f)
+{
+    if (fsm_site_is_in_set(c->w->cluster)) return false; /* A standby is compared with the fork instead (G5). */
+    if (!is_receiving(c)) return true;
+    return f->cluster->plan == 0 && work_is_read_since(f, f->cluster->master); /* An older reading lacks any tail. */
+}
+
 static void choose_source(struct choosing *c)
 {
     const struct fsm_source *now = &c->channel->source;
@@ -178,10 +191,9 @@ static void choose_source(struct choosing *c)
     uint8_t kept = is_refused && f != NULL && can_send(f, server) ? FSM_SERVER_NONE : server;
     uint8_t best = is_settled ? choose_server(f, is_declared ? c->channel->spec.source : "", kept) : FSM_SERVER_NONE;
     if (best != FSM_SERVER_NONE) best = replace_if_unfit(c, f, server, best);
-    bool is_in_set = fsm_site_is_in_set(c->w->cluster); /* A standby is compared with the fork instead (G5). */
-    bool goes_on = best == server && (is_in_set || (c->link != NULL && c->link->io == VIEW_IO_YES));
+    bool goes_on = best == server && (fsm_site_is_in_set(c->w->cluster) || is_receiving(c));
     if (best != FSM_SERVER_NONE && (goes_on || !ring_has_lost_tail(c->w, f, &c->problem))) server = best;
-    else if (best != FSM_SERVER_NONE && !is_in_set) server = FSM_SERVER_NONE; /* Its old source may reuse them too. */
+    else if (best != FSM_SERVER_NONE && may_cut_for_tail(c, f)) server = FSM_SERVER_NONE;
     else if (server != FSM_SERVER_NONE && from->servers[server].state != SERVER_MEMBER) server = FSM_SERVER_NONE;
     if (best == FSM_SERVER_NONE && is_settled)
         text_addf(&c->problem, "no server of %s can send now: see regent status", from->name);
@@ -339,13 +351,13 @@ static const char *judge(struct choosing *c)
 {
     const struct fsm_state *state = c->w->in->state;
     const struct fsm_source *now = &c->channel->source;
-    bool is_receiving = c->link != NULL && c->link->io != VIEW_IO_NO;
+    bool has_receiver = c->link != NULL && c->link->io != VIEW_IO_NO;
     if (c->channel->is_leaving) return FSM_CHANNEL_REMOVED;
     if (keeps_last_copy(c)) {
         c->choice->cluster = c->choice->server = RING_NONE;
         return NULL;
     }
-    if (c->choice->cluster == RING_NONE) return now->server_id != 0 || is_receiving ? "no-source" : NULL;
+    if (c->choice->cluster == RING_NONE) return now->server_id != 0 || has_receiver ? "no-source" : NULL;
     const struct fsm_cluster *from = &state->clusters[c->choice->cluster];
     bool is_same = text_equal(now->cluster, from->name) && now->server_id == from->servers[c->choice->server].server_id;
     const char *verdict = is_same ? judge_link(c) : "source-changed";
@@ -354,7 +366,7 @@ static const char *judge(struct choosing *c)
     if (verdict != NULL && c->stand_in != NULL && c->choice->until[0] == '\0') verdict = c->stand_in;
     if (verdict == NULL || can_point(c)) return verdict;
     c->choice->cluster = c->choice->server = RING_NONE;
-    return !is_same && (now->server_id != 0 || is_receiving) ? "no-source" : NULL;
+    return !is_same && (now->server_id != 0 || has_receiver) ? "no-source" : NULL;
 }
 
 void link_choose(const struct work *w, const struct fsm_channel *channel, struct link_choice *choice)

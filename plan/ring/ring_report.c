@@ -1,6 +1,4 @@
 /* The state of a channel in one word, with what to do: channels.h. PURE. */
-#include <sys/param.h>
-
 #include "fsm/fork.h"
 #include "fsm/words.h"
 #include "lib/base/mark.h"
@@ -10,14 +8,14 @@
 #include "plan/evidence.h"
 #include "plan/ndb/ndb.h"
 
-/* The link has no lag of its own while its source, a replica, stands still behind a lock. */
+/* The link has no lag of its own while its source, a replica, is stalled by a lock. */
 static int64_t source_lag_ms(const struct work *w, uint8_t from, uint8_t server)
 {
     struct ring_other room;
     const struct work *f = ring_other(w, from, &room);
     if (f == NULL || server == FSM_SERVER_NONE || server == f->cluster->master || !work_reads(f, server)) return 0;
     const struct view_channel *feed = evidence_feed(f->cluster, facts_of(f, server));
-    return feed != NULL ? feed->lag_ms : 0;
+    return feed != NULL ? feed->lag_ms - feed->delay_s * INT64_C(1000) : 0;
 }
 
 static void measure(const struct work *w, const struct fsm_channel *channel, struct channel_report *report)
@@ -31,7 +29,8 @@ static void measure(const struct work *w, const struct fsm_channel *channel, str
     uint8_t server = fsm_server_with_id(&state->clusters[from], channel->source.server_id);
     if (server != FSM_SERVER_NONE) report->source = state->clusters[from].servers[server].name;
     if (link != NULL) report->lag_ms = link->lag_ms;
-    if (report->lag_ms >= 0) report->lag_ms = MAX(report->lag_ms, source_lag_ms(w, from, server));
+    int64_t upstream_ms = source_lag_ms(w, from, server);
+    if (report->lag_ms >= 0 && upstream_ms > report->lag_ms) report->lag_ms = upstream_ms;
     if (master == NULL || source == NULL) return;
     if (fsm_has_other_history(w->cluster)) return; /* G5: the same numbers may stand for other transactions. */
     ring_executed(w->cluster, master, executed);

@@ -10,14 +10,23 @@
 #include "plan/rules/overrun.h"
 #include "plan/rules/ring.h"
 
-/* A reader that nobody reads is never declared lost. But if it was there after a failover, it has got a new source. */
-static bool was_linked_since(const struct work *w, const struct work *from, const struct fsm_plan *failover)
+/* True when the reader read the master that this failover has replaced, and has got no other source since. So it was
+ * away, also if it was not declared lost, as a cluster without readers never is. */
+static bool was_left_behind(const struct work *w, const struct work *from, const struct fsm_plan *failover)
 {
-    FOR_EACH_PLAN(w, p) {
-        if (p->kind != PLAN_LINK || p->token < failover->token) continue;
-        if (text_equal(p->link.source.cluster, from->cluster->name)) return true;
+    bool has_read_it = false;
+    for (uint8_t i = 0; i < w->cluster->channels_n; i++) {
+        const struct fsm_channel *ch = &w->cluster->channels[i];
+        if (!text_equal(ch->spec.from, from->cluster->name)) continue;
+        has_read_it |= ch->source.server_id == from->cluster->servers[failover->from].server_id;
+        FOR_EACH_PLAN(w, p) {
+            if (p->kind != PLAN_LINK || p->token < failover->token) continue;
+            if (!text_equal(p->link.channel, ch->spec.name)) continue;
+            if (p->link.source.server_id != 0) return false;
+            has_read_it = true; /* It has been cut since. */
+        }
     }
-    return false;
+    return has_read_it;
 }
 
 /* True when the reader has been away since before that promotion, and has no more than was undone on its server. */
@@ -27,7 +36,7 @@ static bool has_missed(const struct work *w, const struct work *from, const stru
     const struct fsm_cluster *c = from->cluster;
     const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, promotion->to);
     bool is_lost = w->cluster->ring.absence == ABSENCE_LOST && w->cluster->ring.since <= promotion->token;
-    if (!is_lost && was_linked_since(w, from, failover)) return false;
+    if (!is_lost && !was_left_behind(w, from, failover)) return false;
     if (saved == NULL || saved->id > promotion->token) return false;
     if (overrun_is_of_other_data(c, saved, promotion->target)) return false;
     return !position_is_ahead(c->flavour, has, saved->tail.until, c->servers[promotion->to].server_id);
