@@ -209,7 +209,8 @@ static void promote(struct work *w)
 /* True when no client can write without the plan's ackers. The failover after this plan would end their locks too. */
 static bool needs_these_ackers(const struct work *w)
 {
-    if (fsm_site_stays_closed(w->cluster) || fsm_durability_now(w->cluster) != DURABILITY_LOSSLESS) return false;
+    if (fsm_site_stays_closed(w->cluster) || text_equal(w->plan->verdict, FSM_STAYS_CLOSED)) return false;
+    if (fsm_durability_now(w->cluster) != DURABILITY_LOSSLESS) return false;
     return work_select(w, ~(fsm_plan_ackers(w->plan) | FSM_BIT(w->plan->to)), work_reads_replica) == 0;
 }
 
