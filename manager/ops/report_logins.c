@@ -16,10 +16,10 @@ bool report_refused_manager(const struct report_cluster *c, uint8_t server, stru
             text_addf(text, "refuses the login of manager %s (%s); the other managers watch it meanwhile",
                       manager->name, o->error);
         } else if (view_cannot_probe(o)) {
-            text_addf(text, "is not watched by manager %s (%s): give it the credentials file", manager->name, o->error);
+            text_addf(text, "is not watched by manager %s (%s)", manager->name, o->error);
         } else if (o->refuses_control && !c->view->managers[c->view->self].servers[server].refuses_control) {
             text_addf(text, "refuses the control account of manager %s, which could not fail over as the leader: "
-                            "compare its credentials file with the others", manager->name);
+                            "check its credentials file, and the account", manager->name);
         } else {
             continue;
         }
