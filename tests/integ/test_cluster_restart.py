@@ -132,6 +132,8 @@ def test_it_halts_at_each_doubt_and_is_resumed(scene: Scene) -> None:
     print(status)
     assert "no such package" not in status + group.regent("events")[1]
     assert "regent cluster restart shop --run update" in status and not db3.is_running()
+    wait_for("an alarm, although db3 is in maintenance", 30,
+             lambda: "rolling restart" in " ".join(group.regent("alarm", "list", check=False)[1].split()), 0.5)
     give_program(stage.agents["db3"], "echo no_such_option = 1 >my.cnf.slave")
     assert "no_such_option" in restart(stage, "--run", "update", code=1)
 
