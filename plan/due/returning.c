@@ -317,6 +317,18 @@ static bool is_refused(const struct work *w, const struct view_facts *f, const s
     return passing_source_refuses(f->channels[0].io_errno);
 }
 
+/* After a restart a channel does not show the server_id of its source, so its name and address must tell. */
+static bool has_only_outside(const struct work *w, const struct view_facts *f)
+{
+    for (unsigned c = 0; c < (unsigned)f->channels_n + f->outside_n && c < VIEW_CHANNELS_MAX; c++) {
+        if (f->channels[c].name[0] == '\0' || view_is_link(&f->channels[c])) return false;
+    }
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (evidence_channel_from(w->cluster, f, i) != NULL) return false;
+    }
+    return true;
+}
+
 /* A channel is that of an earlier attempt, or an operator's. */
 static void judge_channel(const struct work *w, struct returning *r)
 {
@@ -325,7 +337,10 @@ static void judge_channel(const struct work *w, struct returning *r)
     bool is_tried = p != NULL && p->kind == PLAN_REJOIN && p->from == r->server && p->step == STEP_REPOINT;
     /* MySQL's executed set has a server's own transactions, too. */
     const char *foreign = traits_of(w->cluster)->has_gtid_domains ? f->executed : r->end->target;
-    if (!is_tried || f->outside_n > 0 || f->channels_n > 1) {
+    if (has_only_outside(w, f)) {
+        hinder(r, RETURNING_SETTING, "it has a channel from outside of the cluster: note its settings and its position "
+                                     "for the new master, then remove it here", "");
+    } else if (!is_tried || f->outside_n > 0 || f->channels_n > 1) {
         hinder(r, RETURNING_REBUILD, "an operator has made it a replica already: regent server trust ends its "
                                      "quarantine",
                "");

@@ -46,6 +46,11 @@ def channels(server):
             for name, row in server.channels().items()}
 
 
+def remove_channel(server, name):
+    is_mariadb = server.scene.flavour == "mariadb"
+    server.sql(f"RESET SLAVE '{name}' ALL" if is_mariadb else f"RESET REPLICA ALL FOR CHANNEL '{name}'")
+
+
 @pytest.fixture
 def billing(scene):
     billing = Billing(scene)
@@ -95,6 +100,20 @@ def test_other_channel_goes_on_on_the_new_master(fed, billing):
              lambda: fed.group.status_now(fed.cluster.name)["servers"][1]["other_channels"] == shown)
 
 
+def test_old_master_with_another_channel_returns_without_it(fed, billing):
+    fed.write(20)
+    fed.group.regent("switchover", "shop", "--yes", seconds=60)
+    old = fed.cluster.backup
+    fed.group.wait_ok(old.name)
+    old.kill()
+    fed.group.wait_cluster(lambda c: c["epoch"] == 3 and not c["plan"], "a failover")
+    old.start()
+    old.wait_ready()
+    fed.group.wait_cluster(lambda c: "then remove it here" in c["servers"][1]["reason"], "status names the channel")
+    remove_channel(old, "from_billing")
+    fed.group.wait_cluster(lambda c: c["servers"][1]["health"] == "ok", "it is a replica again", 60)
+
+
 def test_too_many_channels_are_named(scene, billing):
     stage = Stage(scene, servers_n=3)
     stage.set_up(durability="lossless")
@@ -105,7 +124,7 @@ def test_too_many_channels_are_named(scene, billing):
     assert status["state"] != "ok"
     stage.group.wait_cluster(lambda c: "too many channels" in c["failover"]["reason"], "no failover")
     assert not stage.group.status_now()["failover"]["possible"]
-    backup.sql("RESET SLAVE 'spare3' ALL")
+    remove_channel(backup, "spare3")
     stage.group.wait_cluster(lambda c: c["failover"]["possible"], "a failover is possible again")
     stage.write(20)
     stage.fault("kill")
