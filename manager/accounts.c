@@ -130,6 +130,14 @@ static void count_unanswered(struct accounts *a, enum view_outcome outcome)
     observe_note_connections(a->observe, a->cluster, a->server, *n == UNANSWERED_MAX);
 }
 
+/* Sessions that are open keep a privilege that was revoked, so nothing else shows it before a failover. */
+static const char *find_lacking(const struct accounts *a, const struct db_result *result)
+{
+    if (a->kind >= KIND_PROBE) return NULL;
+    return accounts_find_lacking(cluster_of(a, a->cluster)->flavour, a->kind == 0 ? SURVEY_CONTROL : SURVEY_REPLICATION,
+                                 result);
+}
+
 static void answered(void *arg, const struct db_result *result)
 {
     struct accounts *a = arg;
@@ -140,7 +148,9 @@ static void answered(void *arg, const struct db_result *result)
     bool is_refused = outcome == VIEW_LOGIN_REFUSED;
     count_unanswered(a, outcome);
     take_password(a, result);
-    note(a, a->cluster, a->server, a->kind, is_refused ? error : "");
+    const char *lacking = find_lacking(a, result);
+    if (lacking != NULL) text_addf(&t, "it lacks the privilege %s", lacking);
+    note(a, a->cluster, a->server, a->kind, is_refused || lacking != NULL ? error : "");
     a->is_over = true;
     a->look_at = mono_add_ms(clock_mono(), a->pause_ms);
     a->ports->clock.wake_at(a->ports->ctx, clock_mono());

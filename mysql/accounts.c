@@ -110,7 +110,7 @@ bool accounts_read(const struct db_result *result, struct account *accounts, uns
 }
 
 const char accounts_password_question[] =
-    "SELECT @@GLOBAL.default_password_lifetime AS lifetime_days;\nSHOW CREATE USER CURRENT_USER()";
+    "SHOW GRANTS;\nSELECT @@GLOBAL.default_password_lifetime AS lifetime_days;\nSHOW CREATE USER CURRENT_USER()";
 
 bool accounts_read_password(enum fsm_flavour flavour, const struct db_result *result, struct view_password *password)
 {
@@ -124,4 +124,43 @@ bool accounts_read_password(enum fsm_flavour flavour, const struct db_result *re
     password->expires = by_default || strstr(created, " PASSWORD EXPIRE INTERVAL ") != NULL;
     password->is_native = flavour != FLAVOUR_MARIADB && strstr(created, " WITH 'mysql_native_password'") != NULL;
     return true;
+}
+
+/* 'grant' is a row of SHOW GRANTS. Its list has a blank behind a comma, or none. */
+static bool grants_globally(const char *grant, const char *privilege)
+{
+    const char *end = grant != NULL ? strstr(grant, " ON *.* TO ") : NULL;
+    if (end == NULL || strncmp(grant, "GRANT ", strlen("GRANT ")) != 0) return false;
+    for (const char *at = grant + strlen("GRANT"); at != NULL && at < end; at = strchr(at, ',')) {
+        at += strspn(at, ", ");
+        const char *behind = at + strlen(privilege);
+        if (strncmp(at, privilege, strlen(privilege)) == 0 && (behind == end || *behind == ',')) return true;
+    }
+    return false;
+}
+
+static bool has_privilege(const struct db_set *grants, const char *privilege)
+{
+    for (uint32_t r = 0; r < grants->rows_n; r++) {
+        if (grants_globally(grants->cells[r], privilege)) return true;
+    }
+    return false;
+}
+
+const char *accounts_find_lacking(enum fsm_flavour flavour, enum survey_account account, const struct db_result *result)
+{
+    static const char *const replication[] = {"REPLICATION SLAVE", NULL};
+    static const char *const of_mariadb[] = {"REPLICATION SLAVE ADMIN", "REPLICATION MASTER ADMIN", "BINLOG ADMIN",
+                                             "READ_ONLY ADMIN", NULL};
+    static const char *const of_mysql[] = {"REPLICATION_SLAVE_ADMIN", "SYSTEM_VARIABLES_ADMIN", NULL};
+    const struct db_set *grants = &result->sets[0];
+    const char *const *needed = account == SURVEY_REPLICATION ? replication
+                                : flavour == FLAVOUR_MARIADB  ? of_mariadb
+                                                              : of_mysql;
+
+    if (result->status != DB_OK || result->cut || result->sets_n == 0 || grants->columns_n != 1) return NULL;
+    if (has_privilege(grants, "ALL PRIVILEGES")) return NULL;
+    if (account == SURVEY_CONTROL && has_privilege(grants, "SUPER")) return NULL; /* It stands for most of them. */
+    while (*needed != NULL && has_privilege(grants, *needed)) needed++;
+    return *needed;
 }

@@ -45,6 +45,10 @@ bool accounts_read(const struct db_result *result, struct account *accounts, uns
  * one. Reading returns false, and leaves '*password' as it is, when the answer is not complete. */
 extern const char accounts_password_question[];
 bool accounts_read_password(enum fsm_flavour flavour, const struct db_result *result, struct view_password *password);
+/* By the same answer: a global privilege that a failover needs of the control or the replication account, and that the
+ * session's account lacks. A static text; NULL: none is known. */
+const char *accounts_find_lacking(enum fsm_flavour flavour, enum survey_account account,
+                                  const struct db_result *result);
 
 /* --- for the modules of flavours --- */
 

@@ -42,6 +42,24 @@ def test_refused_account_is_reported(scene, account):
 
 
 @pytest.mark.both_in_full
+@pytest.mark.only_in_full
+def test_revoked_privilege_is_reported(scene):
+    cluster, group = Cluster(scene, servers_n=3), Group(scene, managers_n=1)
+    cluster.start()
+    group.start()
+    group.add_cluster(cluster.file())
+    group.wait_ok("db1")
+    admin = {"mariadb": "REPLICATION SLAVE ADMIN", "mysql": "REPLICATION_SLAVE_ADMIN"}[scene.flavour]
+    for account, privilege in ("control", admin), ("replication", "REPLICATION SLAVE"):
+        cluster.master.sql(f"REVOKE {privilege} ON *.* FROM 'regent-{account}'@'%'")
+        wanted = f"the {account} account is refused (it lacks the privilege {privilege})"
+        status = group.wait_cluster(lambda c, text=wanted: all(text in s["reason"] for s in c["servers"]), wanted, 45)
+        assert account != "control" or not status["failover"]["possible"]
+        cluster.master.sql(f"GRANT {privilege} ON *.* TO 'regent-{account}'@'%'")
+        group.wait_ok("db1", 20)
+
+
+@pytest.mark.both_in_full
 def test_expired_passwords_are_named(scene):
     """A policy makes passwords expire: status says so, and its advice helps."""
     cluster, group = Cluster(scene, servers_n=2), Group(scene, managers_n=1)
