@@ -61,7 +61,7 @@ enum metric_scope { ON_EACH, ON_LEADER };
     X(archive_lag_seconds, gauge, ON_LEADER, ("cluster"), "How far the archived binary log is behind.") \
     X(channel_healthy, gauge, ON_LEADER, ("cluster", "channel"), "1 when the channel into this cluster is ok.") \
     X(channel_lag_seconds, gauge, ON_LEADER, ("cluster", "channel"), \
-      "How far this cluster is behind that channel's source.") \
+      "How far this cluster is behind that channel's source, or the source behind its own master.") \
     X(alarm, gauge, ON_LEADER, ("severity", "cause", "cluster", "name"), "1 for each open alarm.")
 
 #define METRIC_ID(name, ...) METRIC_##name,
