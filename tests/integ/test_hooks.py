@@ -472,7 +472,10 @@ def test_a_silent_name_server_leaves_time_to_ask_for_a_retry(scene):
     silent = ("import socket, subprocess, sys; s = socket.socket(type=socket.SOCK_DGRAM); s.bind(('127.0.0.1', 53)); "
               "sys.exit(subprocess.run(sys.argv[1:], timeout=10).returncode)")
     inside = f'ip link set lo up && mount --bind {resolver} /etc/resolv.conf && exec "$@"'
-    done = subprocess.run(["unshare", "--map-root-user", "--net", "--mount", "sh", "-c", inside, "sh", sys.executable,
-                           "-c", silent, binary(NOTIFY), "webhook", "--test", "--url", "http://chat.example/"],
+    unshare = ["unshare", "--net", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"])]
+    if subprocess.run([*unshare, "true"]).returncode != 0:
+        pytest.skip("it needs namespaces of its own")
+    done = subprocess.run([*unshare, "sh", "-c", inside, "sh", sys.executable, "-c", silent, binary(NOTIFY), "webhook",
+                           "--test", "--url", "http://chat.example/"],
                           capture_output=True, text=True, env={"PATH": os.environ["PATH"]})
     assert done.returncode == 75, done.stderr
