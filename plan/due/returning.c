@@ -447,6 +447,16 @@ uint8_t returning_find_awaiting(const struct work *w)
     return next != FSM_SERVER_NONE && ackers_are_too_few(idle, next, 0) ? next : FSM_SERVER_NONE;
 }
 
+/* MariaDB: choose_is_errant() needs a proven reign. Without one, only the replica's own positions tell. */
+static bool was_written_to(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (server == w->cluster->master || !traits_of(w->cluster)->has_gtid_domains) return false;
+    bool has_own = position_has_own(w->cluster->flavour, f->binlog, f->executed, f);
+    if (has_own) MARK(rejoin_source_was_written_to);
+    return has_own;
+}
+
 /* returning_judge() compares with an open master. Without one, the source is checked here. */
 const char *returning_source_problem(const struct work *w, const struct returning *r, uint8_t source)
 {
@@ -460,7 +470,7 @@ const char *returning_source_problem(const struct work *w, const struct returnin
     /* The failover has that executed first, and ends a lock that holds it up. */
     if (!traits_of(w->cluster)->refuses_replica_ahead) (void)position_add(flavour, has, choose_received(w, source));
     /* The master may return, and would find that both differ. */
-    if (choose_is_errant(w, f->binlog)) return "that server has transactions of its own";
+    if (choose_is_errant(w, f->binlog) || was_written_to(w, source)) return "that server has transactions of its own";
     /* A6: it would acknowledge with transactions that the next master lacks. */
     if (!position_contains(flavour, has, r->base)) return has_less;
     if (!position_contains(flavour, has, r->end->target)) return has_less;
