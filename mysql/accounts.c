@@ -159,6 +159,8 @@ const char *accounts_find_lacking(enum fsm_flavour flavour, enum survey_account 
                                                               : of_mysql;
 
     if (result->status != DB_OK || result->cut || result->sets_n == 0 || grants->columns_n != 1) return NULL;
+    /* Each account has this row, if only with USAGE. Any other answer is not its list. */
+    if (grants->rows_n == 0 || grants->cells[0] == NULL || strstr(grants->cells[0], " ON *.* TO ") == NULL) return NULL;
     if (has_privilege(grants, "ALL PRIVILEGES")) return NULL;
     if (account == SURVEY_CONTROL && has_privilege(grants, "SUPER")) return NULL; /* It stands for most of them. */
     while (*needed != NULL && has_privilege(grants, *needed)) needed++;
