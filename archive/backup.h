@@ -10,7 +10,7 @@
 struct archive_faults {
     bool in_backup; /* A file is damaged, or an archived transaction fails on it. */
     bool in_log;    /* A segment since the backup is damaged. Each older backup needs that too. */
-    bool in_rows;   /* They differ from the master's, or a transaction fails on them. Its server had them so. */
+    bool in_rows;   /* Its rows differ from the master's, or a transaction fails on them. */
 };
 
 struct archive_proof {
@@ -35,7 +35,7 @@ struct archive_backup {
     struct archive_place anchor; /* The first place that contains 'at_most'. */
     uint64_t list_checksum;      /* Of the list of its files. */
     struct archive_proof proof;  /* Its last. */
-    bool may_have_wrong_rows;    /* A later one of its server has them, and none from this one to that is proven. */
+    bool may_have_wrong_rows;    /* A later backup of its server has wrong rows, and no proof clears this one. */
 };
 
 static inline bool archive_has_failed_proof(const struct archive_backup *backup)

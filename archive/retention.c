@@ -18,7 +18,7 @@ enum pin {
     PIN_PROVEN_EVER,  /* and the newest that ever passed one, on any branch: a proof also fails when a host does. */
     PIN_BASE,         /* The newest before the kept period, from which its first moments are restored, */
     PIN_BASE_THEN,    /* and the same on the branch that the cluster was on then. */
-    PIN_BASE_SOUND,   /* As PIN_BASE, but not suspect. That one stays too: its rows may be right. */
+    PIN_BASE_SOUND,   /* The newest before that period that is not suspect. A suspect PIN_BASE may still be right. */
     PINS_N,
 };
 

@@ -28,8 +28,8 @@ enum {
     RUNNING_OWN_MAX = 4,    /* So many runs of each hook start also when those of another hang. */
     TAKE_OVER_MS = 600000, /* A cause is delivered late by this much, or by the hook's time for retries. */
     PAUSE_FIRST_MS = 1000,
-    PAUSE_TOLD_MS = 8000, /* Before this pause the operator is told of the retries, */
-    TELL_AGAIN_MS = 1800000, /* and again before the warning would end. */
+    PAUSE_TOLD_MS = 8000,    /* An event reports the retries once their pause has grown to this. */
+    TELL_AGAIN_MS = 1800000, /* The event is repeated, because its warning ends after an hour. */
     PAUSE_MAX_MS = 60000,
 };
 

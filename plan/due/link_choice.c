@@ -163,7 +163,7 @@ static bool may_cut_for_tail(const struct choosing *c, const struct work *f)
 {
     if (fsm_site_is_in_set(c->w->cluster)) return false; /* A standby is compared with the fork instead (G5). */
     if (!is_receiving(c)) return true;
-    return f->cluster->plan == 0 && work_is_read_since(f, f->cluster->master); /* An older reading lacks any tail. */
+    return f->cluster->plan == 0 && work_is_read_since(f, f->cluster->master); /* An old reading misleads. */
 }
 
 static void choose_source(struct choosing *c)

@@ -293,7 +293,7 @@ def test_a_cluster_with_transactions_that_a_failover_has_lost_is_refused_its_ret
 @pytest.mark.both_in_full
 @pytest.mark.only_in_full
 def test_a_reader_with_lost_transactions_does_not_go_on_with_its_old_source(scene):
-    """Nobody reads west, so it is never declared lost. east1 uses the numbers of the lost rows again."""
+    """No cluster replicates from west, so it is never declared lost. east1 reuses the GTIDs of the lost rows."""
     ring = Ring(scene, names=("east", "west"))
     ring.start()
     ring.link((("east", "west"),), source="master")

@@ -174,7 +174,7 @@ def test_backup_lock_on_the_candidate_is_found_before_writes_pause(stage):
     assert "checking lag" in out and "stopping writes" not in out
     report = session(db2, "START TRANSACTION", f"SELECT COUNT(*) FROM {TABLE}")
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        slow = pool.submit(report.execute, "SELECT SLEEP(8)")  # It is in nobody's way.
+        slow = pool.submit(report.execute, "SELECT SLEEP(8)")  # A slow query on the candidate must not be killed.
         switch(stage, "--kill-after", "3s")
         slow.result()
     assert stage.finish_under(db2) == []
