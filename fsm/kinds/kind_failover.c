@@ -9,6 +9,7 @@
 #include "fsm/history.h"
 #include "fsm/kinds/kind_parts.h"
 #include "fsm/site.h"
+#include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 
 /* --- its beginning --- */
@@ -249,13 +250,17 @@ static void enact_establish_again(const struct fsm_step_context *s)
 
 /* The ended reigns are listed again if the opening fails. What the candidate acknowledged for them is now executed, and
  * received by its own acker: a restart cannot lose it with the relay log (A4). So is what it has fetched from other
- * ackers, and the proof of its own reign covers that: those only have to be stopped, in any incarnation. */
+ * ackers, and the proof of its own reign covers that: those only have to be stopped, in any incarnation. A candidate
+ * without an acker has all of it on its own disk, which proves nothing for the others. */
 static void trust_candidate(const struct fsm_step_context *s)
 {
-    if (s->a->state->version < 2 || !fsm_step_reign(s)->lossless) return;
+    bool is_lossless = fsm_step_reign(s)->lossless;
+    if (s->a->state->version < (is_lossless ? 2 : 3)) return;
+    if (s->cluster->durability == DURABILITY_ASYNC) return; /* PROMOTE has not made it durable (A10). */
     if (s->plan->fence != FENCE_F1_ACKS_REVOKED) return;
     if (s->cluster->servers[s->plan->to].relaxed_s != 0) return; /* PROMOTE may lack a privilege to end that (A10). */
-    fsm_set trusted = fsm_set_one(s->plan->to) | (s->a->state->version >= 3 ? s->plan->revoked : 0);
+    fsm_set trusted = fsm_set_one(s->plan->to) | (s->a->state->version >= 3 && is_lossless ? s->plan->revoked : 0);
+    if (!is_lossless) MARK(failover_trusts_lone_candidate);
     for (struct fsm_reign *r = s->plan->ended_reigns; r < s->plan->ended_reigns + s->plan->ended_reigns_n; r++) {
         for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
             if (fsm_set_has(r->ackers & trusted, i)) r->started_s[i] = FSM_ANY_INCARNATION;
