@@ -311,8 +311,8 @@ static bool is_at(const struct choosing *c)
            text_equal(c->link->source_host, host);
 }
 
-/* A switchover drops the links of the master first. One that fails may have stopped a link, and not dropped it. */
-static bool is_left_by_switchover(const struct choosing *c)
+/* A plan LINK stops the link first, and so does a switchover, which drops it. One that fails may leave it stopped. */
+static bool is_left_by_plan(const struct choosing *c)
 {
     const struct fsm_plan *newest = NULL;
     FOR_EACH_PLAN(c->w, p) {
@@ -321,7 +321,11 @@ static bool is_left_by_switchover(const struct choosing *c)
         if (p->from != c->w->cluster->master || (!has_linked && !has_unlinked)) continue;
         if (newest == NULL || p->token > newest->token) newest = p;
     }
-    return newest != NULL && newest->kind == PLAN_SWITCHOVER && newest->state != PLAN_STATE_FINISHED;
+    if (newest == NULL || newest->state == PLAN_STATE_FINISHED) return false;
+    if (newest->kind == PLAN_LINK && newest->state == PLAN_STATE_RUNNING) return false;
+    if (newest->kind == PLAN_LINK) MARK(link_left_by_link);
+    else MARK(link_left_by_switchover);
+    return true;
 }
 
 /* For a link whose source is the committed one. What an operator has stopped stays so, and so does an applier that has
@@ -338,10 +342,7 @@ static const char *judge_link(const struct choosing *c)
     bool is_refused =
         link->io != VIEW_IO_YES && link->io_errno != 0 && (link->io == VIEW_IO_NO || link->io_errno / 1000 != 2);
     if (is_refused) return "receiver-failed";
-    if (link->io == VIEW_IO_NO && is_left_by_switchover(c)) {
-        MARK(link_left_by_switchover);
-        return "link-stopped";
-    }
+    if (link->io == VIEW_IO_NO && is_left_by_plan(c)) return "link-stopped";
     /* MariaDB stops at the end of a catch-up, and the donor may have got more since. */
     bool has_paused = link->io == VIEW_IO_NO && !text_equal(c->channel->source.cluster, c->channel->spec.from);
     return has_paused ? "link-stopped" : NULL;
