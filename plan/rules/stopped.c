@@ -172,6 +172,11 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
         MARK(stopped_with_old_tail);
         return true;
     }
+    /* The old master of a switchover passes the row on. But CHANGE has emptied the name of the source's binary log. */
+    if (f->channels[0].source_log[0] == '\0') {
+        MARK(stopped_after_change);
+        return true;
+    }
     /* It may have more than the target: an errant transaction of the candidate, which the promotion made valid. */
     int64_t row_age_ms = (w->in->wall.us - p->step_at[STEP_ESTABLISH].us) / 1000; /* That step writes the row. */
     if (row_age_ms <= 0) return false; /* The clock does not tell, or this is a report, which has none. */

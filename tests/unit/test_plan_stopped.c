@@ -461,6 +461,18 @@ static void a_failover_explains_the_stop_of_a_replica_that_it_has_not_revoked(vo
     assert_true(is_by_hand_after(&failover, 1));
 }
 
+/* db3 has got the reign row through the old master. A probe falls between its CHANGE and its START. */
+static void a_switchover_explains_the_stop_of_a_replica_that_has_not_connected_yet(void **state)
+{
+    (void)state;
+    static const struct fsm_plan switchover = {
+        .kind = PLAN_SWITCHOVER, .state = PLAN_STATE_FINISHED, .from = DB2, .to = DB1};
+    w = world_begin(4, DURABILITY_LOSSLESS);
+    assert_true(is_by_hand_after(&switchover, 1));
+    w->view->managers[w->view->self].servers[DB3].facts.channels[0].source_log[0] = '\0';
+    assert_false(is_by_hand_after(&switchover, 1));
+}
+
 static void only_its_name_hands_it_back(void **state)
 {
     (void)state;
@@ -546,6 +558,7 @@ int main(void)
         T(a_failover_blames_no_operator_for_a_shutdown), T(a_failover_blames_no_operator_for_a_moment),
         T(a_failover_names_a_stop_that_has_lasted), T(a_plan_that_starts_no_receiver_hides_no_failed_one),
         T(a_failover_explains_the_stop_of_a_replica_that_it_has_not_revoked),
+        T(a_switchover_explains_the_stop_of_a_replica_that_has_not_connected_yet),
         T(a_failed_failover_explains_a_stop_after_its_record_is_gone),
     };
     return cmocka_run_group_tests_name("plan_stopped", tests, NULL, NULL);
