@@ -224,6 +224,18 @@ static const struct mark {
     [PHRASE_would_mix] = {.contains = "it would also send"},
     [PHRASE_would_repeat] = {.contains = "it may repeat a statement"},
     [PHRASE_log_too_short] = {.contains = "its binary log does not reach back"},
+    /* Only this release decides by the following, also while its group still stores sentences. */
+    [PHRASE_none_attaches] = {.begins = "no acker attaches to "},
+    [PHRASE_master_is_back] = {.contains = " is back: "},
+    [PHRASE_candidate_is_slow] = {.contains = " is back, and is tried next"},
+    [PHRASE_no_account] = {.contains = " does not get its own replication account"},
+    [PHRASE_holder_unfit] = {.contains = "the acknowledged transactions cannot be fetched from "},
+    [PHRASE_positions_contradict] = {.begins = "the received positions of the followers contradict"},
+    [PHRASE_master_is_apart] = {.contains = " each have transactions that the other lacks"},
+    [PHRASE_not_fetched] = {.contains = " could not fetch from it"},
+    [PHRASE_has_discarded] = {.begins = "it may have transactions that were discarded "},
+    [PHRASE_binlog_failed] = {.begins = "its binary log was turned off after an error"},
+    [PHRASE_skipped_own] = {.begins = "another cluster has brought back "},
 };
 
 /* Fields whose values have blanks. */

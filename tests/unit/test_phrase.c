@@ -80,7 +80,10 @@ static void each_phrase_is_read_back_in_each_version(void **arg)
 static void older_groups_decide_by_what_is_written_for_them(void **arg)
 {
     const enum phrase codes[] = {PHRASE_replaced, PHRASE_overrun, PHRASE_errant, PHRASE_being_rebuilt,
-                                 PHRASE_leaves_data_out, PHRASE_stays_master};
+                                 PHRASE_leaves_data_out, PHRASE_stays_master, PHRASE_none_attaches,
+                                 PHRASE_master_is_back, PHRASE_candidate_is_slow, PHRASE_not_fetched,
+                                 PHRASE_skipped_own, PHRASE_binlog_failed, PHRASE_has_discarded, PHRASE_no_account,
+                                 PHRASE_positions_contradict, PHRASE_master_is_apart, PHRASE_holder_unfit};
     (void)arg;
     for (size_t i = 0; i < ARRAY_LEN(codes); i++) {
         for (size_t k = 0; k < ARRAY_LEN(codes); k++)
