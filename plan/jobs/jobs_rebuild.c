@@ -185,7 +185,9 @@ const char *rebuild_find_hindrance(const struct work *w, uint8_t server)
     const struct host_report *r = &w->in->hosts[server]->report;
     bool is_head = server == w->cluster->master;
     const struct fsm_job *job = &w->cluster->servers[server].job;
-    if (w->cluster->servers[server].is_abandoned) return job->rebuilt.us != 0 ? "its last rebuild has failed" : NULL;
+    bool is_abandoned = w->cluster->servers[server].is_abandoned;
+    if (is_abandoned && !r->can_use_store) return "its agent is too old to keep its binary logs: upgrade it";
+    if (is_abandoned) return job->rebuilt.us != 0 ? "its last rebuild has failed" : NULL;
     if (rebuild_is_stranger(&w->cluster->servers[server])) return r->gauges.is_empty ? NULL : "its host has databases";
     if (!r->may_rebuild) return "its agent has auto_rebuild: false";
     if (jobs_since_ms(w, job->rebuilt) < REST_MS) {

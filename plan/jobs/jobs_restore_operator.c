@@ -16,12 +16,15 @@ static bool could_acknowledge(const struct work *w, uint8_t server)
     return restore_takes_part(w, server) && restore_find_delay_s(w, server) == 0;
 }
 
+/* An older agent would also delete binary logs that a restore has to keep. */
+static const char old_agent[] = "its agent is too old to restore a cluster: upgrade it";
+
 static const char *find_master_problem(const struct work *w, uint8_t server)
 {
     const struct host_report *r = jobs_agent(w, server);
     if (w->in->hosts[server] != NULL && jobs_agent_problem(w, server) != NULL) return jobs_agent_problem(w, server);
     if (r == NULL) return "it has no agent: start regent-agent on its host; see regent agent list";
-    if (!r->can_use_store) return "its agent is too old to restore a cluster: upgrade it";
+    if (!r->can_use_store) return old_agent;
     if (!restore_takes_part(w, server)) return "it is in maintenance, or is being removed: end that first";
     if (w->cluster->servers[server].promote == PROMOTION_NEVER) return "it has `promote: never`";
     return r->package_problem[0] != '\0' ? r->package_problem : NULL;
@@ -36,6 +39,7 @@ bool restore_is_possible(const struct work *w, uint8_t master, uint32_t flags, s
     if (problem != NULL) return refuse(why, work_name(w, master), problem);
     for (uint8_t i = 0; i < c->servers_n; i++) {
         problem = restore_takes_part(w, i) ? NULL : restore_fence_problem(w, i, (flags & JOB_ASSUMES_DOWN) != 0);
+        if (restore_takes_part(w, i) && !jobs_agent(w, i)->can_use_store) problem = old_agent;
         if (problem != NULL) return refuse(why, work_name(w, i), problem);
     }
     fsm_set ackers = work_select(w, ~FSM_BIT(master), could_acknowledge);

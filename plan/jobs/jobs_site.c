@@ -43,6 +43,9 @@ static bool can_donate(const struct work *there, uint8_t server)
 static const char *take_donor(const struct work *w, uint8_t server, const struct work *there, uint8_t donor,
                               struct fsm_cmd_job *job)
 {
+    /* An older agent takes no peer from another cluster. */
+    bool are_new = jobs_agent(there, donor)->can_use_store && jobs_agent(w, server)->can_use_store;
+    if (there != w && !are_new) return "its agent, or that of its donor, is too old to copy between sites: upgrade it";
     bool fits = host_files_fit(!traits_of(w->cluster)->has_clone, host_release(jobs_agent(there, donor)->version),
                                host_release(jobs_agent(w, server)->version));
     if (!fits && (job->flags & JOB_BY_OPERATOR) == 0) {

@@ -210,7 +210,7 @@ struct agents *sim_agents_new(struct world *world)
         for (uint8_t i = 0; i < world->sites[s].servers_n; i++) {
             struct agent *a = &agents->all[s][i];
             *a = (struct agent){.world = world, .site = &world->sites[s], .server = i, .m = world->sites[s].servers[i]};
-            a->report.may_rebuild = true;
+            a->report.may_rebuild = a->report.can_use_store = true;
             (void)TEXT_COPY(a->report.version, mysqld_file(a->m)->version);
             sim_node_rng(world->sim, mysqld_node(a->m), "agent", &a->rng);
             sim_after(world->sim, SIM_WORLD, rng_between(&a->rng, 0, TICK_US), tick, a);

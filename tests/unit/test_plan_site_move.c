@@ -808,6 +808,9 @@ static void a_former_primary_is_copied_from_a_donor_that_has_its_writes(void **a
     in.hosts[MASTER] = in.primary_hosts[MASTER] = in.primary_hosts[REPLICA] = &host;
     replica->channels[0] = (struct view_channel){.source_server_id = 1, .io = VIEW_IO_YES, .applier = true};
     (void)TEXT_COPY(east->site.due, "0-11-8");
+    const struct work w = turn_to_west();
+    assert_non_null(strstr(site_copy_prepare(&w, MASTER, &(struct fsm_cmd_job){0}), "too old"));
+    host.report.can_use_store = true;
     assert_head_copies_from("db3");
     (void)TEXT_COPY(replica->executed, "0-11-7");
     (void)TEXT_COPY(replica->binlog, "0-11-7");

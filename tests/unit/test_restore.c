@@ -170,6 +170,10 @@ static void a_server_that_was_away_returns_only_with_a_copy(void **state)
     assert_int_equal(world_propose(w, &trust), FSM_UNSAFE);
     w->refused_n--;
     hosts[DB3].is_connected = true;
+    hosts[DB3].report.can_use_store = false; /* Such an agent would delete the old binary logs. */
+    run(20000);
+    assert_true(shop->servers[DB3].is_abandoned);
+    hosts[DB3].report.can_use_store = true;
     assert_restored(DB2, 07);
 }
 
@@ -239,6 +243,8 @@ static void each_refusal_names_a_way_out(void **state)
 {
     struct fsm_cluster *west = &w->state->clusters[1];
     (void)state;
+    hosts[DB3].report.can_use_store = false;
+    assert_has(ask(NULL, false), "db3: its agent is too old");
     shop->durability = DURABILITY_LOSSLESS;
     hosts[DB2].is_connected = hosts[DB3].is_connected = false;
     stop(DB2);
