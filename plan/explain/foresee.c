@@ -102,6 +102,19 @@ void foresee_copy_view(struct view *copy, const struct view *view, uint8_t serve
     }
 }
 
+/* A server that the failover has to change, and that refuses the control account; or FSM_SERVER_NONE. */
+static uint8_t find_refusing(const struct fsm_cluster *cluster, const struct view *view, uint8_t candidate)
+{
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+    unsigned refusing_n = 0;
+    if (evidence_self(view, candidate)->refuses_control) return candidate;
+    for (uint8_t i = 0; reign != NULL && reign->lossless && i < cluster->servers_n; i++) {
+        if (!fsm_set_has(reign->ackers, i) || !evidence_self(view, i)->refuses_control) continue;
+        if (++refusing_n >= reign->k) return i; /* A3: so many could still acknowledge a commit. */
+    }
+    return FSM_SERVER_NONE;
+}
+
 void plan_foresee(const struct plan_input *input, struct view *view, struct plan_update *update,
                   struct foresight *foresight)
 {
@@ -131,11 +144,15 @@ void plan_foresee(const struct plan_input *input, struct view *view, struct plan
         return;
     }
     uint8_t to = update->command.u.plan_begin.to;
-    const struct view_observation *o = evidence_self(view, to);
-    foresight->is_possible = !o->refuses_control;
-    foresight->to = o->refuses_control ? FSM_SERVER_NONE : to;
-    foresight->brief = o->refuses_control ? "the candidate refuses Regent's control account" : NULL;
-    struct text t = TEXT_ON(foresight->why);
-    if (o->refuses_control) text_addf(&t, "the candidate %s: %s", cluster->servers[to].name, o->accounts);
-    else foresight->forecast = forecast_failover(input, to);
+    uint8_t refusing = find_refusing(cluster, view, to);
+    if (refusing == FSM_SERVER_NONE) {
+        foresight->to = to;
+        foresight->forecast = forecast_failover(input, to);
+        return;
+    }
+    foresight->is_possible = false;
+    foresight->brief = refusing == to ? "the candidate refuses Regent's control account"
+                                      : "a semi-sync replica refuses Regent's control account";
+    TEXT_FORMAT(foresight->why, "the %s %s: %s", refusing == to ? "candidate" : "semi-sync replica",
+                cluster->servers[refusing].name, evidence_self(view, refusing)->accounts);
 }

@@ -47,6 +47,20 @@ static void the_backup_would_take_over(void **arg)
     world_free(w);
 }
 
+static void an_acker_that_refuses_the_control_account_is_named(void **arg)
+{
+    (void)arg;
+    begin(DURABILITY_LOSSLESS);
+    world_cluster(w)->reigns[0].ackers |= FSM_BIT(DB3);
+    world_cluster(w)->reigns[0].started_s[DB3] = w->view->managers[w->view->self].servers[DB3].facts.started_s;
+    assert_true(foresee().is_possible);
+    w->view->managers[w->view->self].servers[DB3].refuses_control = true;
+    struct foresight f = foresee();
+    assert_false(f.is_possible);
+    assert_non_null(strstr(f.why, "db3"));
+    world_free(w);
+}
+
 static void the_missing_acker_is_named(void **arg)
 {
     (void)arg;
@@ -115,6 +129,7 @@ int main(void)
         cmocka_unit_test(the_backup_would_take_over),
         cmocka_unit_test(a_wait_for_refusals_prevents_no_failover),
         cmocka_unit_test(the_missing_acker_is_named),
+        cmocka_unit_test(an_acker_that_refuses_the_control_account_is_named),
         cmocka_unit_test(a_dead_master_is_no_question),
         cmocka_unit_test(a_master_that_cannot_be_replaced_has_a_reason),
     };
