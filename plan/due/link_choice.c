@@ -343,6 +343,11 @@ static const char *judge_link(const struct choosing *c)
         link->io != VIEW_IO_YES && link->io_errno != 0 && (link->io == VIEW_IO_NO || link->io_errno / 1000 != 2);
     if (is_refused) return "receiver-failed";
     if (link->io == VIEW_IO_NO && is_left_by_plan(c)) return "link-stopped";
+    /* A link that still runs is set up again too. Else that plan would explain any later stop by an operator. */
+    if (link->io == VIEW_IO_YES && link->applier && is_left_by_plan(c)) {
+        MARK(link_outlives_failed_plan);
+        return "retry";
+    }
     /* MariaDB stops at the end of a catch-up, and the donor may have got more since. */
     bool has_paused = link->io == VIEW_IO_NO && !text_equal(c->channel->source.cluster, c->channel->spec.from);
     return has_paused ? "link-stopped" : NULL;
