@@ -237,7 +237,10 @@ bool stopped_by_hand(const struct work *w, uint8_t server)
 
 bool stopped_applier_by_hand(const struct work *w, uint8_t server)
 {
-    return !facts_of(w, server)->channels[0].applier && stopped_by_hand(w, server);
+    if (facts_of(w, server)->channels[0].applier || !stopped_by_hand(w, server)) return false;
+    if (!neutralise_has_left(w, server)) return true;
+    MARK(stopped_by_neutralise);
+    return false;
 }
 
 bool stopped_is_spared(const struct work *w, uint8_t server)
