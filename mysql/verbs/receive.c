@@ -148,6 +148,15 @@ static enum verb_next switch_flag_off(struct script *s)
     return script_send(s);
 }
 
+/* A session that is ended within start_in_gap() leaves the mode off. True: a request is begun. */
+static bool restores_strict_mode(struct script *s)
+{
+    if (!s->run->verb.has_gaps || s->facts->gtid_strict || !script_once(s, STAGE_STRICT)) return false;
+    script_block(s);
+    script_set_global(s, words_for(s->facts, WORD_GTID_MODE), "1");
+    return true;
+}
+
 enum verb_next script_revoke(struct script *s)
 {
     bool is_receiving = false;
@@ -162,6 +171,7 @@ enum verb_next script_revoke(struct script *s)
     if (is_receiving && script_once(s, STAGE_STOPPED)) return stop_receivers(s);
     if (is_receiving) return script_poll(s, "the IO thread to stop");
     if (s->facts->replica_enabled) return switch_flag_off(s);
+    if (restores_strict_mode(s)) return script_send(s); /* Its takeover may have ended that session. */
     for (unsigned c = 0; s->dialect->has_forgotten != NULL && c < script_channels(s->facts); c++) {
         s->run->outcome.forgotten |= is_to_revoke(s, &s->facts->channels[c]) && s->dialect->has_forgotten(s, c);
     }
@@ -467,15 +477,6 @@ static enum verb_next point_again(struct script *s, bool is_acker)
 }
 
 /* --- CATCH_UP, FOLLOW --- */
-
-/* A session that is ended within start_in_gap() leaves the mode off. True: a request is begun. */
-static bool restores_strict_mode(struct script *s)
-{
-    if (!s->run->verb.has_gaps || s->facts->gtid_strict || !script_once(s, STAGE_STRICT)) return false;
-    script_block(s);
-    script_set_global(s, words_for(s->facts, WORD_GTID_MODE), "1");
-    return true;
-}
 
 enum verb_next script_catch_up(struct script *s)
 {

@@ -171,6 +171,20 @@ static void test_revoke_switches_the_flag_off_in_the_same_request(void **state)
     assert_string_equal(model.s.replica_enabled, "0");
 }
 
+/* The takeover ends a FOLLOW that has switched the mode off for a moment. Without it no server is promoted. */
+static void test_revoke_restores_the_strict_mode_where_filters_leave_gaps(void **state)
+{
+    (void)state;
+    struct verb v = a_verb(VERB_REVOKE);
+
+    model.s.strict = "0";
+    done(&v);
+    assert_null(strstr(model.log, "gtid_strict_mode = 1"));
+    v.has_gaps = true;
+    done(&v);
+    assert_non_null(strstr(model.log, "gtid_strict_mode = 1"));
+}
+
 /* A4; and what a FOLLOW leaves that is cut off between CHANGE and START. */
 static void test_revoke_of_a_server_that_has_forgotten(void **state)
 {
@@ -689,6 +703,7 @@ int main(void)
         T(test_outcome_tells_the_incarnation),
         T(test_revoke_waits_until_the_receiver_is_seen_stopped),
         T(test_revoke_switches_the_flag_off_in_the_same_request),
+        T(test_revoke_restores_the_strict_mode_where_filters_leave_gaps),
         T(test_revoke_of_a_server_that_has_forgotten),
         T(test_revoke_of_a_server_whose_applier_has_stopped),
         T(test_applier_is_not_started_without_a_receiver),
