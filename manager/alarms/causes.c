@@ -52,6 +52,22 @@ static bool has_server_taken_out(const struct fsm_cluster *cluster)
     return false;
 }
 
+static bool has_server_taken_out_anyway(const struct fsm_cluster *cluster)
+{
+    for (const struct fsm_server *s = cluster->servers; s < cluster->servers + cluster->servers_n; s++) {
+        if (fsm_window_runs(&s->window) && s->window.may_degrade) return true;
+        if ((s->leaving & FSM_LEAVE_ANYWAY) != 0) return true;
+    }
+    return false;
+}
+
+/* A maintenance may last for weeks, so it hides only what a missing server explains. */
+static bool is_work_of_operator(const struct fsm_cluster *cluster, enum problem_code code)
+{
+    if (code == PROBLEM_PAUSED || code == PROBLEM_BRAKE || code == PROBLEM_UNCONFIRMED) return false;
+    return code == PROBLEM_UNPROTECTED ? has_server_taken_out_anyway(cluster) : has_server_taken_out(cluster);
+}
+
 static bool may_have_working_agent(const struct report_cluster *c)
 {
     if (c->input == NULL || c->input->led_ms <= HOST_SEARCH_MS) return true; /* They still look for this leader. */
@@ -73,7 +89,7 @@ static bool raises_alarm(const struct search *s, const struct problem *p)
     if (p->code == PROBLEM_RESTART_HALTED) return true; /* No operator has chosen the maintenance that it leaves. */
     if (!s->takes_writes) return cause == ALARM_NO_WRITES || p->code == PROBLEM_NOT_REGISTERED;
     if (is_blind(s->c)) return p->code == PROBLEM_MASTER_SUSPECT;
-    return (cause != ALARM_AT_RISK && cause != ALARM_DEGRADED) || !has_server_taken_out(s->c->cluster);
+    return (cause != ALARM_AT_RISK && cause != ALARM_DEGRADED) || !is_work_of_operator(s->c->cluster, p->code);
 }
 
 static void on_problem(void *arg, const struct problem *p)

@@ -142,6 +142,24 @@ static void lag_disk_and_certificate_are_causes(void **state)
     free(h);
 }
 
+static void maintenance_hides_only_what_it_explains(void **state)
+{
+    struct handmade *h = handmade_new();
+    struct fsm_cluster *shop = &h->state.clusters[0];
+    (void)state;
+    shop->servers[3].window.phase = WINDOW_ON;
+    shop->servers[3].maintenance = true;
+    assert_null(strstr(find_causes(h, NULL), "at_risk"));
+    shop->paused = true;
+    assert_non_null(strstr(find_causes(h, NULL), "at_risk"));
+    shop->paused = false;
+    shop->reigns[0].lossless = false;
+    assert_non_null(strstr(find_causes(h, NULL), "at_risk"));
+    shop->servers[3].window.may_degrade = true;
+    assert_null(strstr(find_causes(h, NULL), "at_risk"));
+    free(h);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -149,6 +167,7 @@ int main(void)
         cmocka_unit_test(day_is_kept_and_no_more),
         cmocka_unit_test(alarm_is_read_back_from_its_event),
         cmocka_unit_test(lag_disk_and_certificate_are_causes),
+        cmocka_unit_test(maintenance_hides_only_what_it_explains),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
