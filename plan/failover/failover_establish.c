@@ -189,6 +189,15 @@ bool failover_is_applying(const struct work *w, uint8_t server)
            !position_contains(w->cluster->flavour, o->facts.executed, ch->received);
 }
 
+/* How long 'acker' has had to attach. A slow PROMOTE in the same step does not count. */
+static int64_t attaching_ms(const struct work *w, uint8_t acker)
+{
+    const struct verb_outcome *o = work_outcome(w, w->plan->to, VERB_PROMOTE);
+    if (o == NULL && acker < w->cluster->servers_n) o = work_outcome(w, acker, VERB_FOLLOW);
+    bool is_first = o != NULL && (o->state == VERB_STATE_DONE || (o->state == VERB_STATE_RUNNING && o->attempts < 2));
+    return is_first && o->age_ms < work_step_ms(w) ? o->age_ms : work_step_ms(w);
+}
+
 /* The acker does not attach: list another one, or none where that is allowed. True when it proposed. */
 bool failover_replace_acker(struct work *w)
 {
@@ -197,12 +206,12 @@ bool failover_replace_acker(struct work *w)
     bool is_hopeless = failover_is_refused(w, acker, VERB_FOLLOW);
     int64_t far_ms = acker < w->cluster->servers_n ? evidence_self(w->in->view, acker)->far_ms : 0;
     int64_t limit_ms = FAILOVER_ACKER_MS + ACKER_TRIPS_N * far_ms;
-    bool is_late = work_step_ms(w) >= limit_ms || work_is_lost(w, acker, ACKER_LOST_MS) || is_hopeless;
+    bool is_late = attaching_ms(w, acker) >= limit_ms || work_is_lost(w, acker, ACKER_LOST_MS) || is_hopeless;
     if (!is_late || !evidence_reached(w->cluster, w->in->view, w->plan->to)) return false;
 
     uint8_t next = next_acker(w, acker);
     /* The backlog of an acker may take hours. */
-    bool is_early = w->plan->partners == 0 && work_step_ms(w) < NO_ACKER_MS && !is_hopeless &&
+    bool is_early = w->plan->partners == 0 && attaching_ms(w, acker) < NO_ACKER_MS && !is_hopeless &&
                     !failover_is_applying(w, acker);
     if (next == FSM_SERVER_NONE && (needs_acker(w) || is_early)) return false;
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_ESTABLISH);
@@ -311,6 +320,17 @@ static bool may_be_switching(const struct work *w, const struct view_observation
     return o->state == VERB_STATE_RUNNING || (o->state == VERB_STATE_DONE && !evidence_is_after(seen, o->age_ms));
 }
 
+/* PROMOTE switches semi-sync on last, and it or the first attempt of the next verb is still the newest. */
+static bool may_be_from_promote(const struct work *w, const struct view_observation *seen)
+{
+    const struct verb_outcome *o = &w->in->outcomes[w->plan->to];
+    if (w->plan->step != STEP_ESTABLISH || work_outcome(w, w->plan->to, o->kind) == NULL) return false;
+    if (o->kind != VERB_PROMOTE && o->attempts > 1) return false;
+    if (evidence_is_after(seen, o->age_ms)) return false;
+    MARK(candidate_read_during_promote);
+    return true;
+}
+
 /* The candidate was restarted after PROMOTE: the settings of PROMOTE are gone, and this plan does not repeat them. The
  * next plan promotes this candidate again, or another one. */
 bool failover_fail_restarted(struct work *w)
@@ -320,7 +340,7 @@ bool failover_fail_restarted(struct work *w)
     bool is_seen = work_reads(w, to) && evidence_is_after(seen, work_step_ms(w));
     bool is_set = seen->facts.source_enabled || !seen->facts.read_only;
     if (failover_acks(w) == 0 || !is_seen || is_set || work_step_ms(w) < FAILOVER_LOST_MS) return false;
-    if (may_be_switching(w, seen)) return false;
+    if (may_be_switching(w, seen) || may_be_from_promote(w, seen)) return false;
     MARK(candidate_restarted);
     WORK_FAIL(w, candidate_restarted, work_name(w, to), fsm_step_name(w->plan->step));
     return true;
