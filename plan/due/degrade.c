@@ -61,14 +61,18 @@ static bool is_needed_acker_removed(const struct work *w, const struct fsm_reign
     return false;
 }
 
-/* True while readings may still show the commits that a lower k, or a further acker, has released. MySQL hears
- * a new acker up to a second late, so they have often waited for HOPE_MS by then. */
+/* True while readings may still show the commits that a lower k, or an acker that is attached now, has released. They
+ * have often waited for HOPE_MS by then. MySQL hears a new acker up to a second late, also after a plan has failed. */
 static bool is_just_relieved(const struct work *w)
 {
     const struct fsm_plan *last = work_newest_ended(w, fsm_plan_kind_none);
-    if (last == NULL || !traits_of(w->cluster)->hears_new_acker_late) return false;
-    if (last->kind != PLAN_COUNT && last->kind != PLAN_ATTACH) return false;
-    return evidence_has_older(w->cluster, w->in->view, work_since_ms(w, last));
+    if (last == NULL) return false;
+    bool relieves = last->kind == PLAN_COUNT || last->kind == PLAN_ATTACH;
+    if (last->state == PLAN_STATE_FINISHED) relieves |= fsm_set_has(work_reign(w)->ackers, last->from);
+    else relieves &= traits_of(w->cluster)->hears_new_acker_late;
+    if (!relieves || !evidence_has_older(w->cluster, w->in->view, work_since_ms(w, last))) return false;
+    if (!traits_of(w->cluster)->hears_new_acker_late) MARK(degrade_waits_for_reading);
+    return true;
 }
 
 bool degrade_is_hopeless(const struct work *w)
