@@ -1,6 +1,7 @@
 /* When a plan DETACH is due, and for which servers. Its steps are in plan/ackers/kind_detach.c. PURE. */
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
+#include "plan/due/neutralise.h"
 #include "plan/due/protect.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
@@ -79,6 +80,15 @@ static const char *find_verdict(const struct work *w, uint8_t server)
     return is_left ? STOPPED_LEFT_VERDICT : DETACH_SURPLUS_VERDICT;
 }
 
+/* Only the token of that plan explains the stop of its applier, and DETACH would replace the token. */
+static bool may_be_left_by_neutralise(const struct work *w, uint8_t server)
+{
+    enum { LAST_VERB_MS = 5000 }; /* A verb may still stop it for so long after the end of its plan. */
+    const struct fsm_plan *failed = neutralise_last_failure(w, server);
+    if (failed == NULL || !work_reads(w, server)) return false;
+    return work_since_ms(w, failed) < LAST_VERB_MS || neutralise_has_left(w, server);
+}
+
 bool detach_begin(struct work *w)
 {
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
@@ -87,6 +97,10 @@ bool detach_begin(struct work *w)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_surplus(w, reign, i) || repair_pauses(w, PLAN_DETACH, i, RETRY_MS, true)) continue;
         if (!detach_is_possible(w, i)) continue;
+        if (may_be_left_by_neutralise(w, i)) {
+            MARK(detach_waits_for_neutralise);
+            continue;
+        }
         (void)work_begin(w, PLAN_DETACH, i, w->cluster->master, find_verdict(w, i));
         WORK_WHY(w, "%s is to stop acknowledging commits", work_name(w, i));
         return true;
