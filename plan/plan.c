@@ -105,6 +105,16 @@ static bool is_master_read(enum diagnosis_row row)
            row == DIAGNOSIS_PAUSED;
 }
 
+/* A pause hides the verdict. Closing it has moved the counter of its unacknowledged commits, but answered none. */
+static bool is_closed_by_failover(const struct work *w)
+{
+    if (!w->cluster->paused || !fsm_has_unfinished_move(w->cluster)) return false;
+    const struct view_observation *o = evidence_asked_last(w->cluster, w->in->view, w->cluster->master);
+    if (o == NULL || !o->facts.read_only) return false;
+    MARK(proof_outlasts_pause);
+    return true;
+}
+
 static bool is_master_open(enum diagnosis_row row)
 {
     return row == DIAGNOSIS_OK || row == DIAGNOSIS_BLOCKED;
@@ -127,7 +137,7 @@ static void begin(struct work *w)
     if (is_master_open(d->row) && (doubt_set_aside(w) || overrun_keep_out(w))) return;
     if (is_master_open(d->row) && (ahead_set_aside(w) || errant_set_aside(w) || errant_release(w))) return;
     if (is_master_open(d->row) && skipped_set_aside(w)) return;
-    if (is_master_read(d->row) && proof_withdraw(w)) return;
+    if (is_master_read(d->row) && !is_closed_by_failover(w) && proof_withdraw(w)) return;
     if (switchover_begin_back(w) || restarted_begin(w)) return;
     if (d->acts && !w->cluster->paused && neutralise_precedes_failover(w)) {
         w->update->about_why.brief = "errant transactions have to be read first";
