@@ -147,6 +147,9 @@ static bool choose_among(const struct work *w, struct revoke *r, fsm_set sources
 {
     *holder = FSM_SERVER_NONE;
     if (!add_found(w, r, sources)) return false;
+    /* MariaDB: the reign row of a candidate may have the number of the closed master's last transaction. */
+    if (choose_was_promoted(w, to) && position_conflicts(w->cluster->flavour, r->found[to].received, r->target))
+        return false;
     if (revoke_has_target(w, r, to)) return true;
     /* A master that continues fetches nothing: a server that has more of its reigns is promoted instead. */
     if (to == old_master(w)) return false;
@@ -264,6 +267,7 @@ bool revoke_choose_target(const struct work *w, struct revoke *r, enum fsm_fence
         return true;
     }
     (void)add_found(w, r, kept | FSM_BIT(old_master(w))); /* The reason of the failure is judged by the whole. */
-    r->is_apart = can_go_on && !revoke_has_target(w, r, old_master(w));
+    bool conflicts = position_conflicts(w->cluster->flavour, r->found[to].received, r->target);
+    r->is_apart = can_go_on && (conflicts || !revoke_has_target(w, r, old_master(w)));
     return false;
 }

@@ -550,6 +550,25 @@ static void an_operator_can_give_up_a_closed_master_that_has_gone_apart(void **s
     assert_int_equal(assert_goes_on(DB2, "0-11-1240,7-21-9")->holder, DB1);
 }
 
+/* The candidate of a failed failover has its reign row under the number of the closed master's last transaction. */
+static void a_reign_row_with_the_number_of_the_masters_tail_is_apart(void **state)
+{
+    (void)state;
+    plan->by_operator = true;
+    cluster->reigns[0].lossless = false;
+    (void)was_promoted(DB2, FSM_BIT(DB3));
+    master_returns();
+    (void)is_closed(DB1, 10000, "0-11-1235");
+    (void)is_revoked(DB2, 10000, "0-12-1235", "0-12-1235");
+    (void)is_revoked(DB3, 10000, "0-12-1235", "0-12-1235");
+    (void)is_revoked(DB4, 10000, "0-11-1234", "0-11-1234");
+    step_ms = 10000;
+    h->state.version = FSM_VERSION_CODES;
+    assert_true(phrase_has(assert_fails(), PHRASE_master_is_apart));
+    plan->accept_loss = true;
+    assert_goes_on(DB2, "0-12-1235");
+}
+
 /* The plan was begun for db3, which has then received what somebody wrote elsewhere: it has not executed it yet, so
  * only what REVOKE found tells. */
 static void a_follower_with_a_stranger_transaction_is_no_candidate(void **state)
@@ -694,6 +713,7 @@ int main(void)
         TEST(a_restarted_one_executes_its_relay_log_and_is_asked_again),
         TEST(no_loss_is_accepted_while_a_relay_log_is_executed),
         TEST(an_operator_can_give_up_a_closed_master_that_has_gone_apart),
+        TEST(a_reign_row_with_the_number_of_the_masters_tail_is_apart),
         TEST(one_plan_waits_for_a_long_relay_log),
         TEST(the_acker_of_a_silent_master_is_stopped_when_its_agent_rejects),
         TEST(an_agent_is_awaited_for_100_ms),
