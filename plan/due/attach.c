@@ -99,6 +99,19 @@ uint8_t attach_find_successor(const struct work *w, uint8_t server)
     return next != FSM_SERVER_NONE ? next : choose_backup(w, ~listed & others);
 }
 
+/* On an idle master no waiting commit shows that. A restarted or failed receiver is left to plan FOLLOW. */
+static bool has_stopped_receiving(const struct work *w, uint8_t backup)
+{
+    enum { RECONNECT_MS = 5000 };
+    const struct view_facts *f = facts_of(w, backup);
+    const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
+    if (ch == NULL || !work_reads(w, backup) || !work_is_read_since(w, backup)) return false;
+    if (ch->io == VIEW_IO_NO) return w->cluster->servers[backup].stopped != fsm_thread_none;
+    if (ch->io == VIEW_IO_YES || ch->idle_ms < (int64_t)w->cluster->timeout_ms + RECONNECT_MS) return false;
+    if (facts_of(w, w->cluster->master)->wait_sessions == 0) MARK(attach_replaces_on_idle_master);
+    return true;
+}
+
 static bool is_backup_lost(const struct work *w)
 {
     uint8_t backup = w->cluster->backup;
@@ -107,7 +120,9 @@ static bool is_backup_lost(const struct work *w)
     if (repair_is_lost(w, backup) || is_backup_unlisted(w)) return true;
     if (stopped_applier_by_hand(w, backup) && work_is_read_since(w, backup)) return true;
     if (ackers_are_several(w) && fsm_set_has(ackers_working(w), backup)) return false;
-    return !is_async(w) && degrade_is_hopeless(w) && work_is_read_since(w, w->cluster->master);
+    if (is_async(w)) return false;
+    if (w->update->diagnosis.row == DIAGNOSIS_OK) return has_stopped_receiving(w, backup);
+    return degrade_is_hopeless(w) && work_is_read_since(w, w->cluster->master);
 }
 
 /* A prefer-lossless cluster lets its clients wait for one attempt, not for one with each replica. */

@@ -20,6 +20,13 @@ static const struct view_observation *open_master(const struct work *w)
     return is_usable ? m : NULL;
 }
 
+/* MariaDB: after a reset its binary log has no domain to compare until the next write. */
+static bool is_ahead(enum fsm_flavour flavour, const char *position, const struct view_facts *master)
+{
+    if (master->binlog[0] == '\0' && master->binlog_on) return position_has_own(flavour, position, "", master);
+    return position_is_ahead_of(flavour, position, master);
+}
+
 bool ahead_seems(const struct work *w, uint8_t server)
 {
     const struct view_observation *master = open_master(w), *o = evidence_self(w->in->view, server);
@@ -28,9 +35,9 @@ bool ahead_seems(const struct work *w, uint8_t server)
     const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->cluster->master);
     if (ch == NULL || evidence_is_foreign(w->cluster, server, &o->facts)) return false;
     enum fsm_flavour flavour = w->cluster->flavour;
-    if (!position_is_ahead_of(flavour, ch->received, &master->facts)) return false;
+    if (!is_ahead(flavour, ch->received, &master->facts)) return false;
     /* On MySQL the replica itself may have used a number of the master. */
-    return !errant_is_in(w, ch->received) || position_is_ahead_of(flavour, ch->retrieved, &master->facts);
+    return !errant_is_in(w, ch->received) || is_ahead(flavour, ch->retrieved, &master->facts);
 }
 
 bool ahead_of_master(const struct work *w, uint8_t server)
@@ -40,7 +47,7 @@ bool ahead_of_master(const struct work *w, uint8_t server)
     if (evidence_is_after(master, o->age_ms)) return true;
     /* The two may always be probed at the same moments. Then an earlier answer with the same position counts. */
     if (!evidence_is_after(master, o->facts.unmoved_ms) || errant_is_in(w, o->facts.executed)) return false;
-    return position_is_ahead_of(w->cluster->flavour, o->facts.executed, &master->facts);
+    return is_ahead(w->cluster->flavour, o->facts.executed, &master->facts);
 }
 
 bool ahead_set_aside(struct work *w)

@@ -432,7 +432,12 @@ static bool is_blocked(const struct fsm_cluster *cluster, const struct view *vie
 {
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     if (t->alive < t->majority || t->facts == NULL) return false;
-    if (!t->facts->source_enabled || t->facts->wait_sessions == 0) return false;
+    if (!t->facts->source_enabled) return false;
+    if (t->facts->wait_sessions == 0) { /* Its ackers have left for good, so its next commit would wait for ever. */
+        bool is_left = fsm_reign_is_superseded(cluster) && reign != NULL && t->facts->source_clients < reign->k;
+        if (is_left) MARK(diagnose_idle_and_superseded);
+        return is_left;
+    }
     /* Also in a reign without ackers: an operator switched semi-sync on there. */
     if (reign == NULL || reign->k == 0 || fsm_reign_awaited(cluster, reign) == 0) return t->facts->source_clients < 1;
     if (t->facts->source_clients < reign->k) return true;

@@ -70,6 +70,15 @@ static void test_a_replica_ahead_of_a_reset_log_is_quarantined(void **state)
     assert_non_null(strstr(PHRASE_SHOWN(c->reason), "RESET MASTER"));
 }
 
+static void test_a_reset_log_is_noticed_before_the_next_write(void **state)
+{
+    (void)state;
+    read_positions("", "0-1-1519", 1);
+    const struct plan_update *u = step_once();
+    assert_true(u->propose);
+    assert_int_equal(u->command.u.server_state.state, SERVER_QUARANTINED);
+}
+
 /* The replica was read after the master, which has committed meanwhile. */
 static void test_a_younger_reading_of_a_replica_is_no_proof(void **state)
 {
@@ -126,6 +135,7 @@ int main(void)
 #define T(name) cmocka_unit_test_setup_teardown(name, enrolled, teardown)
     const struct CMUnitTest tests[] = {
         T(test_a_replica_ahead_of_a_reset_log_is_quarantined),
+        T(test_a_reset_log_is_noticed_before_the_next_write),
         T(test_a_younger_reading_of_a_replica_is_no_proof),
         T(test_a_position_that_was_read_before_is_proof),
         T(test_its_acknowledgements_prove_nothing),
