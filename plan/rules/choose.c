@@ -281,7 +281,7 @@ static bool has_failed(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
     if (last == NULL || last->state != PLAN_STATE_FAILED || last->to != server) return false;
-    if (has_master_continued(w, last)) return false; /* That was another outage. */
+    if (last->epoch <= w->cluster->epoch || has_master_continued(w, last)) return false; /* That was another outage. */
     if (last->step != STEP_CATCH_UP) return last->step == STEP_APPLY || last->step == STEP_ESTABLISH;
     if (last->holder != FSM_SERVER_NONE && choose_rule_problem(w, last->holder, false) != NULL) return true;
     return series_is_older(w->in->view, server, last->holder);
@@ -313,6 +313,7 @@ static bool has_catch_up_failed(const struct work *w)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
     if (last == NULL || last->state != PLAN_STATE_FAILED || last->epoch <= w->cluster->epoch) return false;
+    if (has_master_continued(w, last)) return false;
     return last->step == STEP_CATCH_UP && series_is_older(w->in->view, last->to, last->holder);
 }
 
@@ -336,7 +337,7 @@ static bool was_tried(const struct work *w, uint8_t server)
 {
     FOR_EACH_PLAN(w, p) {
         if (p->kind != PLAN_FAILOVER || p->state != PLAN_STATE_FAILED) continue;
-        if (p->to != server || p->epoch <= w->cluster->epoch) continue;
+        if (p->to != server || p->epoch <= w->cluster->epoch || has_master_continued(w, p)) continue;
         if (p->step != STEP_REVOKE) return true;
         if (phrase_has(p->reason, PHRASE_positions_contradict)) return true;
         if (phrase_has(p->reason, PHRASE_master_is_apart)) return true;

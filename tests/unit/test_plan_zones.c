@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "plan/rules/choose.h"
 #include "plan/whatif.h"
 #include "plan/zones.h"
 #include "plan_world.h"
@@ -127,6 +128,23 @@ static void a_preference_gives_way(void **state)
         world_run(w, 30000);
         assert_int_equal(c->master, DB2);
     }
+}
+
+static void a_failure_in_an_earlier_outage_ends_no_preference(void **state)
+{
+    (void)state;
+    begin_with("abcd", DURABILITY_PREFER_LOSSLESS, 0);
+    struct fsm_plan *slots = &w->state->plans[FSM_PLANS_MAX - 2];
+    struct plan_input in;
+    world_input(w, &in, outcomes);
+    const struct work work = {.in = &in, .cluster = c};
+    c->servers[DB4].promote = PROMOTION_PREFER;
+    slots[0] = (struct fsm_plan){.token = 1000, .kind = PLAN_FAILOVER, .state = PLAN_STATE_FAILED, .to = DB4,
+                                 .step = STEP_CATCH_UP, .holder = DB2, .epoch = c->epoch + 1};
+    assert_int_equal(choose_candidate(&work, c->backup, choose_reached(&work)), DB2);
+    slots[1] = (struct fsm_plan){.token = 1001, .kind = PLAN_FOLLOW, .state = PLAN_STATE_FINISHED};
+    assert_int_equal(choose_candidate(&work, c->backup, choose_reached(&work)), DB4);
+    memset(slots, 0, 2 * sizeof(*slots));
 }
 
 static void never_holds_against_an_operator_and_same_zone_does_not(void **state)
@@ -383,6 +401,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_candidate_fetches_from_an_acker_of_lower_rank),
         TEST(a_preference_gives_way),
+        TEST(a_failure_in_an_earlier_outage_ends_no_preference),
         TEST(never_holds_against_an_operator_and_same_zone_does_not),
         TEST(the_acker_leaves_the_zone_and_returns_only_in_need),
         TEST(several_ackers_leave_the_zone),
