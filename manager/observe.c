@@ -14,6 +14,7 @@
 #include "mysql/probe.h"
 #include "mysql/readers.h"
 #include "plan/diagnose.h"
+#include "plan/plan.h"
 
 struct observe *observe_new(const struct ports *ports, observe_changed_fn *changed, void *arg)
 {
@@ -261,7 +262,6 @@ static void note_progress(const struct observe_cluster *cl, struct observe_serve
 static void note_resumed(const struct observe *o, struct observe_server *s, const struct view_facts *was,
                          struct view_facts *is)
 {
-    enum { LAST_VERB_MS = 5000 }; /* A verb may still stop it for so long after the end of its plan. */
     bool is_same = was->token == is->token && is_same_incarnation(was, is);
     is->has_resumed = is_same && was->has_resumed;
     if (is->has_resumed) return;
@@ -272,7 +272,7 @@ static void note_resumed(const struct observe *o, struct observe_server *s, cons
     bool has_received = was->channels[0].receive_mark != is->channels[0].receive_mark;
     if (!is_same || !runs || !has_ended) s->resumed_at = MONO_NEVER;
     else if (!mono_is_set(s->resumed_at)) s->resumed_at = now_of(o);
-    else if (has_received) is->has_resumed = mono_since_ms(now_of(o), s->resumed_at) - s->took_ms >= LAST_VERB_MS;
+    else if (has_received) is->has_resumed = mono_since_ms(now_of(o), s->resumed_at) - s->took_ms >= PLAN_LAST_VERB_MS;
 }
 
 static void note_stopped(struct observe_server *s, const struct view_facts *was, struct view_facts *is, struct mono now)

@@ -14,6 +14,8 @@
 #include "plan/diagnose.h"
 #include "plan/host.h"
 
+enum { PLAN_LAST_VERB_MS = 5000 }; /* A verb may still change a server for so long after the end of its plan. */
+
 struct plan_input {
     const struct fsm_state *state;
     uint8_t cluster;

@@ -83,10 +83,9 @@ static const char *find_verdict(const struct work *w, uint8_t server)
 /* Only the token of that plan explains the stop of its applier, and DETACH would replace the token. */
 static bool may_be_left_by_neutralise(const struct work *w, uint8_t server)
 {
-    enum { LAST_VERB_MS = 5000 }; /* A verb may still stop it for so long after the end of its plan. */
     const struct fsm_plan *failed = neutralise_last_failure(w, server);
     if (failed == NULL || !work_reads(w, server)) return false;
-    return work_since_ms(w, failed) < LAST_VERB_MS || neutralise_has_left(w, server);
+    return work_since_ms(w, failed) < PLAN_LAST_VERB_MS || neutralise_has_left(w, server);
 }
 
 bool detach_begin(struct work *w)

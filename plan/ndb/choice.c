@@ -190,12 +190,15 @@ static bool reads_its_source(const struct choosing *c)
     return c->link != NULL && c->link->source_port == port && text_equal(c->link->source_host, host);
 }
 
-/* True when the last plan has stopped the receiver, and ended before the relay log was executed. */
-static bool is_left_draining(const struct choosing *c)
+/* True when the last plan has stopped a thread, and ended before it dropped the link. A later stop is an operator's. */
+static bool is_left_stopped(const struct choosing *c)
 {
     const struct fsm_plan *last = ndb_plan_before(c->w, c->channel->spec.name, UINT64_MAX);
-    if (last == NULL || last->state == PLAN_STATE_FINISHED || !ndb_is_source_failure(last->verdict)) return false;
-    return c->link->io == VIEW_IO_NO && c->link->applier;
+    if (last == NULL || last->state == PLAN_STATE_FINISHED || last->from != c->sink) return false;
+    if (c->link->io != VIEW_IO_NO && c->link->applier) return false;
+    if (last->state == PLAN_STATE_RUNNING) return true;
+    int64_t stopped_ms = c->facts->stopped_ms + ndb_observed(c->w, c->w->in->cluster, c->sink)->age_ms;
+    return work_since_ms(c->w, last) <= stopped_ms + PLAN_LAST_VERB_MS;
 }
 
 /* NULL: it is as it should be, or an operator's matter. */
@@ -212,7 +215,7 @@ static const char *find_verdict(struct choosing *c)
     if (ndb_withholds(c->w, c->channel, c->facts) && !c->facts->ndb.is_before_until) return "overlap-passed";
     if (ndb_departs(&c->w->cluster->servers[c->sink]) || is_spared(c, c->cluster, c->source)) return "node-leaves";
     if (is_source_down(c)) return NDB_SOURCE_DOWN;
-    if (is_left_draining(c)) return NDB_LINK_FAILED;
+    if (is_left_stopped(c)) return NDB_LINK_FAILED;
     return c->link->io != VIEW_IO_YES && c->link->io_errno != 0 ? NDB_LINK_FAILED : NULL;
 }
 

@@ -618,6 +618,44 @@ static void bad_files_get_one_clear_error(void **state)
     }
 }
 
+static const char *verdict_after(int64_t ended_ms, int64_t stopped_ms)
+{
+    struct ndb_choice choice;
+    const struct fsm_plan *last = ndb_plan_before(at(1), "ab", UINT64_MAX);
+    in.wall.us = last->ended.us + ended_ms * 1000;
+    seen(1, 0)->facts.stopped_ms = stopped_ms;
+    ndb_choose(&w, fsm_channel_find(x->state, "ab", NULL), &choice);
+    return choice.verdict;
+}
+
+static void only_a_stop_by_a_failed_plan_is_ended(void **state)
+{
+    static const char *const verdicts[] = {NDB_ROUTE_CHANGED, NDB_SOURCE_DOWN};
+    (void)state;
+    set_up_ring("ab", false);
+    struct ndb_choice choice = route("ab", "no-link", 0);
+    struct view_channel *link = &seen(1, 0)->facts.channels[0];
+    choice.from = choice.to;
+    for (size_t i = 0; i < ARRAY_LEN(verdicts); i++) {
+        choice.verdict = verdicts[i];
+        begin(&choice);
+        x->command.kind = CMD_PLAN_END;
+        x->command.u.plan_end.token = w.cluster->plan;
+        x->command.u.plan_end.state = PLAN_STATE_FAILED;
+        assert_int_equal(apply(), FSM_OK);
+        link->io = VIEW_IO_YES;
+        link->applier = true;
+        assert_null(verdict_after(100, 0));
+        for (unsigned stopped = 1; stopped <= 3; stopped++) {
+            link->io = (stopped & 1) != 0 ? VIEW_IO_NO : VIEW_IO_YES;
+            link->applier = (stopped & 2) == 0;
+            assert_non_null(verdict_after(100, 3000));
+            assert_non_null(verdict_after(3600000, 3603000));
+            assert_null(verdict_after(3600000, 3000)); /* An operator has stopped it. */
+        }
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -640,6 +678,7 @@ int main(void)
         TEST(a_link_begins_behind_the_statements_that_have_run),
         TEST(the_largest_ring_fits_into_a_request),
         TEST(bad_files_get_one_clear_error),
+        TEST(only_a_stop_by_a_failed_plan_is_ended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
