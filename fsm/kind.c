@@ -35,6 +35,13 @@ bool fsm_plan_moves_master(const struct fsm_plan *plan)
     return kind != NULL && kind->has_epoch && plan->from != FSM_SERVER_NONE;
 }
 
+bool fsm_plan_is_promotion(const struct fsm_plan *plan)
+{
+    const struct fsm_kind *kind = fsm_kind_find(plan->kind);
+
+    return kind != NULL && kind->has_epoch && plan->kind != PLAN_ENROL;
+}
+
 bool fsm_plan_moves_writes(const struct fsm_plan *plan)
 {
     return fsm_plan_moves_master(plan) || fsm_plan_moves_site(plan);

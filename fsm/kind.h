@@ -90,6 +90,8 @@ const struct fsm_kind *fsm_kind_find(enum fsm_plan_kind kind);
 const struct fsm_kind *fsm_kind_of(const struct fsm_plan *plan);
 /* True when the plan replaces the master, or lets it continue under a new reign. */
 bool fsm_plan_moves_master(const struct fsm_plan *plan);
+/* The same for the record of an earlier plan, whose old master may have been removed since: 'from' is then NONE. */
+bool fsm_plan_is_promotion(const struct fsm_plan *plan);
 /* The same, or it changes the primary site. */
 bool fsm_plan_moves_writes(const struct fsm_plan *plan);
 /* The newest failover since the master was opened that ended while 'server' fetched from a holder; NULL: none. */

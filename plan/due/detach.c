@@ -16,7 +16,7 @@ static const struct fsm_plan *find_attachment(const struct work *w, uint8_t serv
     const struct fsm_plan *newest = NULL;
     FOR_EACH_PLAN(w, p) {
         bool is_one = fsm_set_has(fsm_plan_ackers(p), server) ||
-                      (fsm_plan_moves_master(p) && p->epoch == w->cluster->epoch);
+                      (fsm_plan_is_promotion(p) && p->epoch == w->cluster->epoch);
         if (is_one && p->kind == PLAN_ATTACH && p->step == STEP_PREPARE) { /* That step only reads. */
             MARK(detach_passes_over_unbegun);
             continue;

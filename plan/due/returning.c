@@ -103,7 +103,7 @@ bool returning_is_tail_back(const struct work *w, uint8_t server, const char *ba
     bool is_back = traits_of(w->cluster)->has_gtid_sets &&
                    position_has_own(flavour, facts_of(w, w->cluster->master)->binlog, base, f);
     FOR_EACH_PLAN(w, p) {
-        if (p->token <= r.end->token || !fsm_plan_moves_master(p) || p->epoch > w->cluster->epoch) continue;
+        if (p->token <= r.end->token || !fsm_plan_is_promotion(p) || p->epoch > w->cluster->epoch) continue;
         is_back |= position_has_own(flavour, p->target, base, f);
     }
     if (is_back) MARK(returning_tail_is_back);
@@ -169,7 +169,7 @@ static const struct fsm_plan *find_attempt_before(const struct work *w, const st
 {
     const struct fsm_plan *found = NULL;
     FOR_EACH_PLAN(w, p) {
-        if (!fsm_plan_moves_master(p) || p->token >= later->token || p->target[0] == '\0') continue;
+        if (!fsm_plan_is_promotion(p) || p->token >= later->token || p->target[0] == '\0') continue;
         if (found == NULL || p->token > found->token) found = p;
     }
     if (found == NULL || found->kind != PLAN_FAILOVER || found->from != later->from) return NULL;
@@ -188,7 +188,8 @@ static const char *find_end_of_reign(const struct work *w, const struct returnin
         if (p->step != STEP_ESTABLISH && p->step != STEP_OPEN) break; /* Its candidate has not written. */
         if (!position_contains(flavour, end, p->target)) break;       /* A later attempt has accepted a loss. */
         if (position_has_own(flavour, end, p->target, r->facts)) break; /* A later one has found more of the reign. */
-        if (!position_is_own(flavour, end, p->target, w->cluster->servers[p->to].server_id)) break;
+        bool is_removed = p->to == FSM_SERVER_NONE; /* Its server id is not known any more. */
+        if (!is_removed && !position_is_own(flavour, end, p->target, w->cluster->servers[p->to].server_id)) break;
         MARK(rejoin_skips_unfinished_reign);
         end = p->target;
     }

@@ -175,7 +175,7 @@ static void leave_former_primary(struct work *w)
 static bool has_old_channel(const struct work *w)
 {
     const struct fsm_plan *promotion = work_find_plan(w, w->cluster->reigns[0].token);
-    if (promotion == NULL || !fsm_plan_moves_master(promotion) || promotion->to != w->plan->to) return false;
+    if (promotion == NULL || !fsm_plan_is_promotion(promotion) || promotion->to != w->plan->to) return false;
     const struct view_facts *f = facts_of(w, w->plan->to);
     for (uint8_t i = 0; f->channels_n == 1 && i < w->cluster->servers_n; i++) {
         if (evidence_channel_from(w->cluster, f, i) != NULL) return true;
@@ -256,7 +256,7 @@ static bool was_closed_for_binlog(const struct work *w)
     uint64_t newest = 0;
     FOR_EACH_PLAN(w, p) {
         bool is_close = p->kind == PLAN_CLOSE && p->from == w->plan->to && text_equal(p->verdict, FSM_BINLOG_FAILED);
-        bool has_opened = (p->kind == PLAN_REOPEN || fsm_plan_moves_master(p)) && p->state == PLAN_STATE_FINISHED;
+        bool has_opened = (p->kind == PLAN_REOPEN || fsm_plan_is_promotion(p)) && p->state == PLAN_STATE_FINISHED;
         if (p->token < newest || (!is_close && !has_opened)) continue;
         newest = p->token;
         is_closed = is_close;

@@ -83,7 +83,7 @@ static bool is_purged(const struct work *w, uint8_t server, const struct view_ch
 static bool is_before_reign(const struct work *w, uint8_t server)
 {
     FOR_EACH_PLAN(w, p) {
-        if (!fsm_plan_moves_master(p) || p->epoch != w->cluster->epoch) continue;
+        if (!fsm_plan_is_promotion(p) || p->epoch != w->cluster->epoch) continue;
         if (position_contains(w->cluster->flavour, p->target, facts_of(w, server)->executed)) return true;
     }
     return false;

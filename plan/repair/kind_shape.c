@@ -61,7 +61,7 @@ static bool is_where_it_rejoined(const struct work *w, uint8_t server)
     const struct fsm_plan *last = NULL;
     FOR_EACH_PLAN(w, p) {
         bool is_its = p->from == server && (p->kind == PLAN_REJOIN || p->kind == PLAN_SHAPE || p->kind == PLAN_FOLLOW);
-        bool has_pointed_it = p->state == PLAN_STATE_FINISHED && (is_its || fsm_plan_moves_master(p));
+        bool has_pointed_it = p->state == PLAN_STATE_FINISHED && (is_its || fsm_plan_is_promotion(p));
         if (has_pointed_it && (last == NULL || p->token > last->token)) last = p;
     }
     if (last == NULL || last->kind != PLAN_REJOIN || last->to == FSM_SERVER_NONE) return false;

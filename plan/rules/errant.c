@@ -85,7 +85,7 @@ static bool explain_by_targets(const struct work *w, struct gtid_set *rest)
 {
     bool has_position = false;
     FOR_EACH_PLAN(w, p) {
-        if (!fsm_plan_moves_master(p)) continue;
+        if (!fsm_plan_is_promotion(p)) continue;
         if (p->epoch < w->cluster->epoch) continue;
         explain(rest, p->target);
         has_position |= p->target[0] != '\0';

@@ -91,7 +91,7 @@ bool filter_lacks_reign(const struct work *w, const struct view_facts *f, uint64
 bool filter_lacks_earlier_reign(const struct work *w, uint8_t server)
 {
     FOR_EACH_PLAN(w, p) {
-        if (p == w->plan || !fsm_plan_moves_master(p) || filter_has_reign(facts_of(w, server), p->epoch)) continue;
+        if (p == w->plan || !fsm_plan_is_promotion(p) || filter_has_reign(facts_of(w, server), p->epoch)) continue;
         for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
             if (filter_has_reign(facts_of(w, i), p->epoch)) return true;
         }
@@ -107,7 +107,7 @@ static bool has_all_until_successors(const struct work *w, const struct fsm_plan
     bool has_any = false;
     if (!traits_of(w->cluster)->has_gtid_sets || f->identity[0] != '\0' || m == NULL) return false;
     FOR_EACH_PLAN(w, p) {
-        if (p->token <= own->token || !fsm_plan_moves_master(p)) continue;
+        if (p->token <= own->token || !fsm_plan_is_promotion(p)) continue;
         char kept[FSM_GTID_SIZE]; /* A part may have been lost or undone since. */
         if (p->target[0] == '\0' || !TEXT_COPY(kept, p->target)) continue;
         if (!position_intersect(w->cluster->flavour, kept, m->facts.binlog)) continue;
@@ -124,7 +124,7 @@ static bool has_all_until_successors(const struct work *w, const struct fsm_plan
 static bool lacks_own_reign(const struct work *w, uint8_t server, const struct view_facts *f)
 {
     FOR_EACH_PLAN(w, p) {
-        bool is_own = fsm_plan_moves_master(p) && p->to == server;
+        bool is_own = fsm_plan_is_promotion(p) && p->to == server;
         if (is_own && filter_lacks_reign(w, f, p->epoch) && !has_all_until_successors(w, p, f)) return true;
     }
     return false;

@@ -126,10 +126,12 @@ bool overrun_is_of_other_data(const struct fsm_cluster *cluster, const struct fs
 static bool has_reused(const struct work *w, const char *position, const struct fsm_plan *p)
 {
     const struct fsm_state *state = w->in->state;
-    if (!fsm_plan_moves_master(p) || p->fence == FENCE_NOT_NEEDED) return false;
+    if (!fsm_plan_is_promotion(p) || p->fence == FENCE_NOT_NEEDED) return false;
+    /* The removal of the old master takes its reign out of the record. */
+    bool has_ended_reign = p->ended_reigns_n > 0 || (p->from == FSM_SERVER_NONE && p->kind != PLAN_ADOPT);
     for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
         if (!s->is_undone || s->id > p->token || !text_equal(s->cluster, w->cluster->name)) continue;
-        if (p->ended_reigns_n == 0 || !text_equal(s->server, work_name(w, p->to))) continue;
+        if (!has_ended_reign || !text_equal(s->server, work_name(w, p->to))) continue;
         if (overrun_is_of_other_data(w->cluster, s, p->target)) continue;
         if (traits_of(w->cluster)->has_gtid_domains) {
             if (p->target[0] == '\0' || !has_number_of(w, position, p->target, s)) continue;
@@ -156,7 +158,7 @@ static bool is_row_in_history(const struct work *w, uint64_t epoch)
 /* The first of those GTIDs is the row of that reign, so a server that has one without that row has the old one. */
 static bool has_old_ones(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
 {
-    if (!fsm_plan_moves_master(p) || p->epoch + EPOCHS_SEEN <= w->cluster->epoch) return false;
+    if (!fsm_plan_is_promotion(p) || p->epoch + EPOCHS_SEEN <= w->cluster->epoch) return false;
     if (filter_has_reign(f, p->epoch)) return false;
     return is_row_in_history(w, p->epoch) && has_reused(w, f->executed, p);
 }
@@ -177,7 +179,7 @@ static bool may_have_old_ones(const struct work *w, const struct view_facts *f)
 static bool began_as_head(const struct work *w)
 {
     FOR_EACH_PLAN(w, p) {
-        if (fsm_plan_moves_master(p) && p->epoch == w->cluster->epoch) return p->fence == FENCE_NOT_NEEDED;
+        if (fsm_plan_is_promotion(p) && p->epoch == w->cluster->epoch) return p->fence == FENCE_NOT_NEEDED;
     }
     return false;
 }

@@ -48,7 +48,7 @@ static bool may_be_of_later_reign(const struct work *w, const struct work *from,
 {
     uint32_t id = from->cluster->servers[replaced->from].server_id;
     FOR_EACH_PLAN(from, p) {
-        if (p->token <= replaced->token || !fsm_plan_moves_master(p) || p->to != replaced->from) continue;
+        if (p->token <= replaced->token || !fsm_plan_is_promotion(p) || p->to != replaced->from) continue;
         if (has_missed(w, from, replaced, p, has)) continue;
         if (p->target[0] == '\0' || position_is_ahead(from->cluster->flavour, has, p->target, id)) return true;
     }

@@ -86,7 +86,7 @@ static const struct fsm_plan *find_previous(const struct work *w, const struct f
 {
     const struct fsm_plan *previous = NULL;
     FOR_EACH_PLAN(w, p) {
-        bool has_part = fsm_plan_moves_master(p) || p->from == server || fsm_set_has(fsm_plan_ackers(p), server);
+        bool has_part = fsm_plan_is_promotion(p) || p->from == server || fsm_set_has(fsm_plan_ackers(p), server);
         if (p->token < later->token && has_part && (previous == NULL || p->token > previous->token)) previous = p;
     }
     return previous;
@@ -152,7 +152,7 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
     if (server == c->master || f->channels_n != 1 || f->channels[0].io != VIEW_IO_NO || f->has_resumed) return false;
     const struct fsm_plan *p = find_plan_behind_fence(w, server);
     if (p == NULL) return f->fence_epoch >= c->epoch && evidence_feed(c, f) == NULL;
-    if (!fsm_plan_moves_master(p) && p->kind != PLAN_ADOPT) return false;
+    if (!fsm_plan_is_promotion(p)) return false;
     if (p->to >= c->servers_n) return false;
     if (evidence_channel_from(c, f, p->to) == NULL) return true;
     /* It may have followed the candidate before, or the verb has ended between CHANGE and START. Once repointed it

@@ -474,6 +474,15 @@ static void replica_with_undone_gtids_is_kept_out_when_they_are_used_again(void 
     (void)seen_at(3, copy.salvages[0].tail.until);
     assert_true(overrun_keep_out(&work));
     assert_string_equal(work.update->command.u.server_state.server, "db4");
+
+    /* As the removal of the old master leaves the record of its failover. */
+    for (struct fsm_plan *p = copy.plans; p < copy.plans + FSM_PLANS_MAX; p++) {
+        if (p->kind != PLAN_FAILOVER) continue;
+        p->from = FSM_SERVER_NONE;
+        p->ended_reigns_n = 0;
+    }
+    work.update->propose = false;
+    assert_true(overrun_keep_out(&work));
 }
 
 static void outdated_copy_stays_out_whatever_becomes_of_its_job(void **arg)
