@@ -159,6 +159,10 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
      * receives the reign row, which is past the target. */
     if (p->kind != PLAN_FAILOVER && p->kind != PLAN_SWITCHOVER) return false;
     if (p->from == p->to && !p->found[server].set) return true; /* Unrevoked, it got that row by its old channel. */
+    if (p->kind == PLAN_FAILOVER && c->replicas_from_backup && !p->found[server].set) { /* So it does in a chain. */
+        MARK(stopped_late_in_chain);
+        return true;
+    }
     char received[FSM_GTID_SIZE];
     (void)TEXT_COPY(received, f->channels[0].received);
     errant_leave_out(w, received); /* The target has none of them either. */
