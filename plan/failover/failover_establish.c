@@ -429,6 +429,7 @@ static bool fail_lagging_ackers(struct work *w)
     if (!position_contains(w->cluster->flavour, w->plan->target, facts_of(w, to)->binlog)) return false; /* Likewise. */
     /* The step begins again with each acker that is tried, so the plan's age counts. */
     if ((w->in->wall.us - w->plan->started.us) / 1000 < BACKLOG_MS) return false;
+    if (w->in->step_ms < FAILOVER_ACKER_MS) return false; /* This leader has hardly tried (L3). */
     fsm_set lagging = work_select(w, ~FSM_BIT(to), has_long_backlog);
     if (!fsm_set_has(lagging, acker) || !ackers_are_too_few(w, to, lagging | choose_given_up(w))) return false;
     if (!can_master_continue(w)) return false;
