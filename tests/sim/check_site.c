@@ -266,6 +266,8 @@ static bool is_silent(const struct check_site *cs)
         bool is_receiving = false;
         bool follows = mysqld_source(cs->site->servers[i], &is_receiving) == master && is_receiving;
         bool hears = follows && runs(cs, i) && mysqld_heard_us(cs->site->servers[i]) > since_us;
+        /* The start of a receiver counts too, but not while it cannot connect. */
+        if (!mysqld_is_connected(cs->site->servers[i]) && !are_linked(cs, i, cs->master)) continue;
         if (hears && !is_hidden(cs, i)) return false;
     }
     return true;

@@ -620,6 +620,11 @@ int64_t mysqld_heard_us(const struct mysqld *m)
     return m->channels[DEFAULT].arrived_us;
 }
 
+bool mysqld_is_connected(const struct mysqld *m)
+{
+    return m->channels[DEFAULT].io == IO_YES;
+}
+
 uint64_t mysqld_started_s(const struct mysqld *m)
 {
     return (uint64_t)m->started_wall_s;

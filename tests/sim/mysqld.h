@@ -217,8 +217,9 @@ sim_node mysqld_link_source(const struct mysqld *m);
 bool mysqld_link_has_write(const struct mysqld *m, uint64_t write_id);
 /* True when one of its named channels acknowledges what it receives. */
 bool mysqld_link_acknowledges(const struct mysqld *m);
-/* When its receiver last heard anything of its source; 0: never. */
+/* When its receiver last heard anything of its source, or was started; 0: never. */
 int64_t mysqld_heard_us(const struct mysqld *m);
+bool mysqld_is_connected(const struct mysqld *m);
 /* It lives, its receiver is connected to 'source', and its applier runs. */
 bool mysqld_follows(const struct mysqld *m, sim_node source);
 /* Errno with which the applier stopped; 0: none. */
