@@ -108,7 +108,9 @@ const char *maintenance_judge(const struct plan_input *input, struct fsm_cmd_mai
     uint8_t server = fsm_server_find(w.cluster, command->server);
     command->counted = w.cluster->counted;
     command->passed_ms = input->uncounted_ms;
-    if (server == FSM_SERVER_NONE || w.cluster->servers[server].maintenance) return NULL;
+    if (server == FSM_SERVER_NONE) return NULL;
+    command->may_degrade = w.cluster->servers[server].maintenance && w.cluster->servers[server].window.may_degrade;
+    if (w.cluster->servers[server].maintenance) return NULL;
     if (traits_of(w.cluster)->has_sql_nodes) return ndb_departure_problem(&w, server);
     if (w.cluster->epoch == 0) return NULL;
     bool is_master = server == w.cluster->master;

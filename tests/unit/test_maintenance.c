@@ -152,6 +152,8 @@ static void last_acker_costs_the_protection(void **state)
     begin(2, DURABILITY_PREFER_LOSSLESS);
     on("db2");
     assert_true(shop->servers[DB2].maintenance && !w->servers[DB1].source_enabled);
+    on("db2"); /* To extend it. */
+    assert_true(shop->servers[DB2].window.may_degrade);
     assert_in_snapshot();
     w->servers[DB2].applier = false;
     off("db2");
