@@ -312,7 +312,7 @@ static bool is_at(const struct choosing *c)
 }
 
 /* A plan LINK stops the link first, and so does a switchover, which drops it. One that fails may leave it stopped. */
-static bool is_left_by_plan(const struct choosing *c)
+static const struct fsm_plan *find_failed_plan(const struct choosing *c)
 {
     const struct fsm_plan *newest = NULL;
     FOR_EACH_PLAN(c->w, p) {
@@ -321,10 +321,21 @@ static bool is_left_by_plan(const struct choosing *c)
         if (p->from != c->w->cluster->master || (!has_linked && !has_unlinked)) continue;
         if (newest == NULL || p->token > newest->token) newest = p;
     }
-    if (newest == NULL || newest->state == PLAN_STATE_FINISHED) return false;
-    if (newest->kind == PLAN_LINK && newest->state == PLAN_STATE_RUNNING) return false;
+    if (newest == NULL || newest->state == PLAN_STATE_FINISHED) return NULL;
+    if (newest->kind == PLAN_LINK && newest->state == PLAN_STATE_RUNNING) return NULL;
     if (newest->kind == PLAN_LINK) MARK(link_left_by_link);
     else MARK(link_left_by_switchover);
+    return newest;
+}
+
+/* A link that still runs is set up again too, once. Else that plan would explain any later stop by an operator. */
+static bool is_to_renew(const struct choosing *c)
+{
+    if (c->link->io != VIEW_IO_YES || !c->link->applier || c->w->cluster->paused) return false;
+    if (!is_drained(c)) return false; /* It would receive nothing until its backlog is applied. */
+    const struct fsm_plan *failed = find_failed_plan(c);
+    if (failed == NULL || text_equal(failed->verdict, "retry")) return false;
+    MARK(link_outlives_failed_plan);
     return true;
 }
 
@@ -342,12 +353,8 @@ static const char *judge_link(const struct choosing *c)
     bool is_refused =
         link->io != VIEW_IO_YES && link->io_errno != 0 && (link->io == VIEW_IO_NO || link->io_errno / 1000 != 2);
     if (is_refused) return "receiver-failed";
-    if (link->io == VIEW_IO_NO && is_left_by_plan(c)) return "link-stopped";
-    /* A link that still runs is set up again too. Else that plan would explain any later stop by an operator. */
-    if (link->io == VIEW_IO_YES && link->applier && is_left_by_plan(c)) {
-        MARK(link_outlives_failed_plan);
-        return "retry";
-    }
+    if (link->io == VIEW_IO_NO && find_failed_plan(c) != NULL) return "link-stopped";
+    if (is_to_renew(c)) return "retry";
     /* MariaDB stops at the end of a catch-up, and the donor may have got more since. */
     bool has_paused = link->io == VIEW_IO_NO && !text_equal(c->channel->source.cluster, c->channel->spec.from);
     return has_paused ? "link-stopped" : NULL;
