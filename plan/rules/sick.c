@@ -1,8 +1,8 @@
 /* Masters that answer and commit nothing: sick.h. PURE.
  *
- * The evidence is the clients' own commits, so an idle master is never suspected. A session that waits for a lock is
- * not at its commit, and each commit that ends starts the count again (manager/observe.c). Heartbeats are no veto: they
- * need no disk. */
+ * The evidence is the clients' own commits, so an idle master is never suspected, unless a failover has taken its
+ * ackers. A session that waits for a lock is not at its commit, and each commit that ends starts the count again
+ * (manager/observe.c). Heartbeats are no veto: they need no disk. */
 #include "plan/sick.h"
 
 #include <string.h>
