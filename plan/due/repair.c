@@ -1,6 +1,7 @@
 /* Questions and exits that the plans of repair share: repair.h. PURE. */
 #include "plan/due/repair.h"
 
+#include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/due/protect.h"
 #include "plan/evidence.h"
@@ -67,6 +68,10 @@ bool repair_is_lost(const struct work *w, uint8_t server)
     for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
         const struct view_observation *o = &w->in->view->managers[m].servers[server];
         if (!evidence_heard(w->in->view, m) || !evidence_fails(w->cluster, o)) continue;
+        if (work_is_read_after(w, server, o->failing_ms)) { /* The leader may be the first to see its return. */
+            MARK(repair_sees_return_first);
+            continue;
+        }
         n += o->outcome == VIEW_REFUSED || o->failing_ms >= w->cluster->timeout_ms;
     }
     return n >= evidence_majority(w->in->view);

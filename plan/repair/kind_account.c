@@ -23,7 +23,6 @@ static bool is_due(const struct work *w, uint8_t server)
     if (own[0] == '\0' || text_equal(f->channels[0].user, own) || server == w->cluster->master) return false;
     if (!work_may_touch(w, server) || fsm_set_has(choose_given_up(w), server)) return false;
     if (!repair_is_current(w, server) || choose_is_errant(w, f->binlog)) return false;
-    if (repair_is_lost(w, server)) return false; /* The other managers have not read it since its return. */
     /* The plan leaves the flag as it is. */
     if (f->replica_on != follow_is_to_acknowledge(w, server)) return false;
     return !repair_pauses(w, PLAN_ACCOUNT, server, RETRY_MS, true);
