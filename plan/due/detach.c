@@ -84,7 +84,10 @@ static const char *find_verdict(const struct work *w, uint8_t server)
 static bool may_be_left_by_neutralise(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *failed = neutralise_last_failure(w, server);
+    const struct fsm_server *s = &w->cluster->servers[server];
     if (failed == NULL || !work_reads(w, server)) return false;
+    if (s->state != SERVER_MEMBER || fsm_server_steps_down(s)) return false; /* A job or an operator waits for it. */
+    if (facts_of(w, server)->channels[0].sql_errno != 0) return false;       /* The error explains it. */
     return work_since_ms(w, failed) < PLAN_LAST_VERB_MS || neutralise_has_left(w, server);
 }
 
@@ -93,9 +96,10 @@ bool detach_begin(struct work *w)
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     if (w->in->state->version < 2 || w->update->diagnosis.row != DIAGNOSIS_OK || !follow_has_master(w)) return false;
     if (degrade_is_due(w)) return false; /* The plan would yield at once, and then pause. */
+    if (facts_of(w, w->cluster->master)->binlog[0] == '\0') return false; /* It needs a position: the log was reset. */
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!is_surplus(w, reign, i) || repair_pauses(w, PLAN_DETACH, i, RETRY_MS, true)) continue;
-        if (!detach_is_possible(w, i)) continue;
+        if (!detach_is_possible(w, i) || would_cost_proof(w, i)) continue;
         if (may_be_left_by_neutralise(w, i)) {
             MARK(detach_waits_for_neutralise);
             continue;
