@@ -60,6 +60,11 @@ const struct view_channel *evidence_channel(const struct view_facts *facts, cons
 /* The same for a server of 'cluster'. */
 const struct view_channel *evidence_channel_from(const struct fsm_cluster *cluster, const struct view_facts *facts,
                                                  uint8_t source);
+/* For how long nothing had arrived on 'ch' when its server was probed; -1: not known. The time since the probe does not
+ * count as silence. */
+int64_t evidence_idle_ms(const struct view_observation *o, const struct view_channel *ch);
+/* False when heartbeats come rarely or never: then an idle connection may be healthy. */
+bool evidence_reports_silence(const struct fsm_cluster *cluster, const struct view_channel *ch);
 /* The channel by which a replica gets the master's writes: from the master, or from the backup if that is declared. */
 const struct view_channel *evidence_feed(const struct fsm_cluster *cluster, const struct view_facts *facts);
 /* How far a replica is behind the master; -1: not known. Behind a backup that lags, the server itself reports none. */

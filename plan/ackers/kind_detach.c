@@ -2,7 +2,8 @@
  *
  * Happy path: REVOKE makes the server unable to acknowledge. If the leader reaches it, its flag is switched off and its
  * receiver restarted (verb DETACH). Otherwise the master locks the server's replication account and ends its sessions
- * (verb LOCK_OUT). CATCH_UP waits until k others have received all that the master had after that.
+ * (verb LOCK_OUT). One that is cut off from the master gets both. CATCH_UP waits until k others have received all that
+ * the master had after that.
  *
  * Failure modes: the server is lost and shares its account with others: no plan begins, and it stays in A until it is
  * back. The plan fails: the server stays in A, which is always safe. A lock that stays behind hinders no failover: a
@@ -23,8 +24,12 @@ enum { STEP_MS = 4000 };
 /* The verb that has made the server unable to acknowledge; NULL: none has yet. */
 static const struct verb_outcome *find_confirmation(const struct work *w)
 {
-    if (work_is_done(w, w->plan->from, VERB_DETACH)) return work_outcome(w, w->plan->from, VERB_DETACH);
-    if (!work_is_done(w, w->plan->to, VERB_LOCK_OUT)) return NULL;
+    const struct verb_outcome *locked = work_outcome(w, w->plan->to, VERB_LOCK_OUT);
+    bool is_locking = locked != NULL && locked->state != VERB_STATE_DONE;
+    if (work_is_done(w, w->plan->from, VERB_DETACH) && !is_locking) return work_outcome(w, w->plan->from, VERB_DETACH);
+    if (locked == NULL || is_locking) return NULL;
+    /* With its flag on, it would count as a stranger. */
+    if (repair_is_cut_off(w, w->plan->from)) return NULL;
     MARK(detach_locks_out);
     return work_outcome(w, w->plan->to, VERB_LOCK_OUT);
 }
@@ -75,7 +80,9 @@ static void ask_to_stop(struct work *w)
     if (work_reads(w, server)) {
         struct verb *detach = work_ask(w, server, VERB_DETACH);
         if (detach != NULL) detach->resumes = is_to_keep_receiving(w, server);
-        return;
+        bool has_begun = work_outcome(w, w->plan->to, VERB_LOCK_OUT) != NULL;
+        if (!has_begun && !detach_leaves_connection(w, server)) return;
+        MARK(detach_ends_dead_connection);
     }
     struct verb *v = may_lock_out(w, server) ? work_ask(w, w->plan->to, VERB_LOCK_OUT) : NULL;
     if (v == NULL) return;

@@ -40,6 +40,13 @@ bool detach_can_be_locked_out(const struct work *w, uint8_t server)
     return o->facts.token >= last->token && (was_attached || o->ok_age_ms < work_since_ms(w, last));
 }
 
+bool detach_leaves_connection(const struct work *w, uint8_t server)
+{
+    const struct fsm_reign *reign = work_reign(w);
+    if (reign->k == 0 || !repair_is_cut_off(w, server)) return false;
+    return facts_of(w, w->cluster->master)->source_clients >= fsm_set_count(reign->ackers);
+}
+
 bool detach_is_possible(const struct work *w, uint8_t server)
 {
     return work_reads(w, server) || detach_can_be_locked_out(w, server);
@@ -89,6 +96,15 @@ static bool may_be_left_by_neutralise(const struct work *w, uint8_t server)
     if (s->state != SERVER_MEMBER || fsm_server_steps_down(s)) return false; /* A job or an operator waits for it. */
     if (facts_of(w, server)->channels[0].sql_errno != 0) return false;       /* The error explains it. */
     return work_since_ms(w, failed) < PLAN_LAST_VERB_MS || neutralise_has_left(w, server);
+}
+
+/* It is better that a failover needs its word than that the proof is lost, unless an operator waits for it. */
+static bool would_cost_proof(const struct work *w, uint8_t server)
+{
+    if (!detach_leaves_connection(w, server) || detach_can_be_locked_out(w, server)) return false;
+    if (fsm_server_steps_down(&w->cluster->servers[server])) return false;
+    MARK(detach_waits_for_dead_connection);
+    return true;
 }
 
 bool detach_begin(struct work *w)

@@ -7,6 +7,7 @@
 #include "plan/rules/choose.h"
 
 #include "lib/base/mark.h"
+#include "plan/due/repair.h"
 #include "plan/zones.h"
 
 enum {
@@ -27,6 +28,10 @@ bool protect_is_ready(const struct work *w, uint8_t server)
     if (!evidence_reached(w->cluster, w->in->view, server) || ch == NULL || o->facts.channels_n != 1) return false;
     if (evidence_lacks_plugin(w->cluster, &o->facts)) return false;
     if (ch->io != VIEW_IO_YES) return false; /* Commits would hang. */
+    if (repair_is_cut_off(w, server)) {      /* Likewise, before its receiver notices that. */
+        MARK(protect_awaits_heartbeat);
+        return false;
+    }
     if (!ch->applier || !ch->gtid) return false; /* A failover could not use what it has received. */
     if (!ackers_keeps_relay_log(w, &o->facts)) return false; /* A10: a restart would lose what it acknowledged. */
     return ch->lag_ms >= 0 && ch->lag_ms <= BEHIND_MS;

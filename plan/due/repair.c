@@ -77,6 +77,15 @@ bool repair_is_lost(const struct work *w, uint8_t server)
     return n >= evidence_majority(w->in->view);
 }
 
+bool repair_is_cut_off(const struct work *w, uint8_t server)
+{
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->cluster->master);
+    if (ch == NULL || ch->io == VIEW_IO_NO || !work_reads(w, server)) return false;
+    if (ch->io == VIEW_IO_YES && !evidence_reports_silence(w->cluster, ch)) return false;
+    return evidence_idle_ms(o, ch) >= (int64_t)w->cluster->timeout_ms;
+}
+
 bool repair_pauses(const struct work *w, enum fsm_plan_kind kind, uint8_t server, int64_t first_ms, bool only_failed)
 {
     int64_t newest_ms = LATELY_MS;

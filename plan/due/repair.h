@@ -17,8 +17,11 @@ bool repair_has_received(const struct work *w, uint8_t server, int64_t within_ms
 bool repair_can_serve(const struct work *w, uint8_t source, const char *position);
 /* True when it is a member that receives from the master, and acknowledges. */
 bool repair_is_attached(const struct work *w, uint8_t server);
-/* True when a majority of the managers finds its process gone, or has had no answer for the cluster's timeout. */
+/* True when a majority of the managers finds its process gone, or has had no answer for the cluster's timeout, and
+ * the leader has had none since. */
 bool repair_is_lost(const struct work *w, uint8_t server);
+/* True when it answers, but has not heard its master for that timeout. Both may still show the connection as open. */
+bool repair_is_cut_off(const struct work *w, uint8_t server);
 
 /* True while the next plan of 'kind' for 'server' has to wait. The pause is 'first_ms', and doubles with each such plan
  * of this reign in the last half hour, up to 64 times. 'only_failed': plans that succeeded do not count. */
@@ -56,6 +59,8 @@ bool attach_is_fit(const struct work *w, uint8_t server);
 
 /* True when the master can do that alone, by locking the account of 'server'. */
 bool detach_can_be_locked_out(const struct work *w, uint8_t server);
+/* True when the master would go on counting its dead connection, which then looks like that of a stranger (A6). */
+bool detach_leaves_connection(const struct work *w, uint8_t server);
 
 /* The current reign if commits wait for 'server' in it, else NULL. */
 const struct fsm_reign *follow_reign_of_acker(const struct work *w, uint8_t server);

@@ -167,6 +167,16 @@ const struct view_channel *evidence_channel_from(const struct fsm_cluster *clust
     return evidence_channel(facts, s->address, s->server_id);
 }
 
+int64_t evidence_idle_ms(const struct view_observation *o, const struct view_channel *ch)
+{
+    return ch->idle_ms < 0 ? -1 : ch->idle_ms - o->age_ms;
+}
+
+bool evidence_reports_silence(const struct fsm_cluster *cluster, const struct view_channel *ch)
+{
+    return ch->heartbeat_period_ms > 0 && ch->heartbeat_period_ms <= cluster->timeout_ms / 4;
+}
+
 const struct view_channel *evidence_feed(const struct fsm_cluster *cluster, const struct view_facts *facts)
 {
     const struct view_channel *ch = evidence_channel_from(cluster, facts, cluster->master);

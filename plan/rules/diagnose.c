@@ -204,24 +204,11 @@ static enum witness witness_of_death(const struct fsm_cluster *cluster, const st
     return ch->io == VIEW_IO_YES ? WITNESS_HEARS : WITNESS_LOST;
 }
 
-/* For how long nothing had arrived when the follower was probed. The time since the probe is unknown and does not count
- * as silence. */
-static int64_t idle_when_probed_ms(const struct view_observation *o, const struct view_channel *ch)
-{
-    return ch->idle_ms < 0 ? -1 : ch->idle_ms - o->age_ms;
-}
-
-/* False when heartbeats come rarely or never: then an idle connection may be healthy. */
-static bool reports_silence(const struct fsm_cluster *cluster, const struct view_channel *ch)
-{
-    return ch->heartbeat_period_ms > 0 && ch->heartbeat_period_ms <= cluster->timeout_ms / 4;
-}
-
 /* Only a master that runs sends that error. When it stops, the next attempt ends with another one within seconds. */
 static bool finds_master_full(const struct fsm_cluster *cluster, const struct view_channel *ch)
 {
     if (ch->io != VIEW_IO_CONNECTING || ch->io_errno != PASSING_TOO_MANY_CONNECTIONS) return false;
-    if (!reports_silence(cluster, ch)) return false; /* Regent has not set its timeouts. */
+    if (!evidence_reports_silence(cluster, ch)) return false; /* Regent has not set its timeouts. */
     if (fsm_reign_awaited(cluster, fsm_reign_current(cluster)) != 0) return false; /* It cannot commit alone. */
     MARK(witness_finds_master_full);
     return true;
@@ -232,8 +219,8 @@ static enum witness silence_by(const struct fsm_cluster *cluster, uint8_t server
     const struct view_channel *ch = evidence_channel_from(cluster, &o->facts, cluster->master);
     if (ch == NULL) return apart_witness(cluster, server, &o->facts);
     if (finds_master_full(cluster, ch)) return WITNESS_HEARS;
-    if (idle_when_probed_ms(o, ch) >= cluster->timeout_ms) {
-        if (ch->io != VIEW_IO_YES || reports_silence(cluster, ch)) return WITNESS_LOST;
+    if (evidence_idle_ms(o, ch) >= cluster->timeout_ms) {
+        if (ch->io != VIEW_IO_YES || evidence_reports_silence(cluster, ch)) return WITNESS_LOST;
         return ch->delay_s > 0 ? WITNESS_NONE : WITNESS_STALE; /* A delayed replica is enrolled without heartbeats. */
     }
     if (ch->io == VIEW_IO_YES) return ch->idle_ms >= 0 ? WITNESS_HEARS : WITNESS_STALE;
@@ -507,8 +494,8 @@ static bool has_lost_receiver(const struct fsm_cluster *cluster, const struct vi
             best != NULL ? evidence_channel_from(cluster, &best->facts, cluster->master) : NULL;
         if (ch == NULL) continue;
         if (ch->io == VIEW_IO_CONNECTING) return true;
-        bool misses_heartbeats = ch->io == VIEW_IO_YES && reports_silence(cluster, ch) &&
-                                 idle_when_probed_ms(best, ch) >= cluster->timeout_ms / 2;
+        bool misses_heartbeats = ch->io == VIEW_IO_YES && evidence_reports_silence(cluster, ch) &&
+                                 evidence_idle_ms(best, ch) >= cluster->timeout_ms / 2;
         if (misses_heartbeats) return true;
     }
     return false;

@@ -165,3 +165,26 @@ def test_master_that_no_replica_reaches_is_replaced(world, scene):
     cell.heal()
     stage.wait_whole(stage.cluster.backup, stage.cluster.master)
     assert not stage.finish_under(stage.cluster.backup)
+
+
+@pytest.mark.only_in_full
+def test_a_backup_that_is_cut_off_leaves_no_connection_behind(world, scene):
+    """The master would count it as a stranger's for minutes, and no failover would be safe meanwhile."""
+    cell = world.cell()
+    scene.at_close(cell.close)
+    stage = Stage(scene, host=WORLD_ADDRESS, servers_n=3)
+    master, backup, other = stage.cluster.servers
+    backup.move_into(CELL_ADDRESS, cell.fd)
+    stage.cluster.give_own_accounts()
+    stage.set_up(durability="prefer-lossless")
+    wait_for("the backup has its own account", 30, lambda: master.sql(
+        f"SELECT 1 FROM information_schema.PROCESSLIST WHERE USER LIKE '%-{backup.name}'"))
+    stage.write(20)
+    cell.cut(master.port)
+    stage.group.wait_cluster(lambda c: c["backup"] == other.name, "the other replica is the backup", 30)
+    wait_for("the dead connection is ended", 15, lambda: master.status("Rpl_semi_sync_master_clients") == "1")
+    stage.write(200)
+    assert not {"reign.unproven", "reign.degraded"} & {event["kind"] for event in stage.group.events()}
+    cell.heal()
+    stage.wait_whole(master, backup)
+    assert not stage.finish_undisturbed()
