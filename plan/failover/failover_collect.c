@@ -130,6 +130,18 @@ static bool is_reader_applying(const struct work *w, const struct reader *r)
     return !position_contains(w->cluster->flavour, executed, r->channel->received);
 }
 
+/* The reader may have lost the rest with its relay log. Its own writes keep the candidate busy all the same. */
+static bool has_all_of_reader(const struct work *w, const struct reader *r)
+{
+    const struct view_facts *master = ring_master(w, r->cluster);
+    char executed[FSM_GTID_SIZE], own[FSM_GTID_SIZE];
+    if (master == NULL) return false;
+    ring_executed(w->cluster, master, executed);
+    if (!ring_part(w->in->state, ring_one(w->in->cluster), executed, own)) return false;
+    ring_executed(w->cluster, facts_of(w, w->plan->to), executed);
+    return position_contains(w->cluster->flavour, executed, own);
+}
+
 /* LINK, DRAIN and UNLINK on the candidate. Returns why it is not done yet. */
 static const char *fetch(struct work *w, const struct reader *r)
 {
@@ -148,7 +160,10 @@ static const char *fetch(struct work *w, const struct reader *r)
         const struct view_channel *link = view_find_link(facts_of(w, to), VIEW_TAIL_LINK);
         work_target(ask(w, VERB_DRAIN), wanted);
         if (link != NULL && link->error[0] != '\0') return link->error;
-        if (!is_reader_applying(w, r)) return "they are on their way";
+        if (!is_reader_applying(w, r)) {
+            bool is_over = work_step_ms(w) >= WORK_GIVE_UP_MS && has_all_of_reader(w, r);
+            return is_over ? "its master does not have them any more" : "they are on their way";
+        }
         MARK(collect_reader_lags);
         return "that cluster's master lags: end any session that locks it; Regent retries";
     }
@@ -172,9 +187,9 @@ static bool is_fetching(const struct work *w)
 }
 
 /* An operator has accepted only the loss that cannot be avoided. */
-static bool is_accepted(const struct work *w)
+static bool is_accepted(const struct work *w, const struct reader *r)
 {
-    return w->plan->accept_loss && work_step_ms(w) >= ACCEPT_MS && !is_fetching(w);
+    return w->plan->accept_loss && work_step_ms(w) >= ACCEPT_MS && (!is_fetching(w) || has_all_of_reader(w, r));
 }
 
 /* A link of this or an earlier attempt is dropped, and what it has brought becomes part of the target. */
@@ -201,15 +216,18 @@ bool collect_step(struct work *w)
 {
     struct reader r;
     uint8_t to = w->plan->to;
-    if (!find_reader(w, &r) || is_accepted(w)) return finish(w) || commit_fork(w);
+    if (!find_reader(w, &r) || is_accepted(w, &r)) return finish(w) || commit_fork(w);
     if (work_is_done(w, to, VERB_UNLINK) && finish(w)) return true;
     const char *name = w->in->state->clusters[r.cluster].name;
     const char *why = r.is_cut ? fetch(w, &r) : "it is not cut yet";
     WORK_WHY(w, "%s needs the transactions that only %s may have (channel %s): %s", work_name(w, to), name,
              r.channel->spec.name, why);
-    if (w->plan->accept_loss || work_step_ms(w) < WORK_GIVE_UP_MS || (r.is_cut && failover_is_moving(w))) return true;
+    if (w->plan->accept_loss || work_step_ms(w) < WORK_GIVE_UP_MS) return true;
+    bool may_come = r.is_cut && !has_all_of_reader(w, &r);
+    if (may_come && failover_is_moving(w)) return true;
+    if (r.is_cut && failover_is_moving(w)) MARK(collect_gets_only_other_writes);
     /* The next plan would stop a long transaction, and begin it again. But only that plan can use the old master. */
-    if (r.is_cut && is_fetching(w) && !work_reads(w, w->plan->from)) {
+    if (may_come && is_fetching(w) && !work_reads(w, w->plan->from)) {
         MARK(collect_awaits_long_transaction);
         return true;
     }
