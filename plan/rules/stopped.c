@@ -198,6 +198,14 @@ static bool is_applier_interrupted(const struct work *w, const struct view_facts
     return ch->io != VIEW_IO_NO || !position_contains(w->cluster->flavour, f->executed, ch->received);
 }
 
+/* Plan DISCARD stops both threads of its server at once, with whatever backlog. */
+static bool is_left_by_discard(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *p = work_find_plan(w, facts_of(w, server)->token);
+    if (p == NULL || p->kind != PLAN_DISCARD || p->from != server) return false;
+    return p->state != PLAN_STATE_FINISHED && !facts_of(w, server)->has_resumed;
+}
+
 static bool is_unexplained(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
@@ -207,7 +215,7 @@ static bool is_unexplained(const struct work *w, uint8_t server)
     if (f->channels_n != 1 || !f->read_only) return false;
     if (ch->applier ? ch->io != VIEW_IO_NO || ch->io_errno != 0 : ch->sql_errno != 0) return false;
     if (s->window.phase == WINDOW_RETURNING) return false; /* The operator has handed it back. */
-    if (stopped_by_restart(w->cluster->flavour, ch)) return false;
+    if (stopped_by_restart(w->cluster->flavour, ch) || is_left_by_discard(w, server)) return false;
     return is_applier_interrupted(w, f) || (!stopped_by_plan(w, server) && !stopped_awaits_repointing(w, server));
 }
 

@@ -473,6 +473,19 @@ static void a_switchover_explains_the_stop_of_a_replica_that_has_not_connected_y
     assert_false(is_by_hand_after(&switchover, 1));
 }
 
+static void a_failed_discard_explains_a_stop_with_a_backlog(void **state)
+{
+    (void)state;
+    static struct fsm_plan discard = {.kind = PLAN_DISCARD, .state = PLAN_STATE_FAILED, .from = DB3};
+    w = world_begin(4, DURABILITY_LOSSLESS);
+    struct view_channel *ch = &w->view->managers[w->view->self].servers[DB3].facts.channels[0];
+    ch->applier = false;
+    (void)TEXT_COPY(ch->received, "0-1-999999");
+    assert_false(is_by_hand_after(&discard, 1));
+    discard.state = PLAN_STATE_FINISHED;
+    assert_true(is_by_hand_after(&discard, 1));
+}
+
 static void only_its_name_hands_it_back(void **state)
 {
     (void)state;
@@ -559,6 +572,7 @@ int main(void)
         T(a_failover_names_a_stop_that_has_lasted), T(a_plan_that_starts_no_receiver_hides_no_failed_one),
         T(a_failover_explains_the_stop_of_a_replica_that_it_has_not_revoked),
         T(a_switchover_explains_the_stop_of_a_replica_that_has_not_connected_yet),
+        T(a_failed_discard_explains_a_stop_with_a_backlog),
         T(a_failed_failover_explains_a_stop_after_its_record_is_gone),
     };
     return cmocka_run_group_tests_name("plan_stopped", tests, NULL, NULL);
