@@ -623,12 +623,13 @@ static inline void world_ask(struct world *w, const struct verb *v)
     wv->began = w->now;
     wv->due = w->now + WORLD_TICK_MS;
     wv->verb = *v;
+    uint32_t attempts = is_same ? wv->outcome.attempts + 1 : 1;
     memset(&wv->outcome, 0, sizeof(wv->outcome));
     wv->outcome.kind = v->kind;
     wv->outcome.token = v->token;
     wv->outcome.step = v->step;
     wv->outcome.state = VERB_STATE_RUNNING;
-    wv->outcome.attempts = v->kind == VERB_POWER_OFF ? ++w->offs_n : 1;
+    wv->outcome.attempts = v->kind == VERB_POWER_OFF ? ++w->offs_n : attempts;
 }
 
 /* --- the leader --- */

@@ -19,7 +19,7 @@ static struct handmade *h;
 static struct fsm_cluster *cluster;
 static struct fsm_plan *plan;
 static struct plan_update update;
-static int64_t step_ms;
+static int64_t step_ms, earlier_tries_ms;
 
 static int setup(void **state)
 {
@@ -27,6 +27,7 @@ static int setup(void **state)
     h = handmade_new();
     cluster = &h->state.clusters[0];
     step_ms = SOON_MS;
+    earlier_tries_ms = 0;
     return 0;
 }
 
@@ -66,8 +67,8 @@ static struct verb_outcome *says(uint8_t server, enum verb_kind kind, enum verb_
 
 static void decide(void)
 {
-    struct plan_input in = {.state = &h->state, .view = &h->view, .outcomes = h->outcomes, .step_ms = step_ms,
-                            .try_ms = step_ms, .led_ms = 60000, .may_act = true,
+    struct plan_input in = {.state = &h->state, .view = &h->view, .outcomes = h->outcomes,
+                            .step_ms = step_ms + earlier_tries_ms, .try_ms = step_ms, .led_ms = 60000, .may_act = true,
                             .wall = {HANDMADE_TIME + step_ms * 1000}};
     struct work w = {.in = &in, .cluster = cluster, .plan = plan, .update = &update};
     memset(&update, 0, sizeof(update));
@@ -264,6 +265,8 @@ static void lagging_ackers_yield_only_to_a_master_that_has_everything(void **sta
         HANDMADE_FACTS(h, i, (f->channels[0].io = VIEW_IO_NO, f->backlog.least_ms = 60000));
         HANDMADE_FACTS(h, i, TEXT_COPY(f->executed, "0-11-1000"));
     }
+    assert_stays(); /* The step has just begun. */
+    earlier_tries_ms = 3000;
     assert_fails();
     cluster->paused = true;
     assert_stays();
