@@ -135,7 +135,7 @@ static bool has_all_of_reader(const struct work *w, const struct reader *r)
 {
     const struct view_facts *master = ring_master(w, r->cluster);
     char executed[FSM_GTID_SIZE], own[FSM_GTID_SIZE];
-    if (master == NULL) return false;
+    if (master == NULL || is_reader_applying(w, r)) return false;
     ring_executed(w->cluster, master, executed);
     if (!ring_part(w->in->state, ring_one(w->in->cluster), executed, own)) return false;
     ring_executed(w->cluster, facts_of(w, w->plan->to), executed);
