@@ -314,6 +314,7 @@ static bool is_at(const struct choosing *c)
 /* A plan LINK stops the link first, and so does a switchover, which drops it. One that fails may leave it stopped. */
 static const struct fsm_plan *find_failed_plan(const struct choosing *c)
 {
+    enum { LATELY_MS = 600000 }; /* Later, a stop is more likely an operator's. */
     const struct fsm_plan *newest = NULL;
     FOR_EACH_PLAN(c->w, p) {
         bool has_linked = p->kind == PLAN_LINK && text_equal(p->link.channel, c->channel->spec.name);
@@ -323,12 +324,13 @@ static const struct fsm_plan *find_failed_plan(const struct choosing *c)
     }
     if (newest == NULL || newest->state == PLAN_STATE_FINISHED) return NULL;
     if (newest->kind == PLAN_LINK && newest->state == PLAN_STATE_RUNNING) return NULL;
+    if (newest->state != PLAN_STATE_RUNNING && work_since_ms(c->w, newest) >= LATELY_MS) return NULL;
     if (newest->kind == PLAN_LINK) MARK(link_left_by_link);
     else MARK(link_left_by_switchover);
     return newest;
 }
 
-/* A link that still runs is set up again too, once. Else that plan would explain any later stop by an operator. */
+/* A link that still runs is set up again too, once. Else that plan would explain a stop by an operator. */
 static bool is_to_renew(const struct choosing *c)
 {
     if (c->link->io != VIEW_IO_YES || !c->link->applier || c->w->cluster->paused) return false;

@@ -201,9 +201,11 @@ static bool is_applier_interrupted(const struct work *w, const struct view_facts
 /* Plan DISCARD stops both threads of its server at once, with whatever backlog. */
 static bool is_left_by_discard(const struct work *w, uint8_t server)
 {
-    const struct fsm_plan *p = work_find_plan(w, facts_of(w, server)->token);
-    if (p == NULL || p->kind != PLAN_DISCARD || p->from != server) return false;
-    return p->state != PLAN_STATE_FINISHED && !facts_of(w, server)->has_resumed;
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    const struct fsm_plan *p = work_find_plan(w, o->facts.token);
+    if (p == NULL || p->kind != PLAN_DISCARD || p->from != server || p->state == PLAN_STATE_FINISHED) return false;
+    if (p->state == PLAN_STATE_RUNNING) return true;
+    return work_since_ms(w, p) <= o->facts.stopped_ms + o->ok_age_ms + PLAN_LAST_VERB_MS; /* Else an operator did. */
 }
 
 static bool is_unexplained(const struct work *w, uint8_t server)

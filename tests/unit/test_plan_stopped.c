@@ -416,12 +416,13 @@ static void a_failed_detach_explains_no_stopped_applier(void **state)
     assert_reported(DB2, "stopped by hand");
 }
 
-/* The receiver of db3 is stopped, and it has the token of the last of these plans, which have ended an hour apart. */
+/* The receiver of db3 is stopped, and it has the token of the last of these plans, which have ended an hour apart,
+ * the last one a minute ago. */
 static bool is_by_hand_after(const struct fsm_plan *plans, unsigned n)
 {
     struct fsm_plan *slots = &w->state->plans[FSM_PLANS_MAX - n];
     struct view_facts *f = &w->view->managers[w->view->self].servers[DB3].facts;
-    struct plan_input in = {.state = w->state, .view = w->view};
+    struct plan_input in = {.state = w->state, .view = w->view, .wall = {n * INT64_C(3600000000) + 60000000}};
     for (unsigned i = 0; i < n; i++) {
         slots[i] = plans[i];
         slots[i].acker = FSM_SERVER_NONE;
@@ -478,9 +479,12 @@ static void a_failed_discard_explains_a_stop_with_a_backlog(void **state)
     (void)state;
     static struct fsm_plan discard = {.kind = PLAN_DISCARD, .state = PLAN_STATE_FAILED, .from = DB3};
     w = world_begin(4, DURABILITY_LOSSLESS);
-    struct view_channel *ch = &w->view->managers[w->view->self].servers[DB3].facts.channels[0];
-    ch->applier = false;
-    (void)TEXT_COPY(ch->received, "0-1-999999");
+    struct view_facts *f = &w->view->managers[w->view->self].servers[DB3].facts;
+    f->channels[0].applier = false;
+    (void)TEXT_COPY(f->channels[0].received, "0-1-999999");
+    f->stopped_ms = 1000;
+    assert_true(is_by_hand_after(&discard, 1));
+    f->stopped_ms = 60000;
     assert_false(is_by_hand_after(&discard, 1));
     discard.state = PLAN_STATE_FINISHED;
     assert_true(is_by_hand_after(&discard, 1));
