@@ -181,6 +181,7 @@ static bool facts_differ(const struct view_facts *a, const struct view_facts *b)
 static void note_failure_run(struct observe_server *s, struct view_observation *mine, struct mono now)
 {
     if (view_outcome_is_alive(mine->outcome)) {
+        if (mono_is_set(s->failing_since)) s->back_at = now;
         s->failing_since = MONO_NEVER;
         s->alive_at = now;
     } else if (!mono_is_set(s->failing_since)) {

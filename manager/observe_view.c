@@ -156,6 +156,7 @@ static void fill_own_ages(struct observe_cluster *cl, struct mono now)
         v->age_ms = age_of(now, s->ended_at);
         v->ok_age_ms = age_of(now, s->ok_at);
         v->alive_age_ms = age_of(now, s->alive_at);
+        v->back_ms = age_of(now, s->back_at);
         v->proxies = observe_proxies(s, now);
         v->failing_ms = mono_is_set(s->failing_since) ? mono_since_ms(now, s->failing_since) : 0;
         v->facts.acked_ms = age_of(now, s->acked_at);

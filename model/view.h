@@ -405,6 +405,7 @@ struct view_observation {
     uint32_t refused_n;    /* REFUSED in a row, without another outcome between. */
     int64_t refused_span_ms; /* Between the first and the last of these. */
     int64_t failing_ms;    /* How long attempts have failed without an answer; 0 when the last one was answered. */
+    int64_t back_ms;       /* Since it has answered after such attempts; -1: never. In this manager's own view only. */
     char error[VIEW_ERROR_SIZE];
     char accounts[VIEW_ACCOUNTS_SIZE]; /* Accounts that a failover needs and the server refuses (manager/accounts.h); of
                                        this manager's own observations only. */

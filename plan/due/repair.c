@@ -64,11 +64,13 @@ bool repair_is_attached(const struct work *w, uint8_t server)
 
 bool repair_is_lost(const struct work *w, uint8_t server)
 {
+    int64_t back_ms = evidence_self(w->in->view, server)->back_ms;
+    bool is_just_back = back_ms >= 0 && back_ms < evidence_fresh_ms(w->cluster);
     unsigned n = 0;
     for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
         const struct view_observation *o = &w->in->view->managers[m].servers[server];
         if (!evidence_heard(w->in->view, m) || !evidence_fails(w->cluster, o)) continue;
-        if (work_is_read_after(w, server, o->failing_ms)) { /* The leader may be the first to see its return. */
+        if (is_just_back && work_is_read_after(w, server, o->failing_ms)) { /* The leader has seen that first. */
             MARK(repair_sees_return_first);
             continue;
         }

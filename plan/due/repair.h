@@ -17,8 +17,8 @@ bool repair_has_received(const struct work *w, uint8_t server, int64_t within_ms
 bool repair_can_serve(const struct work *w, uint8_t source, const char *position);
 /* True when it is a member that receives from the master, and acknowledges. */
 bool repair_is_attached(const struct work *w, uint8_t server);
-/* True when a majority of the managers finds its process gone, or has had no answer for the cluster's timeout, and
- * the leader has had none since. */
+/* True when a majority of the managers finds its process gone, or has had no answer for the cluster's timeout,
+ * unless the leader has just seen it return. */
 bool repair_is_lost(const struct work *w, uint8_t server);
 /* True when it answers, but has not heard its master for that timeout. Both may still show the connection as open. */
 bool repair_is_cut_off(const struct work *w, uint8_t server);
