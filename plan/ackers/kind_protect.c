@@ -75,7 +75,10 @@ static fsm_set stop_others(struct work *w, fsm_set *waited)
         if (!fsm_set_has(reign->ackers, i) && !f->replica_enabled) continue;
         if (!evidence_reached(w->cluster, w->in->view, i)) continue;
         if (evidence_channel_from(w->cluster, f, w->plan->to) == NULL) continue;
-        enum verb_kind kind = stays_stopped(w, i) ? VERB_DETACH : VERB_FOLLOW;
+        /* FOLLOW would wait for its connection. Once DETACH is asked, the new receiver has not been idle for long. */
+        bool is_cut_off = repair_is_cut_off(w, i) || work_outcome(w, i, VERB_DETACH) != NULL;
+        if (repair_is_cut_off(w, i)) MARK(protect_detaches_cut_off);
+        enum verb_kind kind = stays_stopped(w, i) || is_cut_off ? VERB_DETACH : VERB_FOLLOW;
         work_source(w, work_ask(w, i, kind), w->plan->to);
         if (work_is_done(w, i, kind)) stopped |= FSM_BIT(i);
         else if (f->replica_on) *waited |= FSM_BIT(i);
