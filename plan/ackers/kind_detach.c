@@ -2,8 +2,8 @@
  *
  * Happy path: REVOKE makes the server unable to acknowledge. If the leader reaches it, its flag is switched off and its
  * receiver restarted (verb DETACH). Otherwise the master locks the server's replication account and ends its sessions
- * (verb LOCK_OUT). One that is cut off from the master gets both. CATCH_UP waits until k others have received all that
- * the master had after that.
+ * (verb LOCK_OUT). One that is cut off from the master gets both, and then its account back. CATCH_UP waits until k
+ * others have received all that the master had after that.
  *
  * Failure modes: the server is lost and shares its account with others: no plan begins, and it stays in A until it is
  * back. The plan fails: the server stays in A, which is always safe. A lock that stays behind hinders no failover: a
@@ -25,9 +25,12 @@ enum { STEP_MS = 4000 };
 static const struct verb_outcome *find_confirmation(const struct work *w)
 {
     const struct verb_outcome *locked = work_outcome(w, w->plan->to, VERB_LOCK_OUT);
-    bool is_locking = locked != NULL && locked->state != VERB_STATE_DONE;
-    if (work_is_done(w, w->plan->from, VERB_DETACH) && !is_locking) return work_outcome(w, w->plan->from, VERB_DETACH);
-    if (locked == NULL || is_locking) return NULL;
+    const struct verb_outcome *unlocked = work_outcome(w, w->plan->to, VERB_UNLOCK);
+    if (work_is_done(w, w->plan->from, VERB_DETACH)) {
+        bool is_over = locked == NULL && (unlocked == NULL || unlocked->state != VERB_STATE_RUNNING);
+        return is_over ? work_outcome(w, w->plan->from, VERB_DETACH) : NULL;
+    }
+    if (!work_is_done(w, w->plan->to, VERB_LOCK_OUT)) return NULL;
     /* With its flag on, it would count as a stranger. */
     if (repair_is_cut_off(w, w->plan->from)) return NULL;
     MARK(detach_locks_out);
@@ -71,9 +74,20 @@ static bool is_to_keep_receiving(const struct work *w, uint8_t server)
     return f->channels[0].io != VIEW_IO_NO || f->token == w->plan->token;
 }
 
+/* A2: with its flag off it acknowledges nothing. With a lock it would receive nothing until its backlog is applied. */
+static bool unlocks(struct work *w)
+{
+    if (!work_is_done(w, w->plan->from, VERB_DETACH)) return false;
+    if (!work_is_done(w, w->plan->to, VERB_LOCK_OUT) && work_outcome(w, w->plan->to, VERB_UNLOCK) == NULL) return false;
+    struct verb *v = work_ask(w, w->plan->to, VERB_UNLOCK);
+    if (v != NULL) (void)TEXT_COPY(v->account, w->in->view->own_users[w->plan->from]);
+    return true;
+}
+
 static void ask_to_stop(struct work *w)
 {
     uint8_t server = w->plan->from;
+    if (unlocks(w)) return;
     WORK_WHY(w, "%s acknowledges until the backup master has caught up", work_name(w, server));
     if (is_still_needed(w)) return;
     WORK_WHY(w, "making %s unable to acknowledge", work_name(w, server));

@@ -81,11 +81,13 @@ bool repair_is_lost(const struct work *w, uint8_t server)
 
 bool repair_is_cut_off(const struct work *w, uint8_t server)
 {
+    enum { CONNECT_MS = 2000 }; /* A receiver gives its connection up before a long timeout is over. */
     const struct view_observation *o = evidence_self(w->in->view, server);
     const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->cluster->master);
     if (ch == NULL || ch->io == VIEW_IO_NO || !work_reads(w, server)) return false;
-    if (ch->io == VIEW_IO_YES && !evidence_reports_silence(w->cluster, ch)) return false;
-    return evidence_idle_ms(o, ch) >= (int64_t)w->cluster->timeout_ms;
+    bool is_overdue = evidence_idle_ms(o, ch) >= (int64_t)w->cluster->timeout_ms;
+    if (ch->io == VIEW_IO_YES) return is_overdue && evidence_reports_silence(w->cluster, ch);
+    return is_overdue || evidence_idle_ms(o, ch) >= CONNECT_MS;
 }
 
 bool repair_pauses(const struct work *w, enum fsm_plan_kind kind, uint8_t server, int64_t first_ms, bool only_failed)

@@ -59,7 +59,7 @@ bool attach_is_fit(const struct work *w, uint8_t server);
 
 /* True when the master can do that alone, by locking the account of 'server'. */
 bool detach_can_be_locked_out(const struct work *w, uint8_t server);
-/* True when the master would go on counting its dead connection, which then looks like that of a stranger (A6). */
+/* True when the master would keep counting its dead connection, which then looks like that of a stranger (A6). */
 bool detach_leaves_connection(const struct work *w, uint8_t server);
 
 /* The current reign if commits wait for 'server' in it, else NULL. */
