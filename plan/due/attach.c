@@ -51,6 +51,10 @@ bool attach_is_fit(const struct work *w, uint8_t server)
     if (ch == NULL) ch = channel_from_backup(w, server);
     if (ch == NULL || !ch->applier) return false;
     if (fsm_server_steps_down(&w->cluster->servers[server])) return false; /* It is about to leave. */
+    if (repair_is_lost(w, server)) { /* Only this leader reaches it, so no other could revoke it. */
+        MARK(attach_needs_other_managers);
+        return false;
+    }
     if (evidence_lacks_plugin(w->cluster, f)) return false;
     /* A10: a restart would lose what it acknowledged. */
     if (!ackers_keeps_relay_log(w, f) && !is_async(w)) return false;
