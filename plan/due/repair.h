@@ -20,7 +20,7 @@ bool repair_is_attached(const struct work *w, uint8_t server);
 /* True when a majority of the managers finds its process gone, or has had no answer for the cluster's timeout,
  * unless the leader has just seen it return. */
 bool repair_is_lost(const struct work *w, uint8_t server);
-/* True when it answers, but has not heard its master for that timeout. Both may still show the connection as open. */
+/* True when it answers, but no longer hears its master. Both may still show the connection as open. */
 bool repair_is_cut_off(const struct work *w, uint8_t server);
 
 /* True while the next plan of 'kind' for 'server' has to wait. The pause is 'first_ms', and doubles with each such plan
