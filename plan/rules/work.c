@@ -401,6 +401,22 @@ int64_t work_ended_ms(const struct work *w)
     return work_since_ms(w, work_newest_ended(w, fsm_plan_kind_none));
 }
 
+bool work_has_refusal_before_opening(const struct work *w)
+{
+    const struct fsm_plan *opening = NULL;
+    FOR_EACH_PLAN(w, p) {
+        if (p->state == PLAN_STATE_RUNNING || p->to != w->cluster->master) continue;
+        if (p->kind != PLAN_REOPEN && !fsm_plan_is_promotion(p)) continue;
+        if (opening == NULL || p->token > opening->token) opening = p;
+    }
+    for (uint8_t m = 0; opening != NULL && m < w->in->view->managers_n; m++) {
+        const struct view_observation *o = &w->in->view->managers[m].servers[w->cluster->master];
+        if (!evidence_heard(w->in->view, m) || o->outcome != VIEW_REFUSED || !evidence_fails(w->cluster, o)) continue;
+        if (!evidence_is_after(o, work_since_ms(w, opening))) return true;
+    }
+    return false;
+}
+
 bool work_is_read_since(const struct work *w, uint8_t server)
 {
     int64_t ended_ms = work_ended_ms(w);

@@ -334,11 +334,46 @@ static void test_unproven_lossless(void **state)
     assert_null(last_failover());
 }
 
+/* True when a failover begins for refusals by the master, of which the last was 'age_ms' ago. */
+static bool is_replaced_for_refusals(int64_t age_ms)
+{
+    struct plan_input in;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    world_look(w);
+    for (uint8_t m = 0; m < w->view->managers_n; m++) {
+        struct view_observation *o = &w->view->managers[m].servers[master()];
+        o->age_ms = age_ms;
+        o->took_ms = 1;
+        o->alive_age_ms = 2000;
+    }
+    world_input(w, &in, outcomes);
+    plan_step(&in, w->update);
+    assert_int_equal(w->update->diagnosis.row, DIAGNOSIS_GONE);
+    return w->update->propose;
+}
+
+/* The candidate has restarted, and the verbs have reached it before any probe. */
+static void test_refusals_before_the_opening_fence_nothing(void **state)
+{
+    (void)state;
+    async_world();
+    dies(DB1);
+    for (int i = 0; i < 1000 && (master() == DB1 || world_cluster(w)->plan != 0); i++) world_tick(w);
+    assert_int_equal(master(), DB2);
+    world_run(w, 30);
+    dies(DB2);
+    w->servers[DB2].down_at -= 400;
+    w->servers[DB3].heard_at = w->servers[DB4].heard_at = w->now - 2000;
+    assert_false(is_replaced_for_refusals(100));
+    assert_true(is_replaced_for_refusals(5));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, end)
     const struct CMUnitTest tests[] = {
         TEST(test_gone_is_replaced),
+        TEST(test_refusals_before_the_opening_fence_nothing),
         TEST(test_possible_loss_is_kept),
         TEST(test_silent_is_not_replaced),
         TEST(test_frozen_and_stopped_ends_its_sessions_first),
