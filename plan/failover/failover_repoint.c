@@ -175,7 +175,8 @@ void failover_repoint(struct work *w)
     /* The new master is open; when it must be replaced itself, nothing else is worth waiting for. (The verdict
      * "restarted" does not count: the last probes may be from before the opening.) */
     enum diagnosis_row row = w->update->diagnosis.row;
-    bool is_time = work_step_ms(w) >= REPOINT_MS || row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT;
+    bool is_lost = (row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT) && !work_has_older_failure(w, work_step_ms(w));
+    bool is_time = work_step_ms(w) >= REPOINT_MS || is_lost;
     if (failover_repoint_others(w) || is_time) failover_repoint_end(w);
 }
 

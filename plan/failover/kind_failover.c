@@ -177,8 +177,8 @@ void failover_begin(struct work *w)
         WORK_WHY(w, "the last probe may be older than the last plan's end: waiting for a new one");
         return;
     }
-    if (work_has_refusal_before_opening(w)) {
-        MARK(failover_doubts_old_refusal);
+    if (work_has_failure_before_opening(w)) {
+        MARK(failover_doubts_old_failure);
         WORK_WHY(w, "%s was opened after the last probe: waiting for a new one", work_name(w, w->cluster->master));
         work_look_again(w);
         return;
@@ -195,7 +195,7 @@ static bool is_plain(const struct work *w)
     if (w->cluster->reigns_n != 1) return false;                /* An earlier candidate may be open. */
     if (fsm_has_unfinished_move(w->cluster)) return false;      /* A false beginning would hide that. */
     if (last != NULL && last->state != PLAN_STATE_FINISHED) return false; /* It may have been a false alarm. */
-    if (work_has_refusal_before_opening(w)) return false;
+    if (work_has_failure_before_opening(w)) return false;
     return !neutralise_may_precede_failover(w) && !head_has_last_copy(w);
 }
 

@@ -645,6 +645,7 @@ static bool is_stopping(struct work *w, struct revoke *r, uint8_t to)
     if (r->is_closed || to == FSM_SERVER_NONE || !stop_is_possible(w)) return false;
     if (fence_of(w, r, to) != fsm_fence_none && fence_of(w, r, to) != FENCE_UNFENCED) return false;
     if (can_be_closed(w) && work_step_ms(w) < OTHERS_MS) return true;
+    if (work_has_failure_before_opening(w)) return true; /* The next probe may show that its process is gone. */
     r->stop.fence = FENCE_F3_LEASE; /* As any other layer. */
     bool would_continue = fence_of(w, r, to) != fsm_fence_none && is_ready(w, r, to);
     r->stop.fence = fsm_fence_none;

@@ -70,7 +70,7 @@ bool stop_may_have_lease(const struct work *w)
 
 bool stop_is_gone(const struct work *w)
 {
-    if (work_has_refusal_before_opening(w)) return false;
+    if (work_has_failure_before_opening(w)) return false;
     const struct host_view *host = w->in->hosts[w->cluster->master];
     /* A paused cluster counts too: the pause keeps plans from beginning, not from continuing. */
     if (choose_row(w, w->cluster->master, w->cluster->epoch) != DIAGNOSIS_GONE) return false;

@@ -401,7 +401,17 @@ int64_t work_ended_ms(const struct work *w)
     return work_since_ms(w, work_newest_ended(w, fsm_plan_kind_none));
 }
 
-bool work_has_refusal_before_opening(const struct work *w)
+bool work_has_older_failure(const struct work *w, int64_t since_ms)
+{
+    for (uint8_t m = 0; m < w->in->view->managers_n; m++) {
+        const struct view_observation *o = &w->in->view->managers[m].servers[w->cluster->master];
+        if (!evidence_heard(w->in->view, m) || !evidence_fails(w->cluster, o)) continue;
+        if (!evidence_is_after(o, since_ms)) return true;
+    }
+    return false;
+}
+
+bool work_has_failure_before_opening(const struct work *w)
 {
     const struct fsm_plan *opening = NULL;
     FOR_EACH_PLAN(w, p) {
@@ -409,12 +419,13 @@ bool work_has_refusal_before_opening(const struct work *w)
         if (p->kind != PLAN_REOPEN && !fsm_plan_is_promotion(p)) continue;
         if (opening == NULL || p->token > opening->token) opening = p;
     }
-    for (uint8_t m = 0; opening != NULL && m < w->in->view->managers_n; m++) {
-        const struct view_observation *o = &w->in->view->managers[m].servers[w->cluster->master];
-        if (!evidence_heard(w->in->view, m) || o->outcome != VIEW_REFUSED || !evidence_fails(w->cluster, o)) continue;
-        if (!evidence_is_after(o, work_since_ms(w, opening))) return true;
-    }
-    return false;
+    if (opening == NULL) return false;
+    struct wall opened = opening->step_at[STEP_REPOINT].us != 0 ? opening->step_at[STEP_REPOINT] : opening->ended;
+    int64_t since_ms = since_wall_ms(w, opened);
+    /* The wall clock may have been set since. */
+    const struct verb_outcome *last = w->in->outcomes != NULL ? &w->in->outcomes[w->cluster->master] : NULL;
+    bool is_answer = last != NULL && last->token == opening->token && last->state == VERB_STATE_DONE;
+    return work_has_older_failure(w, is_answer && last->age_ms < since_ms ? last->age_ms : since_ms);
 }
 
 bool work_is_read_since(const struct work *w, uint8_t server)

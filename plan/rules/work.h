@@ -186,8 +186,9 @@ bool stall_step(struct work *w);
 /* The switchover that ended the last reign of 'server'; NULL: another plan did, or none. */
 const struct fsm_plan *work_demotion(const struct work *w, uint8_t server);
 
-/* S1, S6: true while a manager's last refusal by the master may be older than the plan that has opened it. The verbs
- * may reach a restarted server before any probe does. */
-bool work_has_refusal_before_opening(const struct work *w);
+/* True while a manager's last probe of the master has failed, and may be older than an event 'since_ms' ago. */
+bool work_has_older_failure(const struct work *w, int64_t since_ms);
+/* S1, S6: the same for the opening of that master. The verbs may reach a server that is back before any probe does. */
+bool work_has_failure_before_opening(const struct work *w);
 
 #endif
