@@ -149,7 +149,7 @@ static void no_field_was_added_without_its_bytes(void **arg)
     (void)arg;
     assert_int_equal(sizeof(struct view_channel), 1952);
     assert_int_equal(sizeof(struct view_facts), 13184);
-    assert_int_equal(sizeof(struct view_observation), 14224);
+    assert_int_equal(sizeof(struct view_observation), 14232);
     assert_int_equal(sizeof(struct fsm_server), 3112);
     assert_int_equal(sizeof(struct fsm_reign), 688);
     assert_int_equal(sizeof(struct fsm_cluster), 152920);
