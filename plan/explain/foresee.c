@@ -130,6 +130,7 @@ void plan_foresee(const struct plan_input *input, struct view *view, struct plan
         host.report.is_running = false;
         now.hosts[cluster->master] = &host;
     }
+    if (is_alive && now.wall.us != 0) now.wall.us += LOST_MS * INT64_C(1000); /* The refusals follow the last plan. */
     now.view = view;
     now.may_act = true;
     now.led_ms = LED_MS;
