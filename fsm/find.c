@@ -66,6 +66,19 @@ const struct fsm_plan *fsm_plan_failed_fetch(const struct fsm_state *state, uint
     return newest;
 }
 
+uint64_t fsm_find_opening(const struct fsm_state *state, uint8_t cluster)
+{
+    const struct fsm_plan *plans = fsm_plans_of(state, cluster);
+    uint64_t newest = 0;
+
+    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
+        if (p->token <= newest || p->cluster != cluster || p->to != state->clusters[cluster].master) continue;
+        if (p->state == PLAN_STATE_RUNNING && p->step != STEP_REPOINT) continue;
+        if (p->kind == PLAN_REOPEN || fsm_plan_is_promotion(p)) newest = p->token;
+    }
+    return newest;
+}
+
 const struct fsm_member *fsm_member_find(const struct fsm_state *state, uint64_t id)
 {
     for (uint8_t i = 0; i < state->members_n; i++) {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "fsm/invariant.h"
+#include "fsm/kind.h"
 #include "fsm/site.h"
 #include "lib/base/mark.h"
 #include "plan/broken.h"
@@ -67,6 +68,8 @@ struct driver {
     struct mono rests_until[FSM_CLUSTERS_MAX];
     uint64_t counted[FSM_CLUSTERS_MAX]; /* Of each cluster, as last seen, */
     struct mono counted_at[FSM_CLUSTERS_MAX]; /* and since when. */
+    uint64_t opening[FSM_CLUSTERS_MAX]; /* The same for the token of the plan that opened its master. */
+    struct mono opening_at[FSM_CLUSTERS_MAX];
     struct driver_cluster *clusters[FSM_CLUSTERS_MAX];
     struct plan_update update, job_update; /* Scratch. */
     struct whatif_model *model;            /* Likewise; NULL until a cluster is watched. */
@@ -277,6 +280,16 @@ static void follow_count(struct driver *d, const struct fsm_state *state, uint8_
     d->counted_at[c] = now;
 }
 
+/* S1: wall clocks may differ, so each manager notes by its own clock when it has learnt of an opening. That is after
+ * the opening: a late note only makes a failover wait for one more probe. */
+static void follow_opening(struct driver *d, const struct fsm_state *state, uint8_t c, struct mono now)
+{
+    uint64_t token = fsm_find_opening(state, c);
+    if (token <= d->opening[c]) return;
+    d->opening[c] = token;
+    d->opening_at[c] = now;
+}
+
 static bool fill_input(struct driver *d, struct driver_cluster *dc, struct plan_input *in, struct mono now)
 {
     memset(in, 0, sizeof *in);
@@ -290,6 +303,9 @@ static bool fill_input(struct driver *d, struct driver_cluster *dc, struct plan_
     in->lease_ms = follow_lease(dc, &in->state->clusters[dc->cluster].lease, now);
     follow_count(d, in->state, dc->cluster, now);
     in->uncounted_ms = d->counted[dc->cluster] != 0 ? (uint64_t)mono_since_ms(now, d->counted_at[dc->cluster]) : 0;
+    follow_opening(d, in->state, dc->cluster, now);
+    in->has_opening = d->opening[dc->cluster] != 0;
+    in->opening_ms = in->has_opening ? mono_since_ms(now, d->opening_at[dc->cluster]) : 0;
     in->wall = d->ports->clock.wall(d->ports->ctx);
     if (d->ports->agents.hosts) d->ports->agents.hosts(d->ports->ctx, dc->cluster, in->hosts);
     /* The view is read last: if the process is frozen before this line, observations look older than they are, never
@@ -488,6 +504,7 @@ void driver_run(struct driver *d)
             bool is_used = state->clusters[c].used;
             if (is_used) follow_count(d, state, c, now);
             else d->poked[c] = false;
+            if (is_used && has_changed) follow_opening(d, state, c, now);
             *rest = is_used && leads ? cluster_round(d, c, may_act, now) : MONO_NEVER;
         }
         if (leads) next = mono_earlier(next, *rest);

@@ -29,6 +29,8 @@ struct plan_input {
     int64_t led_ms;                      /* How long it has led. */
     int64_t lease_ms;                    /* How long it has known the present token and phase of the lease. */
     uint64_t uncounted_ms;               /* How long this manager has known the present cluster->counted. */
+    bool has_opening;                    /* It knows of a plan that has opened a master (fsm_find_opening()), */
+    int64_t opening_ms;                  /* and for how long it has known the newest. */
     struct wall wall;                    /* For the commands' time. */
     bool may_act; /* False in a round of clock doubt (docs/internals/design.md): diagnose, do not act. */
     uint64_t random[FSM_SERVERS_MAX][2]; /* Fresh random numbers, for identities. */

@@ -131,6 +131,7 @@ void plan_foresee(const struct plan_input *input, struct view *view, struct plan
         now.hosts[cluster->master] = &host;
     }
     if (is_alive && now.wall.us != 0) now.wall.us += LOST_MS * INT64_C(1000); /* The refusals follow the last plan. */
+    if (is_alive) now.opening_ms += LOST_MS;
     now.view = view;
     now.may_act = true;
     now.led_ms = LED_MS;

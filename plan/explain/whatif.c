@@ -76,6 +76,7 @@ static void imagine(struct scene *s, fsm_set lost)
     s->input.view = view;
     s->input.may_act = true;
     s->input.led_ms += s->since_ms;
+    s->input.opening_ms += s->since_ms;
     s->input.wall.us += s->since_ms * 1000;
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
         if (fsm_set_has(lost, i)) s->input.hosts[i] = NULL;

@@ -413,19 +413,7 @@ bool work_has_older_failure(const struct work *w, int64_t since_ms)
 
 bool work_has_failure_before_opening(const struct work *w)
 {
-    const struct fsm_plan *opening = NULL;
-    FOR_EACH_PLAN(w, p) {
-        if (p->state == PLAN_STATE_RUNNING || p->to != w->cluster->master) continue;
-        if (p->kind != PLAN_REOPEN && !fsm_plan_is_promotion(p)) continue;
-        if (opening == NULL || p->token > opening->token) opening = p;
-    }
-    if (opening == NULL) return false;
-    struct wall opened = opening->step_at[STEP_REPOINT].us != 0 ? opening->step_at[STEP_REPOINT] : opening->ended;
-    int64_t since_ms = since_wall_ms(w, opened);
-    /* The wall clock may have been set since. */
-    const struct verb_outcome *last = w->in->outcomes != NULL ? &w->in->outcomes[w->cluster->master] : NULL;
-    bool is_answer = last != NULL && last->token == opening->token && last->state == VERB_STATE_DONE;
-    return work_has_older_failure(w, is_answer && last->age_ms < since_ms ? last->age_ms : since_ms);
+    return w->in->has_opening && work_has_older_failure(w, w->in->opening_ms);
 }
 
 bool work_is_read_since(const struct work *w, uint8_t server)

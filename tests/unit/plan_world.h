@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "fsm/apply.h"
+#include "fsm/kind.h"
 #include "lib/base/text.h"
 #include "plan/plan.h"
 
@@ -79,8 +80,8 @@ struct world {
     int64_t step_at, try_at, committed_us, led_at;
     enum view_proxies proxies; /* As the last manager reports them for the first server. */
     bool fails_to_settle;
-    uint64_t counted;
-    int64_t counted_at, wall_jump_ms;
+    uint64_t counted, opening;
+    int64_t counted_at, opening_at, wall_jump_ms;
     uint64_t token;
     enum fsm_step step;
     uint64_t random;
@@ -713,6 +714,10 @@ static inline void world_input(struct world *w, struct plan_input *in, struct ve
     if (c->counted != w->counted) w->counted_at = w->now;
     w->counted = c->counted;
     in->uncounted_ms = (uint64_t)(w->now - w->counted_at);
+    uint64_t opening = fsm_find_opening(w->state, 0);
+    if (opening > w->opening) w->opening = opening, w->opening_at = w->now;
+    in->has_opening = w->opening != 0;
+    in->opening_ms = w->now - w->opening_at;
     in->wall.us = (w->now + w->wall_jump_ms) * 1000;
     in->may_act = true;
     memcpy(in->hosts, w->hosts, sizeof(in->hosts));

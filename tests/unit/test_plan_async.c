@@ -353,9 +353,8 @@ static bool is_replaced_for_refusals(int64_t age_ms)
 }
 
 /* The candidate has restarted, and the verbs have reached it before any probe. */
-static void test_refusals_before_the_opening_fence_nothing(void **state)
+static void open_beside_old_refusals(void)
 {
-    (void)state;
     async_world();
     dies(DB1);
     for (int i = 0; i < 1000 && (master() == DB1 || world_cluster(w)->plan != 0); i++) world_tick(w);
@@ -364,6 +363,22 @@ static void test_refusals_before_the_opening_fence_nothing(void **state)
     dies(DB2);
     w->servers[DB2].down_at -= 400;
     w->servers[DB3].heard_at = w->servers[DB4].heard_at = w->now - 2000;
+}
+
+static void test_refusals_before_the_opening_fence_nothing(void **state)
+{
+    (void)state;
+    open_beside_old_refusals();
+    assert_false(is_replaced_for_refusals(100));
+    assert_true(is_replaced_for_refusals(5));
+}
+
+static void test_nor_do_they_under_a_leader_whose_clock_is_ahead(void **state)
+{
+    (void)state;
+    open_beside_old_refusals();
+    w->wall_jump_ms = 5000;
+    world_lead(w, 1);
     assert_false(is_replaced_for_refusals(100));
     assert_true(is_replaced_for_refusals(5));
 }
@@ -374,6 +389,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_gone_is_replaced),
         TEST(test_refusals_before_the_opening_fence_nothing),
+        TEST(test_nor_do_they_under_a_leader_whose_clock_is_ahead),
         TEST(test_possible_loss_is_kept),
         TEST(test_silent_is_not_replaced),
         TEST(test_frozen_and_stopped_ends_its_sessions_first),
