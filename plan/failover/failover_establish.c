@@ -377,7 +377,7 @@ static int64_t unfollowed_ms(const struct work *w)
     bool is_own = w->in->led_ms > w->in->step_ms + OWN_MS;
     if (is_own && w->plan->step_at[STEP_PROMOTE].us != 0 && wall_ms - w->in->step_ms > WORK_GIVE_UP_MS)
         MARK(candidate_timed_by_own_clock);
-    return is_own && w->in->step_ms < wall_ms ? w->in->step_ms : wall_ms;
+    return is_own || wall_ms < w->in->step_ms ? w->in->step_ms : wall_ms;
 }
 
 /* A lossless cluster waits until an acker acknowledges. But perhaps no acker ever reaches this candidate, though the
@@ -428,7 +428,8 @@ static bool fail_lagging_ackers(struct work *w)
     if (work_outcome(w, to, VERB_REIGN_ROW) != NULL) return false; /* The old master would lack that row. */
     if (!position_contains(w->cluster->flavour, w->plan->target, facts_of(w, to)->binlog)) return false; /* Likewise. */
     /* The step begins again with each acker that is tried, so the plan's age counts. */
-    if ((w->in->wall.us - w->plan->started.us) / 1000 < BACKLOG_MS) return false;
+    int64_t age_ms = (w->in->wall.us - w->plan->started.us) / 1000;
+    if (age_ms < BACKLOG_MS && w->in->step_ms < BACKLOG_MS) return false; /* The clock may have been set back. */
     if (w->in->step_ms < FAILOVER_ACKER_MS) return false; /* This leader has hardly tried (L3). */
     fsm_set lagging = work_select(w, ~FSM_BIT(to), has_long_backlog);
     if (!fsm_set_has(lagging, acker) || !ackers_are_too_few(w, to, lagging | choose_given_up(w))) return false;
