@@ -20,6 +20,7 @@ void fsm_ring_set(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_abs
     cluster->ring.since = fsm_token_at(a->state, a->index);
     cluster->ring.is_undoing = false;
     if (absence == ABSENCE_LOST || absence == ABSENCE_DISCARDING) cluster->ring.is_open = false;
+    if (absence != ABSENCE_LOST) cluster->ring.must_not_merge = absence == ABSENCE_DISCARDING && a->state->version >= 3;
     if (absence == fsm_absence_none) memset(&cluster->ring, 0, sizeof(cluster->ring));
     for (uint8_t i = 0; absence == ABSENCE_LOST && i < cluster->channels_n; i++) {
         fsm_channel_cut(&cluster->channels[i]);

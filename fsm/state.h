@@ -295,6 +295,7 @@ struct fsm_ring {
     char due[FSM_GTID_SIZE]; /* What the other clusters had written when its return began. */
     char before[FSM_GTID_SIZE]; /* What they had surely written before it fell silent. Since version 3. */
     bool is_open; /* It was seen to take writes outside the ring, so it keeps its failover. Since version 3. */
+    bool must_not_merge; /* An operator has asked for a discard, so it does not return by itself. Since version 3. */
 };
 
 /* The stages of a site that has become primary; none: it was opened. CATCHING_UP: its master is still a head.

@@ -88,10 +88,9 @@ static const struct fsm_channel *find_away(const struct work *w)
 bool ring_returns_by_itself(const struct plan_input *in)
 {
     const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
-    const struct fsm_plan *discard = work_newest_ended(&w, PLAN_DISCARD);
     ring_set readers = ring_readers(in->state, in->cluster);
     unsigned merging_n = 0;
-    if (discard != NULL && discard->token > w.cluster->ring.since) return false; /* An operator wanted no merge. */
+    if (w.cluster->ring.must_not_merge) return false;
     RING_EACH(c, readers) {
         const struct fsm_cluster *to = &in->state->clusters[c];
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
