@@ -74,6 +74,11 @@ static bool is_fit(const struct work *w, uint8_t server)
     return choose_fitness_problem(w, server) == NULL;
 }
 
+static const char *name_author(const struct work *w)
+{
+    return fsm_site_is_standby(w->cluster) ? w->cluster->site.primary : w->cluster->site.former;
+}
+
 /* G4: no successor gets its relay log. No client waits for a standby, so an operator decides. */
 static bool waits_for_head(struct work *w)
 {
@@ -83,7 +88,7 @@ static bool waits_for_head(struct work *w)
     MARK(failover_waits_for_head);
     struct text why = say_premise(w);
     text_addf(&why, "only its relay log may have the last writes of %s, whose master the leader cannot reach: bring "
-                    "back %s (to give them up: regent failover %s)", w->cluster->site.primary,
+                    "back %s (to give them up: regent failover %s)", name_author(w),
               work_name(w, w->cluster->master), w->cluster->name);
     w->update->about_why.brief = "the last writes of the primary site could be lost";
     return true;
@@ -165,7 +170,7 @@ static bool keeps_head(struct work *w)
     if (work_reads(w, w->cluster->master) && restarted_obstacle(w) != NULL) return false;
     MARK(failover_keeps_head);
     WORK_WHY(w, "%s stays the head: only its relay log may have the last writes of %s (to give them up: regent "
-                "failover %s)", work_name(w, w->cluster->master), w->cluster->site.primary, w->cluster->name);
+                "failover %s)", work_name(w, w->cluster->master), name_author(w), w->cluster->name);
     return true;
 }
 

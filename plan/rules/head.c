@@ -83,9 +83,11 @@ static bool is_at_source(const struct work *w, const struct view_channel *link)
 bool head_has_last_copy(const struct work *w)
 {
     const struct fsm_cluster *c = w->cluster;
-    if (!fsm_site_is_standby(c) || !head_lacks_source(w)) return false;
+    bool is_new_primary = c->site.stage == SITE_CATCHING_UP; /* Its channel may name a donor that lacks them too. */
+    if (!is_new_primary && (!fsm_site_is_standby(c) || !head_lacks_source(w))) return false;
     if (fsm_is_forked(c)) return false; /* G5: its primary has gone on without those writes. */
-    const struct view_channel *link = ring_link(facts_of(w, c->master), fsm_site_channel(c));
+    const struct fsm_channel *channel = fsm_site_channel(c);
+    const struct view_channel *link = channel != NULL ? ring_link(facts_of(w, c->master), channel) : NULL;
     if (link == NULL || is_at_source(w, link)) return false;
     if (head_forgotten_link(w) != NULL) return true;
     if (head_has(w, link->received)) return false; /* What it has executed is saved on its return. */

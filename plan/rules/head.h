@@ -12,7 +12,8 @@ bool head_has_due(const struct work *w, const char *position);
 bool head_lacks_source(const struct work *w);
 /* MariaDB: the head's link from that site, if a restart has made it forget what its relay log holds; else NULL. */
 const struct view_channel *head_forgotten_link(const struct work *w);
-/* True when, by its last reading, the head of a standby may alone have writes of its lost primary site. */
+/* True when, by its last reading, the head may alone have writes of a lost primary site. That holds for a standby, and
+ * for a new primary until it has caught up. */
 bool head_has_last_copy(const struct work *w);
 /* False when no other master of a new primary site could get what is due; 't' gets what to do. */
 bool head_can_reach_due(const struct work *w, struct text *t);
