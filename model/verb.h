@@ -187,7 +187,8 @@ struct verb {
     bool leaves_busy;              /* EVICT: sessions that are owed an answer are left to a later one. */
     bool ends_locks;               /* It ends sessions whose locks hold up the server for some seconds. */
     uint32_t limit_ms;             /* DRAIN: each progress renews its patience, but it waits no longer than this. */
-    uint64_t started_s;            /* FREEZE, THAW: the expected incarnation. */
+    bool needs_open;               /* INSPECT: a master that is read-only is refused. */
+    uint64_t started_s;            /* It fails on any other incarnation of the server; 0: each will do. */
     uint32_t patience_ms;          /* FREEZE, DRAIN: it fails when it has waited for so long. CUT: it ends. */
                                    /* GRACE, SETTLE, EVICT: the time that clients get. */
     uint32_t deadline_ms;          /* From its start; then it is cancelled and its outcome is unknown. */
@@ -223,6 +224,7 @@ struct verb_outcome {
     int64_t age_ms; /* Since it ended; since it started while RUNNING. */
     bool diverged;  /* FAILED because the server executed other transactions than its target: waiting is useless. */
     bool refused;   /* CATCH_UP, FOLLOW, FAILED: its source never had, or has purged, what it asks for. */
+    bool restarted; /* FAILED because the server is not the incarnation that the verb expects. */
     bool forgotten; /* REVOKE, SALVAGE, FAILED: it receives no more, but its received position is lost. */
     bool busy;      /* APPLY, FAILED: not in time, but its applier runs, so it may still reach the target. */
     bool stuck;     /* REVOKE, DONE: its applier has stopped, so the rest of what it received stays in its relay log. */

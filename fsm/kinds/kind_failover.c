@@ -95,6 +95,7 @@ static enum fsm_code check_revoke(const struct fsm_step_context *s)
 
 static void list_reign(const struct fsm_step_context *s)
 {
+    fsm_note_candidate(s);
     s->plan->acker = s->c->acker;
     s->plan->partners = s->c->partners;
     fsm_reign_begin(s, s->c->acker);

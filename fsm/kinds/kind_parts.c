@@ -122,6 +122,11 @@ static enum phrase find_unproven(const struct fsm_step_context *s, const struct 
     return PHRASE_none;
 }
 
+void fsm_note_candidate(const struct fsm_step_context *s)
+{
+    if (s->a->state->version >= 3) s->plan->to_started_s = s->c->started_s[s->plan->to];
+}
+
 void fsm_reign_prove(const struct fsm_step_context *s)
 {
     struct fsm_reign *reign = fsm_step_reign(s);

@@ -35,6 +35,8 @@ bool fsm_has_no_ackers(const struct fsm_step_context *s);
 void fsm_reign_begin(const struct fsm_step_context *s, uint8_t acker);
 /* Records that the reign of the plan has no acker. */
 void fsm_note_degraded(const struct fsm_step_context *s);
+/* As ESTABLISH begins: only the incarnation that was found to have the target may be opened. */
+void fsm_note_candidate(const struct fsm_step_context *s);
 /* Marks the reign of the plan as lossless from the command's position on, or records why it is not (A7). */
 void fsm_reign_prove(const struct fsm_step_context *s);
 /* The cluster gets the master, the backup and the epoch of the plan. */

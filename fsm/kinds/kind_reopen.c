@@ -126,7 +126,7 @@ static const char *invariant(const struct fsm_cluster *cluster, const struct fsm
 
 static const struct fsm_kind_step steps[] = {
     {STEP_REVOKE, NULL, NULL, enact_revoke, fsm_describe_choice},
-    {STEP_PROMOTE, NULL, NULL, NULL, NULL},
+    {STEP_PROMOTE, NULL, NULL, fsm_note_candidate, NULL},
     {STEP_ESTABLISH, NULL, check_establish, enact_establish, fsm_describe_proof},
     {STEP_OPEN, NULL, NULL, note_master, fsm_describe_master},
 };

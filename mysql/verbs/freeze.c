@@ -46,12 +46,6 @@ static enum verb_next end_lock(struct script *s)
 }
 
 /* A restarted server is closed by its option file, and may have lost transactions. */
-static enum verb_next fail_restarted(struct script *s)
-{
-    s->run->outcome.refused = true;
-    return script_fail(s, "it was restarted during the switchover");
-}
-
 /* A source searches the current file of its binary log for the position of a replica that attaches: some 3 s for 1 GB.
  * That must not happen while writes wait.
  *
@@ -138,7 +132,6 @@ enum verb_next script_freeze(struct script *s)
 {
     const struct verb_run *run = s->run;
 
-    if (s->facts->started_s != run->verb.started_s) return fail_restarted(s);
     if ((run->stage & STAGE_WITHDRAWN) != 0) return let_writes_pass(s);
     if (script_cell(s->result, 0, "frozen_by") != NULL && s->facts->read_only) return judge_frozen(s);
     if (script_once(s, STAGE_EVENTS) && s->facts->events.on_n > 0) return s->dialect->events_park(s);
@@ -161,7 +154,6 @@ enum verb_next script_freeze(struct script *s)
 /* A freeze may still wait, or be on its way: its session ends first. */
 enum verb_next script_thaw(struct script *s)
 {
-    if (s->facts->started_s != s->run->verb.started_s) return fail_restarted(s);
     if (script_once(s, STAGE_SENT)) {
         script_block_killing(s);
         script_guard(s);

@@ -4,6 +4,7 @@
  * LOCK INSTANCE FOR BACKUP, and a prepared XA transaction without a session. Other locks of the whole server hold up
  * the takeover before this script (locks.c). The verb fails while there is such work, and lists it; with
  * verb.ends_locks it ends the sessions. On the candidate only the lock of a backup counts. */
+#include "lib/base/mark.h"
 #include "mysql/verbs/verbs.h"
 
 enum { STAGE_ASKED = 1u << 0, STAGE_ENDED = 1u << 1 };
@@ -49,6 +50,10 @@ enum verb_next script_inspect(struct script *s)
     const struct dialect_sessions *sessions = &s->dialect->sessions;
     bool is_master = !s->run->verb.is_candidate;
 
+    if (s->run->verb.needs_open && s->facts->read_only) {
+        MARK(inspect_finds_master_closed);
+        return script_fail(s, "it is read-only, so it was restarted or closed meanwhile");
+    }
     if ((s->run->stage & STAGE_ENDED) != 0) return script_fail(s, "long transactions have not ended in time");
     if (script_once(s, STAGE_ASKED)) {
         script_block(s);

@@ -13,6 +13,7 @@
  * - The session was lost between two requests, and the lock with it: the guard refuses, and the takeover is done again,
  *   once.
  * - A request gets no answer: the outcome is UNKNOWN. */
+#include "lib/base/mark.h"
 #include "model/passing.h"
 #include "model/position.h"
 #include "mysql/probe.h"
@@ -255,6 +256,14 @@ static enum verb_next fail_at_hole(struct script *s)
     return script_fail(s, "%s", passing_applier_advice(s->facts, &s->facts->channels[0]));
 }
 
+/* What earlier verbs have set or read may be gone: its settings, its relay log, its last transactions. */
+static enum verb_next fail_restarted(struct script *s)
+{
+    MARK(verb_meets_restart);
+    s->run->outcome.restarted = true;
+    return script_fail(s, "it was restarted meanwhile");
+}
+
 static enum verb_next decide(struct script *s)
 {
     struct verb_run *run = s->run;
@@ -271,6 +280,7 @@ static enum verb_next decide(struct script *s)
      * JUDGE_OWN only reads. */
     bool needs_lock = !verb_enrols(kind) && kind != VERB_REIGN_ROW && kind != VERB_JUDGE_OWN;
     if (needs_lock && !is_ours) return taken ? retake(s) : take_over(s);
+    if (run->verb.started_s != 0 && facts->started_s != run->verb.started_s) return fail_restarted(s);
     if (needs_whole_history(kind) && position_may_have_hole(facts)) return fail_at_hole(s);
     bool begins = run->phase != PHASE_SCRIPT;
     run->phase = PHASE_SCRIPT;

@@ -90,6 +90,7 @@ void failover_promote(struct work *w)
         struct fsm_cmd_plan_step *step = work_advance(w, STEP_ESTABLISH);
         step->acker = acker;
         step->partners = partners;
+        step->started_s[to] = work_reading(w, to, VERB_PROMOTE)->started_s;
         collect_add_missed(w, step->evidence);
     } else if (work_step_ms(w) >= WORK_GIVE_UP_MS) {
         MARK(promote_given_up);
@@ -331,16 +332,23 @@ static bool may_be_from_promote(const struct work *w, const struct view_observat
     return true;
 }
 
-/* The candidate was restarted after PROMOTE: the settings of PROMOTE are gone, and this plan does not repeat them. The
- * next plan promotes this candidate again, or another one. */
-bool failover_fail_restarted(struct work *w)
+static bool has_lost_semi_sync(const struct work *w)
 {
     uint8_t to = w->plan->to;
     const struct view_observation *seen = evidence_self(w->in->view, to);
     bool is_seen = work_reads(w, to) && evidence_is_after(seen, work_step_ms(w));
     bool is_set = seen->facts.source_enabled || !seen->facts.read_only;
-    if (failover_acks(w) == 0 || !is_seen || is_set || work_step_ms(w) < FAILOVER_LOST_MS) return false;
-    if (may_be_switching(w, seen) || may_be_from_promote(w, seen)) return false;
+    if (failover_acks(w) == 0 || !is_seen || is_set) return false;
+    return !may_be_switching(w, seen) && !may_be_from_promote(w, seen);
+}
+
+/* The candidate was restarted after PROMOTE: the settings of PROMOTE are gone, perhaps also a part of its target, and
+ * this plan does not repeat that step. The next plan promotes this candidate again, or another one. */
+bool failover_fail_restarted(struct work *w)
+{
+    uint8_t to = w->plan->to;
+    if (work_step_ms(w) < FAILOVER_LOST_MS) return false; /* This leader has hardly tried (L3). */
+    if (!work_has_met_restart(w, to) && !has_lost_semi_sync(w)) return false;
     MARK(candidate_restarted);
     WORK_FAIL(w, candidate_restarted, work_name(w, to), fsm_step_name(w->plan->step));
     return true;
@@ -469,6 +477,7 @@ enum verb_kind failover_ask_reign_row(struct work *w)
     struct verb *v = work_ask(w, to, kind);
     if (v == NULL) return kind;
     v->k = failover_acks(w);
+    v->started_s = w->plan->to_started_s;
     v->has_lost = !is_attached && v->k > 0 && !proof_sees_other(w, to, fsm_plan_ackers(w->plan));
     v->omits_epoch = overrun_relies_on_reign_row(w);
     (void)TEXT_COPY(v->master_name, work_name(w, to));

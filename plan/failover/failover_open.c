@@ -25,7 +25,9 @@ void failover_add_coordinates(const struct work *w, const struct view_reading *c
 void failover_ask_open(struct work *w)
 {
     struct verb *v = work_ask(w, w->plan->to, VERB_OPEN);
-    if (v != NULL) v->k = failover_acks(w);
+    if (v == NULL) return;
+    v->k = failover_acks(w);
+    v->started_s = w->plan->to_started_s;
 }
 
 /* A server that was asked to open may be open, even if no answer came. The plan fails only when this server is gone, or

@@ -30,7 +30,7 @@ enum {
 static void wait_for(struct work *w, uint8_t server, const char *what)
 {
     enum diagnosis_row row = w->update->diagnosis.row;
-    bool is_lost = row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT;
+    bool is_lost = row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT || work_has_met_restart(w, w->plan->to);
     WORK_WHY(w, "%s: waiting for %s (%s)", work_doing(w), work_name(w, server), what);
     if (!is_lost && (work_step_ms(w) < STEP_MS + evidence_fresh_ms(w->cluster) || head_needs_time(w))) return;
     if (is_lost) WORK_FAIL(w, lost_again, work_name(w, w->plan->to));
@@ -147,13 +147,12 @@ static void leave_former_primary(struct work *w)
         return;
     }
     struct verb *v = work_ask(w, head, VERB_UNLINK);
-    if (v != NULL) v->ends_locks = true; /* No site takes writes, so a backup gives way as it does in a failover. */
+    if (v != NULL) {
+        v->ends_locks = true; /* No site takes writes, so a backup gives way as it does in a failover. */
+        v->started_s = work_reign(w)->started_s[head]; /* G4: after a restart, a MariaDB link looks drained. */
+    }
     if (!await(w, head, VERB_UNLINK)) return;
     const struct view_reading *r = work_reading(w, head, VERB_UNLINK);
-    if (r->started_s != work_reign(w)->started_s[head]) {
-        WORK_FAIL(w, lost_again, work_name(w, head));
-        return;
-    }
     if (!head_has_due(w, r->executed)) {
         WORK_FAIL(w, lacks_due, work_name(w, head));
         return;
@@ -201,9 +200,13 @@ static void promote(struct work *w)
         work_wait_for(w, w->plan->to, VERB_CLEAR);
         return;
     }
-    struct verb *v = work_ask(w, w->plan->to, VERB_PROMOTE);
+    uint8_t master = w->plan->to;
+    struct verb *v = work_ask(w, master, VERB_PROMOTE);
     if (v != NULL) v->is_async = w->plan->acker == FSM_SERVER_NONE;
-    if (await(w, w->plan->to, VERB_PROMOTE)) (void)work_advance(w, STEP_ESTABLISH);
+    /* G3: only that incarnation was seen to have all that is due. */
+    if (v != NULL && text_equal(w->plan->verdict, FSM_SITE_PRIMARY)) v->started_s = work_reign(w)->started_s[master];
+    if (!await(w, master, VERB_PROMOTE)) return;
+    work_advance(w, STEP_ESTABLISH)->started_s[master] = work_reading(w, master, VERB_PROMOTE)->started_s;
 }
 
 /* True when no client can write without the plan's ackers. The failover after this plan would end their locks too. */
@@ -284,7 +287,9 @@ static void open_master(struct work *w)
         return;
     }
     const struct view_reading *last = work_reading(w, master, cleared != NULL ? VERB_CLEAR : VERB_OPEN);
-    work_advance(w, STEP_DONE)->started_s[master] = last->started_s;
+    /* It may have been restarted before CLEAR, and must not look closed by hand then. */
+    uint64_t opened_s = w->plan->to_started_s != 0 ? w->plan->to_started_s : last->started_s;
+    work_advance(w, STEP_DONE)->started_s[master] = opened_s;
 }
 
 static void step(struct work *w)

@@ -354,6 +354,12 @@ void work_say_cause(const struct work *w, uint8_t server, struct text *reason)
     phrase_add(reason, w->in->state->version, &(struct phrase_use){.code = o->cause});
 }
 
+bool work_has_met_restart(const struct work *w, uint8_t server)
+{
+    const struct verb_outcome *o = work_outcome(w, server, w->in->outcomes[server].kind);
+    return o != NULL && o->state == VERB_STATE_FAILED && o->restarted;
+}
+
 struct text work_why(struct work *w)
 {
     w->update->about_why = (struct plan_why){0};

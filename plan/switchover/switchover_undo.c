@@ -75,7 +75,7 @@ bool switchover_thaw(struct work *w)
 {
     if (SWITCHOVER_PERFORM(w, w->plan->from, thaw_verb(w))) return true;
     const struct verb_outcome *o = work_outcome(w, w->plan->from, thaw_verb(w));
-    bool is_hopeless = switchover_has_lost_master(w) || (o != NULL && o->state == VERB_STATE_FAILED && o->refused);
+    bool is_hopeless = switchover_has_lost_master(w) || (o != NULL && o->state == VERB_STATE_FAILED && o->restarted);
     if (is_hopeless || work_step_ms(w) >= WORK_GIVE_UP_MS) switchover_fail(w, PHRASE_not_opened);
     return false;
 }

@@ -65,16 +65,24 @@ static const char *find_target(const struct work *w)
     return w->plan->step == STEP_FREEZE ? work_reading(w, w->plan->from, VERB_FREEZE)->executed : w->plan->target;
 }
 
+/* A4: an undo opens the incarnation that step VERIFY has inspected, with whatever settings it has. */
+static bool may_thaw(const struct work *w)
+{
+    return w->plan->step == STEP_VERIFY && !fsm_site_stays_closed(w->cluster) && !fsm_plan_switches_back(w->plan);
+}
+
 static void fill(const struct work *w, struct verb *v)
 {
     const struct fsm_plan *plan = w->plan;
     v->ends_locks = may_end_sessions(w, v->server);
-    v->started_s = plan->from_started_s;
+    if (v->kind == VERB_FREEZE || v->kind == VERB_THAW) v->started_s = plan->from_started_s;
+    if (v->kind == VERB_REIGN_ROW || v->kind == VERB_OPEN) v->started_s = work_reign(w)->started_s[plan->to];
     v->patience_ms = switchover_patience_ms(w);
     if (v->kind == VERB_GRACE || v->kind == VERB_SETTLE) v->patience_ms = SWITCHOVER_CLIENTS_MS;
     if (v->kind == VERB_EVICT) v->patience_ms = ANSWERS_MS;
     v->has_proxy = v->kind == VERB_GRACE && switchover_has_proxy(w);
     v->is_candidate = v->kind == VERB_INSPECT && v->server != plan->from;
+    v->needs_open = v->kind == VERB_INSPECT && !v->is_candidate && may_thaw(w);
     v->leaves_busy = plan->kind == PLAN_SWITCHOVER && plan->step == STEP_OPEN; /* Writes wait for it. */
     v->is_async = w->cluster->durability == DURABILITY_ASYNC && v->kind != VERB_UNLINK;
     v->may_refetch = v->kind == VERB_UNLINK && ring_is_whole(w->in->state, w->in->cluster) && !fork_needs_relay_log(w);

@@ -442,7 +442,6 @@ static inline const char *world_switch(struct world_server *s, const struct verb
         return (v->is_acker ? s->received : s->executed) >= world_target(v->target) ? NULL : "!it lags";
     }
     if (v->kind != VERB_FREEZE && v->kind != VERB_THAW) return NULL;
-    if (s->started != v->started_s) return "!it was restarted";
     if (v->kind == VERB_FREEZE && s->never_closes) return "!a commit holds up the freeze";
     s->read_only = v->kind == VERB_FREEZE;
     if (s->read_only) s->applied = s->executed;
@@ -461,6 +460,7 @@ static inline const char *world_protect(struct world *w, struct world_server *s,
 static inline const char *world_act(struct world *w, uint8_t i, const struct verb *v)
 {
     struct world_server *s = &w->servers[i];
+    if (v->started_s != 0 && s->started != v->started_s) return "!it was restarted";
     switch (v->kind) {
     case VERB_ENROL:
         if (s->identity[0] == '\0') (void)TEXT_COPY(s->identity, v->identity);
@@ -544,6 +544,7 @@ static inline void world_end(struct world *w, struct world_verb *wv, enum verb_s
     wv->outcome.stuck = (wv->verb.kind == VERB_REVOKE && s->received > executed && !s->applier) || is_salvage;
     wv->outcome.cause = strstr(error, "holds up the freeze") != NULL ? PHRASE_held_up : PHRASE_none;
     wv->outcome.refused = strstr(error, "1236") != NULL;
+    wv->outcome.restarted = strstr(error, "it was restarted") != NULL;
     reading->started_s = s->started;
     reading->no_tx = s->no_tx;
     (void)TEXT_COPY(reading->identity, s->identity);
