@@ -35,6 +35,8 @@ static bool fill(const struct site *site, const struct plan_input *input, uint8_
     command->kind = CMD_DOUBT;
     command->u.doubt = (struct fsm_cmd_doubt){.act = DOUBT_ACT_RESULT, .id = s->doubt.id, .epoch = cluster->epoch,
                                               .check = check, .outcome = OUTCOME_PASSED};
+    if (check == CHECK_SHUTDOWN || check == CHECK_FLUSH) command->u.doubt.id = s->relaxed_s;
+    if (check == CHECK_SHUTDOWN) command->u.doubt.outcome = OUTCOME_DIFFERS; /* The model knows only crashes. */
     if (is_lasting) command->u.doubt.outcome = OUTCOME_NOT_BEGUN;
     (void)TEXT_COPY(command->u.doubt.cluster, cluster->name);
     (void)TEXT_COPY(command->u.doubt.server, s->name);
