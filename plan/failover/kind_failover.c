@@ -76,20 +76,23 @@ static bool is_fit(const struct work *w, uint8_t server)
 
 static const char *name_author(const struct work *w)
 {
-    return fsm_site_is_standby(w->cluster) ? w->cluster->site.primary : w->cluster->site.former;
+    const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
+    return primary->site.stage == SITE_CATCHING_UP ? primary->site.former : primary->name;
 }
 
 /* G4: no successor gets its relay log. No client waits for a standby, so an operator decides. */
 static bool waits_for_head(struct work *w)
 {
     enum diagnosis_row row = w->update->diagnosis.row;
-    if (row != DIAGNOSIS_GONE && row != DIAGNOSIS_SILENT) return false; /* It answers, and cannot continue. */
+    bool is_lost = row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT;
+    if (row == DIAGNOSIS_RESTARTED) return false; /* keeps_head() has found that it cannot continue. */
+    /* A standby can get that log later from a head that answers. A site that is about to open cannot. */
+    if (!is_lost && w->cluster->site.stage != SITE_CATCHING_UP) return false;
     if (!head_has_last_copy(w)) return false;
     MARK(failover_waits_for_head);
     struct text why = say_premise(w);
-    text_addf(&why, "only its relay log may have the last writes of %s, whose master the leader cannot reach: bring "
-                    "back %s (to give them up: regent failover %s)", name_author(w),
-              work_name(w, w->cluster->master), w->cluster->name);
+    text_addf(&why, "only it may have the last writes of %s: %s %s (to give them up: regent failover %s)",
+              name_author(w), is_lost ? "bring back" : "repair", work_name(w, w->cluster->master), w->cluster->name);
     w->update->about_why.brief = "the last writes of the primary site could be lost";
     return true;
 }
@@ -169,7 +172,7 @@ static bool keeps_head(struct work *w)
     /* The other managers may have read it before the leader. */
     if (work_reads(w, w->cluster->master) && restarted_obstacle(w) != NULL) return false;
     MARK(failover_keeps_head);
-    WORK_WHY(w, "%s stays the head: only its relay log may have the last writes of %s (to give them up: regent "
+    WORK_WHY(w, "%s stays the head: only it may have the last writes of %s (to give them up: regent "
                 "failover %s)", work_name(w, w->cluster->master), name_author(w), w->cluster->name);
     return true;
 }

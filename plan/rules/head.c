@@ -80,15 +80,49 @@ static bool is_at_source(const struct work *w, const struct view_channel *link)
     return false;
 }
 
+/* True when a successor of the head would get again what the link has received. After a site failover the new primary
+ * opens without asking the former one. */
+static bool would_come_again(const struct work *w, const struct view_channel *link)
+{
+    uint8_t sender, place = find_source(w, link, &sender);
+    if (!is_at_source(w, link)) return false;
+    const struct fsm_cluster *source = &w->in->state->clusters[place];
+    if (fsm_site_is_standby(w->cluster) || !text_equal(source->name, w->cluster->site.former)) return true;
+    return source->site.failover == 0;
+}
+
+static bool has_replica_with(const struct work *w, const char *position)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!work_may_touch(w, i) || !work_reads(w, i)) continue;
+        if (position_contains(w->cluster->flavour, choose_received(w, i), position)) return true;
+    }
+    return false;
+}
+
+/* True when a new primary waits for transactions of this standby that none of its replicas has. */
+static bool is_only_donor(const struct work *w)
+{
+    const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
+    if (primary->site.stage != SITE_CATCHING_UP) return false;
+    const struct fsm_channel *channel = fsm_site_channel(primary);
+    if (channel == NULL || !text_equal(channel->spec.from, w->cluster->name)) return false;
+    if (text_equal(primary->site.former, w->cluster->name) || has_replica_with(w, primary->site.due)) return false;
+    MARK(head_is_only_donor);
+    return true;
+}
+
 bool head_has_last_copy(const struct work *w)
 {
     const struct fsm_cluster *c = w->cluster;
+    const struct fsm_channel *channel = fsm_site_channel(c);
     bool is_new_primary = c->site.stage == SITE_CATCHING_UP; /* Its channel may name a donor that lacks them too. */
+    if (fsm_site_is_standby(c) && is_only_donor(w)) return true;
     if (!is_new_primary && (!fsm_site_is_standby(c) || !head_lacks_source(w))) return false;
     if (fsm_is_forked(c)) return false; /* G5: its primary has gone on without those writes. */
-    const struct fsm_channel *channel = fsm_site_channel(c);
+    if (!facts_of(w, c->master)->set) return head_lacks_source(w); /* This leader has never read it. */
     const struct view_channel *link = channel != NULL ? ring_link(facts_of(w, c->master), channel) : NULL;
-    if (link == NULL || is_at_source(w, link)) return false;
+    if (link == NULL || would_come_again(w, link)) return false;
     if (head_forgotten_link(w) != NULL) return true;
     if (head_has(w, link->received)) return false; /* What it has executed is saved on its return. */
     for (uint8_t i = 0; i < c->servers_n; i++) {
@@ -106,9 +140,7 @@ bool head_can_reach_due(const struct work *w, struct text *t)
     const struct fsm_cluster *c = w->cluster;
     if (c->site.stage == fsm_site_stage_none) return true;
     if (c->site.stage == SITE_CATCHING_UP && !head_lacks_source(w)) return true;
-    for (uint8_t i = 0; i < c->servers_n; i++) {
-        if (work_may_touch(w, i) && work_reads(w, i) && head_has_due(w, choose_received(w, i))) return true;
-    }
+    if (has_replica_with(w, c->site.due)) return true;
     text_addf(t, "no replica has all transactions of the former primary site: bring back %s (last resort: regent "
                  "failover %s --accept-loss)", work_name(w, c->master), c->name);
     return false;
@@ -127,7 +159,7 @@ static const struct view_channel *find_stranded(const struct work *w)
     if (fsm_site_is_standby(w->cluster)) return is_at_source(w, link) ? NULL : link;
     /* A new primary site has only its present source to ask. Without GTID mode an earlier attempt has begun. */
     bool has_same_source = find_source(w, link, &sender) == ring_place(w->in->state, channel->spec.from);
-    return link->gtid && has_same_source && !head_lacks_source(w) ? NULL : link;
+    return link->gtid && has_same_source && !head_lacks_source(w) && would_come_again(w, link) ? NULL : link;
 }
 
 const struct view_channel *standby_stranded_link(const struct plan_input *in)
