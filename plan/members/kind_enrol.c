@@ -272,8 +272,19 @@ static struct fsm_cmd_plan_step *end_verify(struct work *w, const struct proof *
     return step;
 }
 
+/* Its new incarnation would be recorded as the open one, and then look closed by hand. */
+static bool fail_closed_master(struct work *w)
+{
+    if (!facts_of(w, w->plan->to)->read_only) return false;
+    if (fsm_site_is_standby(w->cluster) || fsm_is_restoring(w->cluster)) return false;
+    MARK(enrol_finds_master_closed);
+    WORK_FAIL(w, failed_on, work_name(w, w->plan->to), "it is read-only, so it was restarted or closed meanwhile");
+    return true;
+}
+
 static void verify_step(struct work *w)
 {
+    if (fail_closed_master(w)) return;
     bool is_lossless = needs_proof(w);
     const char *problem = lossless_problem(w, w->plan->to, w->plan->acker);
     struct proof proof;
