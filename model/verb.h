@@ -187,6 +187,7 @@ struct verb {
     bool leaves_busy;              /* EVICT: sessions that are owed an answer are left to a later one. */
     bool ends_locks;               /* It ends sessions whose locks hold up the server for some seconds. */
     uint32_t limit_ms;             /* DRAIN: each progress renews its patience, but it waits no longer than this. */
+    bool was_relaxed;              /* SALVAGE: the server may have crashed while it was not durable. */
     bool needs_open;               /* INSPECT: a master that is read-only is refused. */
     uint64_t started_s;            /* It fails on any other incarnation of the server; 0: each will do. */
     uint32_t patience_ms;          /* FREEZE, DRAIN: it fails when it has waited for so long. CUT: it ends. */

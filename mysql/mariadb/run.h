@@ -12,6 +12,7 @@ struct mariadb_relay_log {
     uint32_t skip, rows;         /* rows: size of the next page. */
     bool is_asked;               /* The awaited result is a page. */
     bool is_read;                /* The relay log was read to its end. */
+    bool has_gap;                /* Transactions are missing between the executed position and this log. */
     char first_file[FSM_ADDRESS_SIZE]; /* Start of the first transaction that is not executed; "": there is none. */
     uint64_t first_pos;
     char open[FSM_NAME_SIZE];    /* Transaction whose end was not read yet; "": none. */

@@ -15,6 +15,7 @@
  * the transactions that they have begun, and the applier executes the rest without workers. */
 #include <string.h>
 
+#include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/position.h"
 #include "model/relay_log.h"
@@ -101,6 +102,17 @@ static bool go_to_next_file(struct mariadb_relay_log *log)
     return !name.cut;
 }
 
+/* A crash may have taken commits whose part of the relay log was purged already. MariaDB would skip them silently. */
+static bool follows_gap(const struct script *s)
+{
+    const struct mariadb_relay_log *log = &s->run->relay_log;
+    char known[FSM_GTID_SIZE];
+
+    if (!s->run->verb.was_relaxed || s->run->verb.has_gaps) return false;
+    if (!TEXT_COPY(known, s->facts->executed) || !position_add(FLAVOUR_MARIADB, known, log->whole)) return false;
+    return position_lacks(FLAVOUR_MARIADB, known, log->open) > 1;
+}
+
 /* Notes the begin of a transaction: "BEGIN GTID 0-1-17", "GTID 0-1-28 cid=5", "XA START X'78',X'',1 GTID 0-1-33". */
 static bool begin_transaction(struct script *s, const char *info, const char *file, uint64_t pos)
 {
@@ -111,6 +123,7 @@ static bool begin_transaction(struct script *s, const char *info, const char *fi
     if (gtid == NULL || !TEXT_COPY(log->open, gtid + strlen(mark))) return false;
     log->open[strcspn(log->open, " ")] = '\0';
     log->is_open_single = gtid == info;
+    log->has_gap |= follows_gap(s);
     if (log->first_file[0] != '\0' || script_contains(s, s->facts->executed, log->open)) return true;
     log->first_pos = pos;
     (void)TEXT_COPY(log->before, s->facts->executed);
@@ -256,6 +269,11 @@ static enum verb_next after_reading(struct script *s, const struct view_channel 
         *log = (struct mariadb_relay_log){0};
         (void)TEXT_COPY(log->channel, channel->name);
         return ask_page(s);
+    }
+    if (!is_over && log->has_gap) {
+        MARK(salvage_finds_gap);
+        return script_fail(s, "it was not durable, and has lost transactions that its relay log does not have either: "
+                              "that log is kept, do not start its replication");
     }
     if (!is_over && script_once(s, STAGE_STARTED)) return start_applier(s);
     if (!is_over && channel->sql_errno == HALF_AN_EVENT && script_once(s, STAGE_SERIAL)) {
