@@ -195,6 +195,10 @@ enum verb_next script_link(struct script *s)
         return script_stop_being_source(s);
     if (link != NULL && link->io != VIEW_IO_NO) return stop_receiver(s, link);
     if (link != NULL && !verb->may_refetch && !is_drained(s, link)) return await_drain(s, link);
+    if (link != NULL && link->applier && are_commits_stalled(s)) { /* An earlier attempt has started it. */
+        MARK(link_is_not_pointed_while_stalled);
+        return script_poll(s, "a commit to be acknowledged");
+    }
     const struct view_channel *twin = find_cut_twin(s, link);
     if (twin != NULL) return drop_link(s, twin);
     s->run->stage |= STAGE_SENT;
