@@ -71,6 +71,7 @@ static void renumber_plan(struct fsm_plan *plan, uint8_t gone)
     plan->acker = place_without(plan->acker, gone);
     plan->partners = set_without(plan->partners, gone);
     plan->holder = place_without(plan->holder, gone);
+    plan->crashed = set_without(plan->crashed, gone);
     plan->revoked = set_without(plan->revoked, gone);
     CLOSE_GAP(plan->found, gone);
     renumber_ended_reigns(plan, gone);

@@ -144,6 +144,15 @@ static void make_room(const struct fsm_step_context *s)
     }
 }
 
+/* S9: it was not durable, and this is a later incarnation. */
+static bool may_have_crashed(const struct fsm_step_context *s, uint8_t i)
+{
+    const struct fsm_server *server = &s->cluster->servers[i];
+
+    if ((server->doubt.causes & DOUBT_BY_CRASH) != 0) return true;
+    return server->relaxed_s != 0 && server->relaxed_s != s->c->started_s[i];
+}
+
 void fsm_revoke_enact(const struct fsm_step_context *s)
 {
     struct fsm_plan *plan = s->plan;
@@ -166,6 +175,7 @@ void fsm_revoke_enact(const struct fsm_step_context *s)
     FSM_TEXT_SET(plan->target, s->c->target);
     for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
         if (!s->c->found[i].set) continue;
+        if (s->a->state->version >= 3 && may_have_crashed(s, i)) plan->crashed |= FSM_BIT(i);
         plan->found[i].set = true;
         FSM_TEXT_SET(plan->found[i].received, s->c->found[i].received);
         FSM_TEXT_SET(plan->found[i].executed, s->c->found[i].executed);

@@ -346,6 +346,7 @@ struct fsm_plan {
     uint32_t kill_after_s;   /* SWITCHOVER: sessions in its way are ended after so long; 0: never. Since version 2. */
     uint64_t from_started_s; /* SWITCHOVER: the incarnation of the old master. Since version 2. */
     uint64_t to_started_s;   /* FAILOVER, REOPEN: the one that step PROMOTE has prepared; 0: none. Since version 3. */
+    fsm_set crashed;    /* REVOKE found them after a restart that may have taken commits. Since version 3. */
     fsm_set revoked;    /* Ackers whose receivers are confirmed stopped. */
     uint8_t ended_reigns_n;     /* Reigns that the end of REVOKE took off the list; put back if OPEN is never done. */
     struct fsm_reign ended_reigns[FSM_REIGNS_MAX];

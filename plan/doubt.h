@@ -9,8 +9,6 @@ struct work;
 
 /* True when the server was restarted from a run that was not durable, and it is not known yet how that run ended. */
 bool doubt_awaits_shutdown(const struct fsm_server *server, const struct view_facts *facts);
-/* True after such a crash, and also while such a run seems to last: its end may not have been seen yet. */
-bool doubt_may_have_lost(const struct fsm_server *server);
 /* True unless a crash may have taken commits from it. No server is trusted across a restart without this. */
 bool doubt_has_all_commits(const struct work *w, uint8_t server);
 /* The last reading of a server that has just crashed still counts; an older one must not undo an operator's trust. */

@@ -7,7 +7,6 @@
 #include "lib/base/mark.h"
 #include "model/passing.h"
 #include "model/position.h"
-#include "plan/doubt.h"
 #include "plan/due/link_lag.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
@@ -150,7 +149,7 @@ bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *fro
     if (!text_equal(channel->source.cluster, from->name)) return false;
     uint8_t source = fsm_server_with_id(from, channel->source.server_id);
     if (source == FSM_SERVER_NONE || !plan->found[source].set) return true;
-    if (doubt_may_have_lost(&from->servers[source])) { /* It may have lost what it had passed on. */
+    if (fsm_set_has(plan->crashed, source)) { /* It may have lost what it had passed on. */
         MARK(collect_awaits_reader_of_crashed);
         return true;
     }

@@ -22,11 +22,6 @@ static bool awaits_shutdown(const struct work *w, uint8_t server)
     return doubt_awaits_shutdown(&w->cluster->servers[server], facts_of(w, server));
 }
 
-bool doubt_may_have_lost(const struct fsm_server *server)
-{
-    return server->relaxed_s != 0 || (server->doubt.causes & DOUBT_BY_CRASH) != 0;
-}
-
 bool doubt_has_all_commits(const struct work *w, uint8_t server)
 {
     return !awaits_shutdown(w, server) && (w->cluster->servers[server].doubt.causes & DOUBT_BY_CRASH) == 0;

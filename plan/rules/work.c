@@ -8,7 +8,6 @@
 #include "fsm/words.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
-#include "plan/doubt.h"
 #include "plan/evidence.h"
 #include "plan/outside.h"
 #include "plan/rules/events.h"
@@ -186,7 +185,7 @@ struct verb *work_ask_again(struct work *w, uint8_t server, enum verb_kind kind)
         .has_gaps = fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour),
         .deadline_ms = deadline_ms(w->cluster->flavour, kind),
     };
-    v->was_relaxed = kind == VERB_SALVAGE && doubt_may_have_lost(s);
+    v->was_relaxed = s->relaxed_s != 0 || (s->doubt.causes & DOUBT_BY_CRASH) != 0;
     (void)TEXT_COPY(v->identity, s->identity);
     (void)TEXT_COPY(v->cluster_name, w->cluster->name);
     outside_name(facts_of(w, server), v);

@@ -153,7 +153,7 @@ static void no_field_was_added_without_its_bytes(void **arg)
     assert_int_equal(sizeof(struct fsm_server), 3112);
     assert_int_equal(sizeof(struct fsm_reign), 688);
     assert_int_equal(sizeof(struct fsm_cluster), 152920);
-    assert_int_equal(sizeof(struct fsm_plan), 20704);
+    assert_int_equal(sizeof(struct fsm_plan), 20712);
     assert_int_equal(sizeof(struct fsm_event), 2128);
     assert_int_equal(sizeof(struct fsm_dedup), 40);
     assert_int_equal(sizeof(struct fsm_cmd_plan_step), 20336);
