@@ -46,6 +46,10 @@ const struct view_observation *evidence_best(const struct fsm_cluster *cluster, 
 const struct view_observation *evidence_asked_last(const struct fsm_cluster *cluster, const struct view *view,
                                                    uint8_t server);
 
+/* The newest facts of any heard manager, however old; not 'set' when there are none. Use them for a server that is
+ * lost: the leader may have restarted since, or have been cut off from it long before. */
+const struct view_facts *evidence_last_facts(const struct view *view, uint8_t server);
+
 /* True when a heard manager failed to reach 'server' within the last 'within_ms'. */
 bool evidence_failed_within(const struct fsm_cluster *cluster, const struct view *view, uint8_t server,
                             int64_t within_ms);

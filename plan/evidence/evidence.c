@@ -111,6 +111,17 @@ bool evidence_has_older(const struct fsm_cluster *cluster, const struct view *vi
     return false;
 }
 
+const struct view_facts *evidence_last_facts(const struct view *view, uint8_t server)
+{
+    const struct view_observation *last = evidence_self(view, server);
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        const struct view_observation *o = &view->managers[m].servers[server];
+        if (!evidence_heard(view, m) || !o->facts.set || o->ok_age_ms < 0) continue;
+        if (!last->facts.set || o->ok_age_ms < last->ok_age_ms) last = o;
+    }
+    return &last->facts;
+}
+
 bool evidence_failed_within(const struct fsm_cluster *cluster, const struct view *view, uint8_t server,
                             int64_t within_ms)
 {

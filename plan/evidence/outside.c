@@ -216,29 +216,18 @@ void outside_add_trouble(const struct view_facts *facts, struct text *t)
     }
 }
 
-/* The newest facts of 'server' that any manager has read. */
-static const struct view_facts *last_read(const struct view *view, uint8_t server)
-{
-    const struct view_observation *newest = NULL;
-    for (uint8_t m = 0; m < view->managers_n; m++) {
-        const struct view_observation *o = &view->managers[m].servers[server];
-        if (!evidence_heard(view, m) || !o->facts.set || o->ok_age_ms < 0) continue;
-        if (newest == NULL || o->ok_age_ms < newest->ok_age_ms) newest = o;
-    }
-    return newest != NULL ? &newest->facts : NULL;
-}
-
 void outside_add_missing(const struct fsm_cluster *cluster, const struct view *view, uint8_t server, struct text *t)
 {
     enum { MUCH = 1000 }; /* Transactions: about a second. */
-    const struct view_facts *facts = server != cluster->master ? last_read(view, server) : NULL;
-    if (facts != NULL && view_first_link(facts) != NULL) return; /* Those are about to be dropped. */
+    const struct view_facts *facts = evidence_last_facts(view, server);
+    if (server == cluster->master) return;
+    if (view_first_link(facts) != NULL) return; /* Those are about to be dropped. */
     const char *name = cluster->servers[server].name;
-    for (uint8_t i = 0; facts != NULL && i < cluster->servers_n; i++) {
-        const struct view_facts *other = last_read(view, i);
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        const struct view_facts *other = evidence_last_facts(view, i);
         bool is_to_follow = i != server && i != cluster->master && cluster->servers[i].state == SERVER_MEMBER;
         uint64_t lacks = 0;
-        for (uint8_t c = 0; is_to_follow && other != NULL && c < facts->outside_n; c++) {
+        for (uint8_t c = 0; is_to_follow && other->set && c < facts->outside_n; c++) {
             const char *received = facts->channels[facts->channels_n + c].received;
             uint64_t n = position_lacks(cluster->flavour, other->executed, received);
             if (n > lacks) lacks = n;
@@ -253,8 +242,8 @@ void outside_add_missing(const struct fsm_cluster *cluster, const struct view *v
 static void add_all(const struct fsm_cluster *cluster, const struct view *view, uint8_t server, const char *what,
                     struct text *t)
 {
-    const struct view_facts *facts = last_read(view, server);
-    for (uint8_t i = 0; facts != NULL && i < facts->outside_n; i++) {
+    const struct view_facts *facts = evidence_last_facts(view, server);
+    for (uint8_t i = 0; i < facts->outside_n; i++) {
         if (view_is_link(&facts->channels[facts->channels_n + i])) continue;
         text_addf(t, "%s: its channel ", cluster->servers[server].name);
         add_name(&facts->channels[facts->channels_n + i], t);

@@ -71,7 +71,7 @@ static bool is_proven_by_master(const struct work *w, const struct adoption *a, 
 
 static bool is_proven_by_ackers(const struct work *w, const struct adoption *a, const struct fsm_reign *reign)
 {
-    const struct view_facts *m = facts_of(w, reign->master);
+    const struct view_facts *m = evidence_last_facts(w->in->view, reign->master);
     bool has_run_on = m->set && m->started_s == reign->started_s[reign->master];
     /* No proof is withdrawn under this verdict, and an operator may have switched semi-sync off (A7). */
     if (has_run_on && (proof_master_problem(m, reign->k) != NULL || m->no_tx != reign->no_tx)) return false;

@@ -417,8 +417,9 @@ static fsm_set find_lost_with_backlog(const struct work *w, const struct revoke 
     if (!async_is_unprotected(w->cluster) || r->is_closed || !traits_of(w->cluster)->restart_forgets_received) return 0;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == old_master(w) || r->found[i].set || !work_may_touch(w, i) || work_reads(w, i)) continue;
-        if (position_contains(flavour, r->target, choose_received(w, i))) continue;
-        if (!position_contains(flavour, facts_of(w, i)->executed, choose_received(w, i))) lost |= FSM_BIT(i);
+        const struct view_facts *f = evidence_last_facts(w->in->view, i);
+        if (f->channels_n == 0 || position_contains(flavour, r->target, f->channels[0].received)) continue;
+        if (!position_contains(flavour, f->executed, f->channels[0].received)) lost |= FSM_BIT(i);
     }
     return lost;
 }

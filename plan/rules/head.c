@@ -17,13 +17,17 @@ enum {
     NEXT_MS = 1000,    /* For the next verb to begin. */
 };
 
-bool head_has(const struct work *w, const char *position)
+static bool has_executed(const struct work *w, const struct view_facts *head, const char *position)
 {
-    const struct view_facts *head = facts_of(w, w->cluster->master);
     char all[FSM_GTID_SIZE];
     ring_executed(w->cluster, head, all);
     (void)position_add(w->cluster->flavour, all, head->executed); /* The binary log of a copy lacks idle domains. */
     return position_contains(w->cluster->flavour, all, position);
+}
+
+bool head_has(const struct work *w, const char *position)
+{
+    return has_executed(w, facts_of(w, w->cluster->master), position);
 }
 
 bool head_has_due(const struct work *w, const char *position)
@@ -37,12 +41,16 @@ bool head_lacks_source(const struct work *w)
     return channel != NULL && ring_master(w, ring_place(w->in->state, channel->spec.from)) == NULL;
 }
 
+static bool has_forgotten(const struct work *w, const struct view_channel *link)
+{
+    return traits_of(w->cluster)->start_discards_relay_log && link->io == VIEW_IO_NO && link->received[0] == '\0';
+}
+
 const struct view_channel *head_forgotten_link(const struct work *w)
 {
     const struct fsm_channel *channel = fsm_site_channel(w->cluster);
-    if (channel == NULL || !traits_of(w->cluster)->start_discards_relay_log) return NULL;
-    const struct view_channel *link = ring_link(facts_of(w, w->cluster->master), channel);
-    return link != NULL && link->io == VIEW_IO_NO && link->received[0] == '\0' ? link : NULL;
+    const struct view_channel *link = channel != NULL ? ring_link(facts_of(w, w->cluster->master), channel) : NULL;
+    return link != NULL && has_forgotten(w, link) ? link : NULL;
 }
 
 /* The site of w's set that the link is pointed at, and its server. That need not be the committed source. Where the
@@ -80,15 +88,19 @@ static bool is_at_source(const struct work *w, const struct view_channel *link)
     return false;
 }
 
-/* True when a successor of the head would get again what the link has received. After a site failover the new primary
- * opens without asking the former one. */
+/* After a site failover the new primary opens without asking the former one for more. */
+static bool is_passed_over(const struct work *w, uint8_t place)
+{
+    if (place == RING_NONE || w->cluster->site.stage != SITE_CATCHING_UP) return false;
+    const struct fsm_cluster *source = &w->in->state->clusters[place];
+    return text_equal(source->name, w->cluster->site.former) && source->site.failover != 0;
+}
+
+/* True when a successor of the head would get again what the link has received. */
 static bool would_come_again(const struct work *w, const struct view_channel *link)
 {
-    uint8_t sender, place = find_source(w, link, &sender);
-    if (!is_at_source(w, link)) return false;
-    const struct fsm_cluster *source = &w->in->state->clusters[place];
-    if (fsm_site_is_standby(w->cluster) || !text_equal(source->name, w->cluster->site.former)) return true;
-    return source->site.failover == 0;
+    uint8_t sender;
+    return is_at_source(w, link) && !is_passed_over(w, find_source(w, link, &sender));
 }
 
 static bool has_replica_with(const struct work *w, const char *position)
@@ -108,6 +120,8 @@ static bool is_only_donor(const struct work *w)
     const struct fsm_channel *channel = fsm_site_channel(primary);
     if (channel == NULL || !text_equal(channel->spec.from, w->cluster->name)) return false;
     if (text_equal(primary->site.former, w->cluster->name) || has_replica_with(w, primary->site.due)) return false;
+    const struct view_facts *its_head = ring_master(w, fsm_cluster_index(w->in->state, primary));
+    if (its_head != NULL && has_executed(w, its_head, primary->site.due)) return false;
     MARK(head_is_only_donor);
     return true;
 }
@@ -120,15 +134,16 @@ bool head_has_last_copy(const struct work *w)
     if (fsm_site_is_standby(c) && is_only_donor(w)) return true;
     if (!is_new_primary && (!fsm_site_is_standby(c) || !head_lacks_source(w))) return false;
     if (fsm_is_forked(c)) return false; /* G5: its primary has gone on without those writes. */
-    if (!facts_of(w, c->master)->set) return head_lacks_source(w); /* This leader has never read it. */
-    const struct view_channel *link = channel != NULL ? ring_link(facts_of(w, c->master), channel) : NULL;
+    const struct view_facts *head = evidence_last_facts(w->in->view, c->master);
+    if (!head->set) return head_lacks_source(w) || is_passed_over(w, ring_place(w->in->state, c->site.former));
+    const struct view_channel *link = channel != NULL ? ring_link(head, channel) : NULL;
     if (link == NULL || would_come_again(w, link)) return false;
-    if (head_forgotten_link(w) != NULL) return true;
-    if (head_has(w, link->received)) return false; /* What it has executed is saved on its return. */
+    if (has_forgotten(w, link)) return true;
+    if (has_executed(w, head, link->received)) return false; /* What it has executed is saved on its return. */
     for (uint8_t i = 0; i < c->servers_n; i++) {
         char all[FSM_GTID_SIZE];
         if (!work_may_touch(w, i) || !work_reads(w, i)) continue;
-        ring_executed(c, facts_of(w, c->master), all);
+        ring_executed(c, head, all);
         (void)position_add(c->flavour, all, choose_received(w, i));
         if (position_contains(c->flavour, all, link->received)) return false; /* It has passed them on since. */
     }

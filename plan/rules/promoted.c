@@ -40,27 +40,16 @@ static bool looks_promoted(const struct fsm_cluster *cluster, uint8_t server, co
     return !fsm_set_has(find_opened(cluster->reigns, cluster->reigns_n), server);
 }
 
-/* The newest facts, however old. Not 'set' when there are none. */
-static const struct view_facts *last_facts(const struct view *view, uint8_t server)
-{
-    const struct view_observation *last = evidence_self(view, server);
-    for (uint8_t m = 0; m < view->managers_n; m++) {
-        const struct view_observation *o = &view->managers[m].servers[server];
-        if (evidence_heard(view, m) && o->facts.set && (!last->facts.set || o->ok_age_ms < last->ok_age_ms)) last = o;
-    }
-    return &last->facts;
-}
-
 /* Those that were requested last, or else the last ones. */
 static const struct view_facts *newest_facts(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
 {
     const struct view_observation *o = evidence_asked_last(cluster, view, server);
-    return o != NULL ? &o->facts : last_facts(view, server);
+    return o != NULL ? &o->facts : evidence_last_facts(view, server);
 }
 
 static bool has_written(const struct fsm_cluster *cluster, const struct view *view, const struct view_facts *f)
 {
-    return position_has_own(cluster->flavour, f->binlog, last_facts(view, cluster->master)->binlog, f);
+    return position_has_own(cluster->flavour, f->binlog, evidence_last_facts(view, cluster->master)->binlog, f);
 }
 
 bool promoted_is_followed(const struct fsm_cluster *cluster, const struct view *view, uint8_t source, uint8_t server)
