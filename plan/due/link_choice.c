@@ -385,6 +385,11 @@ static const char *judge(struct choosing *c)
     if (verdict != NULL && c->stand_in != NULL && c->choice->until[0] == '\0') verdict = c->stand_in;
     if (verdict == NULL || can_point(c)) return verdict;
     c->choice->cluster = c->choice->server = RING_NONE;
+    /* The backlog may outlast the record of the plan that has stopped the receiver. A committed cut stays. */
+    if (is_same && c->link != NULL && c->link->applier && find_failed_plan(c) != NULL) {
+        MARK(link_is_cut_for_backlog);
+        return "no-source";
+    }
     return !is_same && (now->server_id != 0 || has_receiver) ? "no-source" : NULL;
 }
 
