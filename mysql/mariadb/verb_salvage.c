@@ -272,8 +272,8 @@ static enum verb_next after_reading(struct script *s, const struct view_channel 
     }
     if (!is_over && log->has_gap) {
         MARK(salvage_finds_gap);
-        return script_fail(s, "it was not durable, and has lost transactions that its relay log does not have either: "
-                              "that log is kept, do not start its replication");
+        return script_fail(s, "a crash took transactions from before its relay log: copy that log, then discard it by "
+                              "CHANGE MASTER '%s' TO MASTER_USE_GTID=slave_pos", channel->name);
     }
     if (!is_over && script_once(s, STAGE_STARTED)) return start_applier(s);
     if (!is_over && channel->sql_errno == HALF_AN_EVENT && script_once(s, STAGE_SERIAL)) {
