@@ -17,7 +17,8 @@ bool standby_is_refused(const struct plan_input *in);
 bool standby_has_lost_primary(const struct plan_input *in);
 /* MariaDB: the head's stopped link, if its relay log has to be executed before the link is changed; else NULL. */
 const struct view_channel *standby_stranded_link(const struct plan_input *in);
-/* The link of a former head, while its relay log may have the last copy of writes of a lost site; else NULL. */
+/* The link of a former head, while its relay log may have the last copy of writes of a lost site; else NULL. The
+ * same for a former master in a ring. */
 const struct view_channel *standby_kept_link(const struct plan_input *in, uint8_t server);
 
 #endif

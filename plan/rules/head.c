@@ -278,7 +278,9 @@ const struct view_channel *standby_kept_link(const struct plan_input *in, uint8_
     if (w->cluster->master == FSM_SERVER_NONE || server == w->cluster->master) return NULL;
     if (w->cluster->servers[server].state != SERVER_QUARANTINED || !work_reads(w, server)) return NULL;
     const struct view_channel *link = view_first_link(facts_of(w, server));
-    if (link == NULL || !is_of_site(w->cluster, link)) return NULL;
+    if (link == NULL) return NULL;
+    /* In a ring, clients would wait for that acker. */
+    if (!is_of_site(w->cluster, link)) return is_needed_as_acker(w->cluster) ? NULL : ring_find_kept_link(w, server);
     if (!may_have_backlog(w, server, link) || is_at_source(w, link)) return NULL;
     MARK(former_head_keeps_link);
     return link;

@@ -74,6 +74,14 @@ bool ring_note_bound(struct work *w);
 /* True when 'channel' of cluster 'reader' has provably got nothing of w's cluster that 'position' lacks. */
 bool ring_is_bounded(const struct work *w, uint8_t reader, const struct fsm_channel *channel, const char *position);
 
+/* --- ring_kept.c --- */
+
+/* True when the leader reads the master of each cluster whose updates reach w's. One that it does not read may be lost
+ * before any verdict says so. */
+bool ring_can_send_again(const struct work *w);
+/* A link of that former master whose relay log may have the last copy of a lost cluster's updates; or NULL. */
+const struct view_channel *ring_find_kept_link(const struct work *w, uint8_t server);
+
 /* --- ring_missed.c --- */
 
 /* These add to an empty position, for the members of struct fsm_ring with their names. */

@@ -6,6 +6,7 @@
 #include "plan/failover/failover.h"
 #include "plan/ring_graph.h"
 #include "plan/rules/choose.h"
+#include "plan/rules/ring.h"
 #include "plan/switchover/switchover.h"
 
 enum { ANSWERS_MS = 400 }; /* For transactions that the freeze has caught to get their errors. */
@@ -71,6 +72,12 @@ static bool may_thaw(const struct work *w)
     return w->plan->step == STEP_VERIFY && !fsm_site_stays_closed(w->cluster) && !fsm_plan_switches_back(w->plan);
 }
 
+/* R1: it may have the last copy of another cluster's updates. */
+static bool may_drop_relay_log(const struct work *w)
+{
+    return ring_is_whole(w->in->state, w->in->cluster) && !fork_needs_relay_log(w) && ring_can_send_again(w);
+}
+
 static void fill(const struct work *w, struct verb *v)
 {
     const struct fsm_plan *plan = w->plan;
@@ -85,7 +92,7 @@ static void fill(const struct work *w, struct verb *v)
     v->needs_open = v->kind == VERB_INSPECT && !v->is_candidate && may_thaw(w);
     v->leaves_busy = plan->kind == PLAN_SWITCHOVER && plan->step == STEP_OPEN; /* Writes wait for it. */
     v->is_async = w->cluster->durability == DURABILITY_ASYNC && v->kind != VERB_UNLINK;
-    v->may_refetch = v->kind == VERB_UNLINK && ring_is_whole(w->in->state, w->in->cluster) && !fork_needs_relay_log(w);
+    v->may_refetch = v->kind == VERB_UNLINK && may_drop_relay_log(w);
     v->k = failover_acks(w);
     v->is_acker = fsm_set_has(fsm_plan_ackers(plan), v->server) && v->k > 0;
     if (v->kind == VERB_DRAIN) switchover_fill_drain(w, v);

@@ -209,17 +209,20 @@ static bool find_kept_link(const struct report_cluster *c, uint8_t server, struc
     if (link == NULL) return false;
     const struct view_facts *f = &evidence_self(c->view, server)->facts;
     const char *replica = words_for(f, WORD_REPLICA), *channel = words_for_channel(f);
-    problem_is(p, PROBLEM_OLD_MASTER, "The relay log of the former head %s may have the last copy of writes of a lost "
-               "site (from %s:%u).", p->subject, link->source_host, (unsigned)link->source_port);
-    problem_doing(p, "Regent keeps that log, and makes the server a replica once that site answers.");
+    bool is_in_ring = c->cluster->channels_n > 0 && !fsm_site_is_in_set(c->cluster);
+    const char *lost = is_in_ring ? "cluster" : "site";
+    problem_is(p, PROBLEM_OLD_MASTER, "The relay log of the former %s %s may have the last copy of writes of a lost "
+               "%s (from %s:%u).", is_in_ring ? "master" : "head", p->subject, lost, link->source_host,
+               (unsigned)link->source_port);
+    problem_doing(p, "Regent keeps that log, and makes the server a replica once that %s answers.", lost);
     if (link->applier && f->wait_sessions > 0) { /* A STOP would hang. */
-        problem_next(p, "Bring that site back. Or let %s execute the log without a semi-sync replica. It then has "
-                        "those writes, and may need a rebuild.", p->subject);
+        problem_next(p, "Bring that %s back. Or let %s execute the log without a semi-sync replica. It then has "
+                        "those writes, and may need a rebuild.", lost, p->subject);
         TEXT_FORMAT(p->command, "SET GLOBAL %s = 0;", words_for(f, WORD_SOURCE_ENABLED));
         return true;
     }
-    problem_next(p, "Bring that site back. If you cannot, first copy the relay log files of %s, then delete them with "
-                    "this statement.", p->subject);
+    problem_next(p, "Bring that %s back. If you cannot, first copy the relay log files of %s, then delete them with "
+                    "this statement.", lost, p->subject);
     if (channel[0] == '\0') {
         TEXT_FORMAT(p->command, "STOP %s '%s'; RESET %s '%s' ALL;", replica, link->name, replica, link->name);
     } else {
