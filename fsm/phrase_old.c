@@ -247,6 +247,7 @@ enum { CUT_MATCH_MIN_BYTES = 20 };
 
 static bool begins(const char *s, const char *with)
 {
+    if (*with != '\0' && *s != *with) return false; /* It is asked at each byte of a value. */
     return strncmp(s, with, strlen(with)) == 0;
 }
 
