@@ -279,8 +279,7 @@ const struct view_channel *standby_kept_link(const struct plan_input *in, uint8_
     if (w->cluster->servers[server].state != SERVER_QUARANTINED || !work_reads(w, server)) return NULL;
     const struct view_channel *link = view_first_link(facts_of(w, server));
     if (link == NULL) return NULL;
-    /* In a ring, clients would wait for that acker. */
-    if (!is_of_site(w->cluster, link)) return is_needed_as_acker(w->cluster) ? NULL : ring_find_kept_link(w, server);
+    if (!is_of_site(w->cluster, link)) return ring_find_kept_link(w, server);
     if (!may_have_backlog(w, server, link) || is_at_source(w, link)) return NULL;
     MARK(former_head_keeps_link);
     return link;

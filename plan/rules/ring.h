@@ -76,10 +76,10 @@ bool ring_is_bounded(const struct work *w, uint8_t reader, const struct fsm_chan
 
 /* --- ring_kept.c --- */
 
-/* True when the leader reads the master of each cluster whose updates reach w's. One that it does not read may be lost
- * before any verdict says so. */
-bool ring_can_send_again(const struct work *w);
-/* A link of that former master whose relay log may have the last copy of a lost cluster's updates; or NULL. */
+/* True when a relay log of w's master may have the last copy of a cluster's updates: one whose master the leader does
+ * not read may be lost before any verdict says so. */
+bool ring_master_has_last_copy(const struct work *w);
+/* A link of that former master whose relay log shows the last copy of a lost cluster's updates; or NULL. */
 const struct view_channel *ring_find_kept_link(const struct work *w, uint8_t server);
 
 /* --- ring_missed.c --- */

@@ -1,67 +1,62 @@
-/* Relay logs that may have the last copy of another cluster's updates: ring.h. PURE. R1. */
+/* Relay logs that have the last copy of another cluster's updates: ring.h. PURE. R1. */
 #include "lib/base/mark.h"
 #include "model/position.h"
-#include "plan/evidence.h"
+#include "plan/due/repair.h"
 #include "plan/rules/ring.h"
 
-bool ring_can_send_again(const struct work *w)
+/* The clusters whose updates reach w's, and whose master the leader does not read; but for those given up. */
+static ring_set find_unread(const struct work *w)
 {
-    ring_set upstream = ring_upstream(w->in->state, w->in->cluster);
+    ring_set upstream = ring_upstream(w->in->state, w->in->cluster), unread = RING_EMPTY;
     RING_EACH(c, upstream) {
-        if (ring_master(w, c) != NULL || w->in->state->clusters[c].ring.may_drop) continue;
-        MARK(ring_source_is_unread);
-        return false;
+        if (ring_master(w, c) == NULL && !w->in->state->clusters[c].ring.may_drop) ring_add(&unread, c);
     }
+    return unread;
+}
+
+/* A link of that server with updates of 'authors' that neither it nor a master of the ring has executed; or NULL. */
+static const struct view_channel *find_last_copy(const struct work *w, uint8_t server, ring_set authors)
+{
+    const struct view_facts *f = facts_of(w, server);
+    ring_set ring = ring_around(w->in->state, w->in->cluster);
+    char known[FSM_GTID_SIZE], part[FSM_GTID_SIZE];
+    if (ring_is_empty(authors)) return NULL;
+    ring_executed(w->cluster, f, known);
+    RING_EACH(c, ring) {
+        if (ring_master(w, c) == NULL) continue;
+        ring_executed(w->cluster, ring_master(w, c), part);
+        (void)position_add(w->cluster->flavour, known, part);
+    }
+    for (uint8_t i = 0; i < f->outside_n; i++) {
+        const struct view_channel *link = &f->channels[f->channels_n + i];
+        if (!view_is_link(link) || !ring_part(w->in->state, authors, link->received, part)) continue;
+        if (!position_contains(w->cluster->flavour, known, part)) return link;
+    }
+    return NULL;
+}
+
+bool ring_master_has_last_copy(const struct work *w)
+{
+    if (find_last_copy(w, w->cluster->master, find_unread(w)) == NULL) return false;
+    MARK(ring_source_is_unread);
     return true;
 }
 
-/* Those that are lost and do not answer, unless an operator has given their updates up. */
-static ring_set find_lost(const struct work *w)
+static bool can_acknowledge(const struct work *w, uint8_t server)
 {
-    ring_set upstream = ring_upstream(w->in->state, w->in->cluster), lost = RING_EMPTY;
-    RING_EACH(c, upstream) {
-        const struct fsm_cluster *cluster = &w->in->state->clusters[c];
-        if (c == w->in->cluster || fsm_cluster_feeds(cluster) || cluster->ring.may_drop) continue;
-        if (ring_master(w, c) == NULL) ring_add(&lost, c);
-    }
-    return lost;
-}
-
-static bool is_pointed_at(const struct work *w, const struct view_channel *link, ring_set clusters)
-{
-    char host[FSM_ADDRESS_SIZE];
-    uint16_t port;
-    RING_EACH(c, clusters) {
-        const struct fsm_cluster *cluster = &w->in->state->clusters[c];
-        for (const struct fsm_server *s = cluster->servers; s < cluster->servers + cluster->servers_n; s++) {
-            if (!evidence_address(s->address, host, &port)) continue;
-            if (link->source_port == port && text_equal(link->source_host, host)) return true;
-        }
-    }
-    return false;
-}
-
-static bool may_have_last_copy(const struct work *w, uint8_t server, const struct view_channel *link, ring_set lost)
-{
-    char known[FSM_GTID_SIZE], its[FSM_GTID_SIZE];
-    if (link->received[0] == '\0') { /* A restarted MariaDB does not show what its relay log has. */
-        return traits_of(w->cluster)->start_discards_relay_log && is_pointed_at(w, link, lost);
-    }
-    ring_executed(w->cluster, facts_of(w, server), known);
-    ring_executed(w->cluster, facts_of(w, w->cluster->master), its);
-    (void)position_add(w->cluster->flavour, known, its);
-    return !ring_part(w->in->state, lost, link->received, its) || !position_contains(w->cluster->flavour, known, its);
+    const struct fsm_server *s = &w->cluster->servers[server];
+    return server != w->cluster->master && s->state == SERVER_MEMBER && !s->maintenance && !repair_is_lost(w, server);
 }
 
 const struct view_channel *ring_find_kept_link(const struct work *w, uint8_t server)
 {
-    const struct view_facts *f = facts_of(w, server);
-    ring_set lost = find_lost(w);
-    for (uint8_t i = 0; !ring_is_empty(lost) && i < f->outside_n; i++) {
-        const struct view_channel *link = &f->channels[f->channels_n + i];
-        if (!view_is_link(link) || !may_have_last_copy(w, server, link, lost)) continue;
-        MARK(former_master_keeps_link);
-        return link;
+    bool lacks_ackers = fsm_set_count(work_select(w, ~(fsm_set)0, can_acknowledge)) < fsm_acks(w->cluster->acks_n);
+    if (w->cluster->durability == DURABILITY_LOSSLESS && lacks_ackers) return NULL; /* Clients would wait for it. */
+    ring_set unread = find_unread(w), lost = RING_EMPTY;
+    RING_EACH(c, unread) {
+        if (!fsm_cluster_feeds(&w->in->state->clusters[c])) ring_add(&lost, c);
     }
-    return NULL;
+    const struct view_channel *link = find_last_copy(w, server, lost);
+    if (link != NULL) MARK(former_master_keeps_link);
+    return link;
 }

@@ -75,7 +75,7 @@ static bool may_thaw(const struct work *w)
 /* R1: it may have the last copy of another cluster's updates. */
 static bool may_drop_relay_log(const struct work *w)
 {
-    return ring_is_whole(w->in->state, w->in->cluster) && !fork_needs_relay_log(w) && ring_can_send_again(w);
+    return ring_is_whole(w->in->state, w->in->cluster) && !fork_needs_relay_log(w) && !ring_master_has_last_copy(w);
 }
 
 static void fill(const struct work *w, struct verb *v)

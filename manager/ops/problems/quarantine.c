@@ -203,16 +203,26 @@ static void find_other(const struct report_cluster *c, uint8_t server, struct pr
     }
 }
 
+static bool is_in_ring(const struct report_cluster *c)
+{
+    return c->cluster->channels_n > 0 && !fsm_site_is_in_set(c->cluster);
+}
+
+static const char *name_lost(const struct report_cluster *c)
+{
+    return is_in_ring(c) ? "cluster" : "site";
+}
+
 static bool find_kept_link(const struct report_cluster *c, uint8_t server, struct problem *p)
 {
     const struct view_channel *link = c->input != NULL && c->view != NULL ? standby_kept_link(c->input, server) : NULL;
     if (link == NULL) return false;
     const struct view_facts *f = &evidence_self(c->view, server)->facts;
+    if (!f->read_only) return false; /* That comes first, and its clients must get no OK. */
     const char *replica = words_for(f, WORD_REPLICA), *channel = words_for_channel(f);
-    bool is_in_ring = c->cluster->channels_n > 0 && !fsm_site_is_in_set(c->cluster);
-    const char *lost = is_in_ring ? "cluster" : "site";
+    const char *lost = name_lost(c);
     problem_is(p, PROBLEM_OLD_MASTER, "The relay log of the former %s %s may have the last copy of writes of a lost "
-               "%s (from %s:%u).", is_in_ring ? "master" : "head", p->subject, lost, link->source_host,
+               "%s (from %s:%u).", is_in_ring(c) ? "master" : "head", p->subject, lost, link->source_host,
                (unsigned)link->source_port);
     problem_doing(p, "Regent keeps that log, and makes the server a replica once that %s answers.", lost);
     if (link->applier && f->wait_sessions > 0) { /* A STOP would hang. */
@@ -243,7 +253,8 @@ static const char *find_quarantine(const struct report_cluster *c, uint8_t serve
     if (s->state != SERVER_QUARANTINED) return NULL;
     text_add(detail, PHRASE_SHOWN(s->reason));
     if (find_kept_link(c, server, p)) {
-        text_addf(detail, "; its relay log may have the last copy of writes of a lost site");
+        text_addf(detail, "; its relay log may have the last copy of writes of a lost %s",
+                  name_lost(c));
         add_step(p, detail);
         return "quarantined";
     }
