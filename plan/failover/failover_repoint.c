@@ -142,10 +142,13 @@ static bool may_follow(const struct work *w, uint8_t server)
     /* An operator may have stopped it a moment before the switchover. */
     bool is_unread = w->plan->kind == PLAN_SWITCHOVER && !evidence_is_after(o, plan_age_ms(w));
     if (is_unread || !o->facts.set) return false;
+    /* Its relay log may have acknowledged writes, and FOLLOW would discard it, since no position shows them. */
+    if (w->plan->fence != FENCE_F1_ACKS_REVOKED && relay_log_is_salvaged(&o->facts.channels[0])) {
+        if (w->plan->kind == PLAN_SWITCHOVER) MARK(switchover_leaves_salvaging_replica);
+        return false;
+    }
     if (w->plan->kind != PLAN_FAILOVER) return true; /* No other plan leaves a tail. */
     if (w->plan->fence == FENCE_NOT_NEEDED && !w->plan->found[server].set) return false; /* It may be ahead. */
-    /* Its relay log may have acknowledged writes, and FOLLOW would discard it, since no position shows them. */
-    if (w->plan->fence != FENCE_F1_ACKS_REVOKED && relay_log_is_salvaged(&o->facts.channels[0])) return false;
     if (traits_of(w->cluster)->refuses_replica_ahead && !o->facts.ring.ignores_duplicates) return true;
     if (w->plan->found[server].set || work_outcome(w, server, VERB_FOLLOW) != NULL) return true;
     if (!evidence_ok(w->cluster, o) || !evidence_is_after(o, work_step_ms(w))) return false;
