@@ -19,6 +19,7 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/position.h"
+#include "model/relay_log.h"
 #include "plan/doubt.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
@@ -170,6 +171,16 @@ static void find(const struct work *w, struct revoke *r, uint8_t server, const s
     leave_out(w, f, server);
 }
 
+/* What it has just executed may be the tail of an earlier master. Only a probe shows that it is unfit then. */
+static bool is_unread_since_salvage(const struct work *w, uint8_t server, const struct verb_outcome *o)
+{
+    const struct view_observation *seen = evidence_self(w->in->view, server);
+    if (!async_is_unprotected(w->cluster) || !work_reads(w, server) || evidence_is_after(seen, o->age_ms)) return false;
+    if (seen->facts.channels_n != 1 || !relay_log_is_salvaged(&seen->facts.channels[0])) return false;
+    MARK(revoke_reads_salvaged);
+    return true;
+}
+
 /* A server that was promoted before has its own transactions only in its binary log, as long as its old channel exists:
  * the log must be read after REVOKE. False: it was not read yet. */
 static bool find_own(const struct work *w, struct revoke *r, uint8_t server, const struct verb_outcome *o)
@@ -275,6 +286,7 @@ static void find_all(const struct work *w, struct revoke *r)
         bool is_acker = fsm_set_has(r->ackers, i);
         if (!is_acker && choose_is_errant(w, r->found[i].received)) r->errant |= FSM_BIT(i);
         find_errant(w, r, i, o);
+        if (is_unread_since_salvage(w, i, o)) r->suspect |= FSM_BIT(i);
         if (is_acker && o->age_ms < r->last_ms) r->last_ms = o->age_ms;
     }
     if (!work_is_done(w, old_master(w), VERB_CLOSE)) return;
