@@ -420,13 +420,22 @@ static void wait_for_target(struct work *w, const struct revoke *r)
     else if (!is_restarting_applier(w, r)) fail_diverged(w, r);
 }
 
+/* True when the old master is closed, and no crash may have taken commits from it. */
+static bool has_whole_master(const struct work *w, const struct revoke *r)
+{
+    if (!r->is_closed || doubt_has_all_commits(w, old_master(w))) return r->is_closed;
+    MARK(revoke_doubts_closed_master);
+    return false;
+}
+
 /* Lost replicas that were last seen with acknowledged writes beyond the target in their relay logs. After a restart
  * MariaDB does not show those, and would discard them as it follows. */
 static fsm_set find_lost_with_backlog(const struct work *w, const struct revoke *r)
 {
     enum fsm_flavour flavour = w->cluster->flavour;
     fsm_set lost = 0;
-    if (!async_is_unprotected(w->cluster) || r->is_closed || !traits_of(w->cluster)->restart_forgets_received) return 0;
+    if (!async_is_unprotected(w->cluster) || !traits_of(w->cluster)->restart_forgets_received) return 0;
+    if (has_whole_master(w, r)) return 0;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == old_master(w) || r->found[i].set || !work_may_touch(w, i) || work_reads(w, i)) continue;
         const struct view_facts *f = evidence_last_facts(w->in->view, i);
@@ -593,7 +602,7 @@ static bool is_late_and_ahead(const struct work *w, const struct revoke *r, uint
 /* Where no acker proves the reign, any follower may alone have its last writes. */
 static bool awaits_relay_log(const struct work *w, const struct revoke *r, uint8_t to)
 {
-    if (!async_is_unprotected(w->cluster) || r->is_closed || MUTANT(skips_slow_replica)) return false;
+    if (!async_is_unprotected(w->cluster) || has_whole_master(w, r) || MUTANT(skips_slow_replica)) return false;
     if (!w->plan->by_operator && work_step_ms(w) >= SALVAGE_MS) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (may_have_last_copy(w, r, i, to)) return true;
@@ -623,7 +632,7 @@ static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
 static void end_locks_of_needed(struct work *w, const struct revoke *r, uint8_t to)
 {
     if (to == FSM_SERVER_NONE) return;
-    bool is_unprotected = async_is_unprotected(w->cluster) && !r->is_closed;
+    bool is_unprotected = async_is_unprotected(w->cluster) && !has_whole_master(w, r);
     bool lacks_proof = !is_unprotected && fence_of(w, r, to) == fsm_fence_none;
     bool needs_rest = is_unprotected || (lacks_proof && w->plan->accept_loss) || awaits_next_acker(w, r, to);
     for (struct verb *v = w->update->verbs; v < w->update->verbs + w->update->verbs_n; v++) {
