@@ -194,7 +194,8 @@ enum verb_next script_link(struct script *s)
     if (verb->is_async && s->facts->source_enabled && script_once(s, STAGE_NO_SOURCE))
         return script_stop_being_source(s);
     if (link != NULL && link->io != VIEW_IO_NO) return stop_receiver(s, link);
-    if (link != NULL && !verb->may_refetch && !is_drained(s, link)) return await_drain(s, link);
+    /* An applier with a backlog is not stopped here: its next commit may wait for an acknowledgement. */
+    if (link != NULL && (!verb->may_refetch || link->applier) && !is_drained(s, link)) return await_drain(s, link);
     if (link != NULL && link->applier && are_commits_stalled(s)) { /* An earlier attempt has started it. */
         MARK(link_is_not_pointed_while_stalled);
         return script_poll(s, "a commit to be acknowledged");
