@@ -43,6 +43,7 @@ PROBLEM(PASSWORD, "password_expires", WARNING, PASSWORD, "password-expires", "pa
 PROBLEM(ROTATION, "rotation_unfinished", WARNING, NONE, "password-expires", "change of passwords is unfinished")
 PROBLEM(AGENT_GROUP, "agent_lacks_manager", WARNING, NONE, "server-needs-attention", "agents do not know a manager")
 PROBLEM(RESTART_HALTED, "restart_halted", WARNING, DEGRADED, "cluster-is-degraded", "rolling restart is halted")
+PROBLEM(RESTART_STUCK, "restart_stuck", WARNING, DEGRADED, "cluster-is-degraded", "rolling restart does not advance")
 PROBLEM(RESTART, "restart", INFO, NONE, "cluster-is-degraded", "rolling restart in progress")
 PROBLEM(WATCHED, "watched", INFO, NONE, "cluster-is-only-watched", "cluster is only watched")
 PROBLEM(MAINTENANCE, "maintenance", INFO, NONE, "cluster-is-degraded", "maintenance")

@@ -23,6 +23,17 @@ static void advise_upgrade_first(const struct report_cluster *c, struct problem 
     }
 }
 
+/* The server whose stop, start or catch-up takes too long; or FSM_SERVER_NONE. Those have no time limit. */
+static uint8_t find_stuck(const struct report_cluster *c)
+{
+    enum { STUCK_S = 1800 };
+    uint8_t current = fsm_roll_find_current(c->cluster);
+    if (!fsm_roll_runs(c->cluster) || current == FSM_SERVER_NONE || c->input == NULL) return FSM_SERVER_NONE;
+    const struct fsm_server *s = &c->cluster->servers[current];
+    if (!s->maintenance || s->roll_step == ROLL_PROGRAM) return FSM_SERVER_NONE;
+    return (c->input->wall.us - c->cluster->roll.changed.us) / 1000000 >= STUCK_S ? current : FSM_SERVER_NONE;
+}
+
 void problems_of_roll(const struct problem_search *search, const struct report_cluster *c)
 {
     struct problem p;
@@ -31,7 +42,12 @@ void problems_of_roll(const struct problem_search *search, const struct report_c
     if (!fsm_roll_runs(c->cluster) && c->cluster->roll.state != PLAN_STATE_FAILED) return;
     report_roll_text(c->cluster, observed_by_leader(c) ? c->input : NULL, &t);
     problem_clear(&p, "");
-    if (fsm_roll_runs(c->cluster)) {
+    uint8_t stuck = find_stuck(c);
+    if (stuck != FSM_SERVER_NONE) {
+        problem_is(&p, PROBLEM_RESTART_STUCK, "A rolling restart has been at one step for half an hour: %s.", buffer);
+        problem_doing(&p, "Regent waits, and the cluster does without that server meanwhile.");
+        problem_next(&p, "Read the error log of %s, and the log of its agent.", name_of(c->cluster, stuck));
+    } else if (fsm_roll_runs(c->cluster)) {
         problem_is(&p, PROBLEM_RESTART, "A rolling restart runs: %s.", buffer);
         problem_doing(&p, "Regent restarts one server at a time.");
     } else {
