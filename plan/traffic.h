@@ -50,6 +50,8 @@ struct traffic_verdict traffic_judge_holding(const struct traffic_question *q);
 bool traffic_is_vip_reported(const struct plan_input *input);
 /* True when one is reported, and no agent would put it on the host of that server. */
 bool traffic_lacks_vip(const struct plan_input *input, uint8_t server);
+/* For a standby site: true when the agent that is to give its head the virtual IP is away. */
+bool traffic_head_would_lack_vip(const struct plan_input *input);
 /* The same for the master, which must exist; also when the address was reported only to an earlier leader. */
 bool traffic_master_lacks_vip(const struct plan_input *input);
 

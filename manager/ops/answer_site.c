@@ -8,6 +8,7 @@
 #include "plan/channels.h"
 #include "plan/evidence.h"
 #include "plan/site_move.h"
+#include "plan/traffic.h"
 
 enum { STEPS_SIZE = 4096 };
 
@@ -80,6 +81,12 @@ enum answer_kind answer_site_status(const struct answer_world *w, const struct c
 
 /* --- switchover and failover --- */
 
+static bool lacks_vip(const struct answer_world *w, const struct fsm_cluster *standby)
+{
+    struct plan_input in;
+    return take_input(w, standby, &in) && traffic_head_would_lack_vip(&in);
+}
+
 static enum fsm_code judge(const struct answer_world *w, const struct client_request *r, struct plan_input *in,
                            struct fsm_command *command, struct text *dry)
 {
@@ -105,6 +112,11 @@ static enum fsm_code judge(const struct answer_world *w, const struct client_req
         return FSM_INVALID;
     }
     if (r->op == CLIENT_SITE_FAILOVER) return plan_operator_site_failover(in, place, r->is_down, command, dry);
+    if (to->epoch != 0 && lacks_vip(w, to)) {
+        text_addf(dry, "the agent of %s is away, so it would not get the virtual IP of %s: start it",
+                  to->servers[to->master].name, to->name);
+        return FSM_UNSAFE;
+    }
     return plan_operator_site_switchover(in, place, r->kill_after_s, command, dry);
 }
 

@@ -295,6 +295,12 @@ bool traffic_lacks_vip(const struct plan_input *input, uint8_t server)
     return traffic_is_vip_reported(input) && lacks_vip_agent(input, server);
 }
 
+bool traffic_head_would_lack_vip(const struct plan_input *input)
+{
+    const struct host_view *host = input->hosts[input->state->clusters[input->cluster].master];
+    return host != NULL && host->report.has_vip && host->age_ms > HOST_VIP_LIFETIME_S * INT64_C(1000);
+}
+
 /* The agent may lack its interface or a capability, or not find its mysqld. */
 static bool fails_to_take_vip(const struct plan_input *input)
 {

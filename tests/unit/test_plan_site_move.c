@@ -6,6 +6,7 @@
 #include "fsm/site_move.h"
 #include "fsm/verify.h"
 #include "manager/alarms/causes.h"
+#include "manager/ops/answer_private.h"
 #include "manager/ops/report_whatif.h"
 #include "plan/channels.h"
 #include "plan/doubt.h"
@@ -213,6 +214,32 @@ static void a_standby_that_was_written_to_takes_over_only_by_a_failover(void **a
     assert_non_null(strstr(said, "west was written to"));
     assert_int_equal(plan_operator_site_failover(&in, WEST, false, &x->command, &dry), FSM_OK);
     assert_non_null(strstr(said, "WARNING: west was written to"));
+}
+
+static struct host_view west_agent;
+
+static bool give_input(void *ctx, uint8_t cluster, struct plan_input *out, const char **next)
+{
+    (void)ctx, (void)next;
+    *out = in;
+    if (cluster == WEST) *out = (struct plan_input){x->state, WEST, &views[WEST], .hosts[MASTER] = &west_agent};
+    return true;
+}
+
+static void no_switchover_to_a_head_that_would_not_get_the_virtual_ip(void **arg)
+{
+    static struct client_request request = {.op = CLIENT_SITE_SWITCHOVER, .cluster = "west"};
+    static struct client_answer answer;
+    const struct answer_world world = {.state = x->state, .plan_input = give_input};
+    (void)arg;
+    west_agent = (struct host_view){.age_ms = 60000, .report.has_vip = true};
+    assert_int_equal(answer_site_move(&world, &request, &x->command, &answer), ANSWER_NOW);
+    assert_non_null(strstr(answer.text, "would not get the virtual IP"));
+    client_answer_fini(&answer);
+    west_agent.age_ms = 0;
+    (void)answer_site_move(&world, &request, &x->command, &answer); /* The next obstacle: west has no link here. */
+    assert_null(strstr(answer.text, "virtual IP"));
+    client_answer_fini(&answer);
 }
 
 static void a_newer_series_takes_over_with_a_warning(void **arg)
@@ -922,6 +949,7 @@ int main(void)
         TEST(a_site_with_other_filters_does_not_take_over),
         TEST(a_diverged_site_is_the_last_resort),
         TEST(a_diverged_site_is_behind_by_an_unknown_number),
+        TEST(no_switchover_to_a_head_that_would_not_get_the_virtual_ip),
         TEST(a_failover_records_what_was_not_sent),
         TEST(a_failover_to_a_diverged_site_records_no_number),
         TEST(a_write_on_the_standby_does_not_count_as_received),
