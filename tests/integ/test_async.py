@@ -251,7 +251,7 @@ def test_failover_does_not_wait_for_the_delay_of_a_replica(scene):
 @pytest.mark.only_in_full
 def test_manual_opens_without_a_lagging_replica(scene):
     page = (pathlib.Path(__file__).parents[2] / "docs/operate/failover.md").read_text()
-    recipe = page.split("To open without a lagging replica")[1].split("\n\n")[1].replace("db4", "db3")
+    recipe = page.split("without waiting for a lagging replica")[1].split("\n\n")[1].replace("db4", "db3")
     lab = Lab(scene)
     prepare_notes(lab)
     slow = f"INSERT INTO shop.notes VALUES (0, SLEEP(IF(@@port = {lab.db3.port}, 90, 0)))"

@@ -56,11 +56,12 @@ def restart_head(sites: Sites) -> None:
              lambda: re.search(r"reopen.*finished", sites.regent("plan", "list", "west")[1]))
 
 
-def test_it_is_executed_before_a_donor_is_read(scene: Scene) -> None:
+def test_it_is_executed_before_a_donor_is_read(scene: Scene, flavour: str) -> None:
     sites = run(Sites(scene, ("east", "west", "north")))
     rows = lose_east_and_head(sites)
     restart_head(sites)
-    assert "fetches from north" in sites.regent(*FAIL_OVER, "west", "--primary-is-down")[2]
+    said = sites.regent(*FAIL_OVER, "west", "--primary-is-down")[2]
+    assert ("fetches from north" in said) == (flavour == "mariadb")  # MySQL has executed it since its restart.
     assert sites.has("west", rows)
     sites.wait_flowing()
 
@@ -109,6 +110,7 @@ def test_a_replaced_head_that_wakes_up_can_execute_it(scene: Scene) -> None:
     wait_for("it has the rows", 30, lambda: rows <= sites.rows(head))
 
 
+@pytest.mark.mariadb_in_full  # Only MariaDB forgets its relay log, and gets this advice.
 @pytest.mark.parametrize("repairs", [False, True])
 def test_status_names_both_ways_out_if_it_cannot_be_executed(scene: Scene, repairs: bool) -> None:
     sites = run(Sites(scene))
