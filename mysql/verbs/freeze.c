@@ -45,7 +45,6 @@ static enum verb_next end_lock(struct script *s)
     return script_send(s);
 }
 
-/* A restarted server is closed by its option file, and may have lost transactions. */
 /* A source searches the current file of its binary log for the position of a replica that attaches: some 3 s for 1 GB.
  * That must not happen while writes wait.
  *
