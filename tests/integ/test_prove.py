@@ -88,6 +88,7 @@ def test_backups_of_a_server_that_differs_are_avoided(stage: BackupStage) -> Non
     said = stage.group.regent("verify", "shop", "--repair", seconds=PATIENCE_S, check=False)
     assert [server.value("cents FROM shop.prices WHERE id = 2") for server in (master, replica)] == [200, 200], said[1]
     stage.group.wait_cluster(lambda c: "proof_failed" in problems(c), "the newest backup is judged", PATIENCE_S)
+    wait_for("the store has that verdict", PATIENCE_S, lambda: "failed" in stage.run("backup", "list", "shop"))
     wait_removed(stage)
     assert "from the backup first" in stage.run("restore", "shop", "--beside", replica.name, "--dry-run")
 
