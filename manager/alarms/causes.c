@@ -86,7 +86,7 @@ static bool raises_alarm(const struct search *s, const struct problem *p)
     if (p->code == PROBLEM_STANDBY_DOWN) return true;
     if (p->code == PROBLEM_SITE_FORKED || p->code == PROBLEM_SITE_DIVERGED) return true;
     if (p->code == PROBLEM_SITE_COPY) return !may_have_working_agent(s->c); /* It does not begin, or is stuck. */
-    /* No operator has chosen so long a maintenance. */
+    /* The restart keeps a server in maintenance, and no operator expects it to stay there. */
     if (p->code == PROBLEM_RESTART_HALTED || p->code == PROBLEM_RESTART_STUCK) return true;
     if (!s->takes_writes) return cause == ALARM_NO_WRITES || p->code == PROBLEM_NOT_REGISTERED;
     if (is_blind(s->c)) return p->code == PROBLEM_MASTER_SUSPECT;

@@ -171,7 +171,7 @@ static void find(const struct work *w, struct revoke *r, uint8_t server, const s
     leave_out(w, f, server);
 }
 
-/* What it has just executed may be the tail of an earlier master. Only a probe shows that it is unfit then. */
+/* Its old relay log may have held the tail of an earlier master. The next probe shows that. */
 static bool is_unread_since_salvage(const struct work *w, uint8_t server, const struct verb_outcome *o)
 {
     const struct view_observation *seen = evidence_self(w->in->view, server);

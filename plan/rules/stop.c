@@ -68,7 +68,7 @@ bool stop_may_have_lease(const struct work *w)
     const struct fsm_lease *lease = &w->cluster->lease;
     if (fsm_lease_phase(w->cluster) != fsm_lease_phase_none) return true;
     if (host != NULL) return host->report.lease_token != 0;
-    /* Its agent has not told this leader that it has lifted a lease which was dropped. */
+    /* The lease was dropped. But this leader has no report from the agent, so the ports may still be closed. */
     bool may_have = w->cluster->fence.lease_ms != 0 && lease->token != 0 && lease->epoch == w->cluster->epoch;
     if (may_have) MARK(stop_doubts_dropped_lease);
     return may_have;

@@ -218,7 +218,7 @@ static bool find_kept_link(const struct report_cluster *c, uint8_t server, struc
     const struct view_channel *link = c->input != NULL && c->view != NULL ? standby_kept_link(c->input, server) : NULL;
     if (link == NULL) return false;
     const struct view_facts *f = &evidence_self(c->view, server)->facts;
-    if (!f->read_only) return false; /* That comes first, and its clients must get no OK. */
+    if (!f->read_only) return false; /* The advice below would answer its waiting clients with OK. */
     const char *replica = words_for(f, WORD_REPLICA), *channel = words_for_channel(f);
     const char *lost = name_lost(c);
     problem_is(p, PROBLEM_OLD_MASTER, "The relay log of the former %s %s may have the last copy of writes of a lost "
