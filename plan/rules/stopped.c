@@ -128,6 +128,16 @@ static bool is_left_by_protect(const struct work *w, uint8_t server)
     return ch->applier;
 }
 
+/* A plan DETACH also finishes by locking the account. Its verb may then have ended behind the STOP, which waits for a
+ * master that is cut off: the next statement would have switched the flag off. */
+static bool is_left_by_detach(const struct fsm_plan *p, const struct view_facts *f)
+{
+    if (may_have_left_stopped(p)) return true;
+    if (!f->replica_enabled || !text_equal(p->verdict, DETACH_SURPLUS_VERDICT)) return false;
+    MARK(stopped_by_torn_detach);
+    return true;
+}
+
 bool stopped_by_plan(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -138,7 +148,7 @@ bool stopped_by_plan(const struct work *w, uint8_t server)
     if (p->kind == PLAN_NEUTRALISE) return neutralise_leaves_stopped(p, server);
     if (p->kind == PLAN_PROTECT) return is_left_by_protect(w, server);
     if (text_equal(p->verdict, STOPPED_APPLIER_VERDICT)) return f->channels[0].applier;
-    if (p->kind == PLAN_DETACH && may_have_left_stopped(p)) return f->channels[0].applier; /* It stops no applier. */
+    if (p->kind == PLAN_DETACH && is_left_by_detach(p, f)) return f->channels[0].applier; /* It stops no applier. */
     if (p->kind == PLAN_DETACH) return hides_failed_plan(w, p);
     if (is_site_fence(p)) return hides_interrupted_plan(w, p);
     return fsm_kind_of(p)->stops_receivers && (p->state != PLAN_STATE_FINISHED || p->kind == PLAN_HALT);
