@@ -192,6 +192,7 @@ struct verb {
     uint64_t started_s;            /* It fails on any other incarnation of the server; 0: each will do. */
     uint32_t patience_ms;          /* FREEZE, DRAIN: it fails when it has waited for so long. CUT: it ends. */
                                    /* GRACE, SETTLE, EVICT: the time that clients get. */
+    uint32_t takeover_ms;          /* From its start; later the server refuses its token. 0: only the deadline holds. */
     uint32_t deadline_ms;          /* From its start; then it is cancelled and its outcome is unknown. */
 };
 

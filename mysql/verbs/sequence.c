@@ -159,6 +159,7 @@ enum verb_next script_refused(struct script *s, unsigned code)
     case GUARD_IDENTITY:
         return script_fail(s, "another server answers at this address than the one that was registered");
     case GUARD_LATE:
+        if (s->run->phase == PHASE_TAKEOVER && s->run->verb.takeover_ms != 0) MARK(verb_takeover_late);
         return script_fail(s, "the deadline passed on the server's clock: nothing was done");
     case GUARD_NOT_ENROLLED:
         return script_fail(s, "the server has no fence row: it is not registered");
@@ -233,9 +234,18 @@ static bool keep_facts(struct verb_run *run, const struct view_facts *facts)
     return reading->set;
 }
 
+/* S6: the server has to check this. A request may wait in a manager that is paused, or in the network. */
+static void shorten_deadline(struct verb_run *run)
+{
+    if (run->verb.takeover_ms == 0 || run->verb.takeover_ms >= run->verb.deadline_ms) return;
+    uint32_t cut_ms = run->verb.deadline_ms - run->verb.takeover_ms;
+    run->clock_left_ms = run->clock_left_ms > cut_ms ? run->clock_left_ms - cut_ms : 0;
+}
+
 static enum verb_next take_over(struct script *s)
 {
     s->run->phase = PHASE_TAKEOVER;
+    shorten_deadline(s->run);
     script_take_session(s);
     if (s->run->verb.kind == VERB_REVOKE) script_revoke_with_takeover(s);
     return script_send(s);

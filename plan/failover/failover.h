@@ -11,6 +11,8 @@ enum { FAILOVER_LOST_MS = 3000 }; /* Without an answer, or a usable one, from th
 /* Before REVOKE changes anything: judges again whether the failover is needed (S6). True when no verb may be asked now:
  * it proposed to end the plan, or waits for the next probes. */
 bool failover_reconsider(struct work *w);
+/* Lets the verbs that were just asked for expire soon, if they would be the first change of the failover (S6). */
+void failover_limit_first_change(struct work *w);
 void revoke_step(struct work *w);
 void failover_apply(struct work *w);
 void failover_catch_up(struct work *w);

@@ -251,6 +251,7 @@ static void step(struct work *w)
     switch ((int)step_to_do(w)) {
     case STEP_REVOKE:
         if (!failover_reconsider(w)) revoke_step(w);
+        failover_limit_first_change(w);
         return;
     case STEP_APPLY: failover_apply(w); return;
     case STEP_CATCH_UP: failover_catch_up(w); return;

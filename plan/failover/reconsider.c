@@ -18,7 +18,9 @@
 #include "plan/sick.h"
 
 enum {
-    WAIT_MS = 5000, /* For evidence, of either kind. */
+    WAIT_MS = 5000,        /* For evidence, of either kind. */
+    FIRST_CHANGE_MS = 500, /* From the verdict to the first token on a server, */
+    LOGIN_TRIPS = 8,       /* and so many round trips more. */
 };
 
 /* True when a verb of this plan had an effect there: its first effect is the stored token of the plan. */
@@ -227,4 +229,16 @@ bool failover_reconsider(struct work *w)
         return false; /* An acker that may have been revoked is not seen: only continuing is safe. */
     }
     return true;
+}
+
+/* A silent master may be heard again at any moment. Only the first attempt has that limit: a slow server must not keep
+ * the failover from beginning. */
+void failover_limit_first_change(struct work *w)
+{
+    if (w->plan->by_operator || verdict(w) != DIAGNOSIS_SILENT || has_begun(w)) return;
+    for (uint8_t i = 0; i < w->update->verbs_n; i++) {
+        struct verb *v = &w->update->verbs[i];
+        if (work_outcome(w, v->server, v->kind) != NULL) continue;
+        v->takeover_ms = FIRST_CHANGE_MS + LOGIN_TRIPS * (uint32_t)evidence_self(w->in->view, v->server)->took_ms;
+    }
 }
