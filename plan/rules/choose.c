@@ -576,9 +576,23 @@ bool choose_master_proves(const struct work *w, const struct fsm_reign *reign)
     return !reign->lossless || (facts_of(w, reign->master)->durable && doubt_has_all_commits(w, reign->master));
 }
 
+/* S9: why the master cannot prove its reign although it answers; NULL: it is away, or has another reason. */
+static const char *find_weakness(const struct work *w, const struct fsm_reign *r)
+{
+    const struct fsm_server *s = &w->cluster->servers[r->master];
+    if (r->master != w->cluster->master || !work_reads(w, r->master)) return NULL;
+    if (doubt_awaits_shutdown(s, facts_of(w, r->master))) return "was not durable: wait until its shutdown is checked";
+    if (!doubt_has_all_commits(w, r->master)) return "has crashed while it was not durable, and may lack writes";
+    if (facts_of(w, r->master)->durable) return NULL;
+    /* An older group has no record of the run before a restart. */
+    if (w->in->state->version < FSM_VERSION_DOUBTS) return "is not durable, and may lack writes";
+    return "is not durable: set sync_binlog and innodb_flush_log_at_trx_commit to 1 there";
+}
+
 static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_set reached, struct text *t)
 {
     const char *master = work_name(w, r->master);
+    const char *weakness = find_weakness(w, r);
     fsm_set missing = r->ackers & ~reached;
     bool is_unprotected = r->master == w->cluster->master && async_is_unprotected(w->cluster);
     if (is_unprotected && device_add_obstacle(w->cluster, w->in->view, t)) return;
@@ -600,8 +614,14 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
         MARK(unprovable_acker_away);
         text_add(t, "bring back ");
         work_names(t, w->cluster, missing);
-        text_addf(t, " (semi-sync replica of epoch %llu: it has the acknowledged writes) or %s",
-                  (unsigned long long)r->epoch, master);
+        text_addf(t, " (semi-sync replica of epoch %llu: it has the acknowledged writes)",
+                  (unsigned long long)r->epoch);
+        if (weakness == NULL) text_addf(t, " or %s", master);
+        else text_addf(t, "; %s %s", master, weakness);
+    } else if (weakness != NULL) {
+        work_names(t, w->cluster, r->ackers);
+        text_addf(t, " was restarted, and %s %s (last resort: regent failover %s --accept-loss)", master, weakness,
+                  w->cluster->name);
     } else {
         MARK(unprovable_acker_restarted);
         work_names(t, w->cluster, r->ackers);

@@ -242,6 +242,33 @@ static void such_a_master_proves_nothing(void **state)
     assert_false(w->servers[shop->master].read_only);
 }
 
+static void nobody_is_told_to_bring_back_such_a_master(void **state)
+{
+    (void)state;
+    crash_relaxed(DB1);
+    world_restart_and_forget(&w->servers[DB2]);
+    world_run(w, 10000);
+    assert_non_null(strstr(w->update->why, "db2 was restarted, and db1 was not durable: wait until"));
+    end_check(DB1, CHECK_SHUTDOWN, OUTCOME_IMPOSSIBLE);
+    world_run(w, 3000);
+    assert_non_null(strstr(w->update->why, "db1 has crashed while it was not durable"));
+    assert_non_null(strstr(w->update->why, "regent failover shop --accept-loss)"));
+    assert_null(strstr(w->update->why, "bring back"));
+}
+
+static void weak_settings_after_a_durable_run_are_named(void **state)
+{
+    (void)state;
+    world_restart_and_forget(&w->servers[DB1]);
+    world_restart_and_forget(&w->servers[DB2]);
+    w->servers[DB1].not_durable = true;
+    world_run(w, 10000);
+    assert_non_null(strstr(w->update->why, "db1 is not durable: set sync_binlog"));
+    w->servers[DB1].not_durable = false;
+    world_run(w, 10000);
+    assert_false(w->servers[shop->master].read_only);
+}
+
 static void a_replica_that_has_crashed_so_follows_once_it_can_be_compared(void **state)
 {
     (void)state;
@@ -393,6 +420,8 @@ int main(void)
         TEST(nothing_is_fetched_from_it),
         TEST(a_master_that_was_not_durable_is_replaced_and_not_taken_back),
         TEST(such_a_master_proves_nothing),
+        TEST(nobody_is_told_to_bring_back_such_a_master),
+        TEST(weak_settings_after_a_durable_run_are_named),
         TEST(a_replica_that_has_crashed_so_follows_once_it_can_be_compared),
         TEST(only_such_a_server_is_halted_and_never_an_acker),
         TEST(one_that_cannot_follow_after_such_a_crash_is_not_waited_for),

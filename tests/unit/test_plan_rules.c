@@ -171,7 +171,8 @@ static void test_only_a_durable_master_proves(void **state)
     world_restart(&w->servers[DB1]);
     world_run(w, 3000);
     assert_null(running());
-    assert_non_null(strstr(w->update->why, "writes could be lost"));
+    assert_non_null(strstr(w->update->why, "writes could be lost: bring back db2"));
+    assert_non_null(strstr(w->update->why, "; db1 is not durable"));
     w->servers[DB1].not_durable = false;
     world_run(w, 200);
     assert_non_null(running());
