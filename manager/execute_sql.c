@@ -318,6 +318,7 @@ static void send_statement(struct sql_party *s, struct mono now)
 static void answered_aside(void *arg, const struct db_result *result)
 {
     struct sql_party *s = arg;
+    if (s->aside_ours && s->run) s->run->has_aside_ended = true;
     if (s->aside_ours && s->run && result->status != DB_OK) {
         s->run->aside_code = result->code;
         TEXT_COPY(s->run->aside_error, result->error);

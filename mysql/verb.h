@@ -67,6 +67,7 @@ struct verb_run {
     /* In: why the statement in the second session failed; "": it has not failed yet. aside_code: 0 without a number. */
     uint32_t aside_code;
     char aside_error[FSM_TEXT_SIZE];
+    bool has_aside_ended; /* In: that statement was answered, with or without an error. */
     bool keeps_aside; /* Out: the second session stays open when the verb ends, with its locks. */
     struct verb_outcome outcome;
     struct view_reading reading; /* From the last complete answer. */

@@ -3,12 +3,13 @@
  * Happy path: commits wait, and none is acknowledged for LOOK_MS; the request (mysql/acknowledge.h) is sent in
  * the second session, and the commits are answered. Failure modes: the commits are acknowledged without help: nothing
  * is left to do; the replication account may not log in from this manager: the verb fails; the acker has not received
- * all of the waiting commits: the deadline passes, and the next attempt uses the acker's newer position. */
+ * all of the waiting commits: it fails as well, and the next attempt uses the acker's newer position. */
+#include "lib/base/mark.h"
 #include "model/traits.h"
 #include "mysql/acknowledge.h"
 #include "mysql/verbs/verbs.h"
 
-enum { STAGE_LOOKED = 1u << 0, STAGE_SENT = 1u << 1, STAGE_STAYED = 1u << 2 };
+enum { STAGE_LOOKED = 1u << 0, STAGE_SENT = 1u << 1, STAGE_STAYED = 1u << 2, STAGE_PAUSED = 1u << 3 };
 
 enum { MARK_YES_TX = 1 }; /* The first mark is that of script_waited_ms(). */
 
@@ -38,9 +39,18 @@ static enum verb_next send_acknowledgement(struct script *s, bool stays)
     MUST(!s->sql.cut);
     run->outcome.was_needed = true;
     run->secret = true;
+    run->has_aside_ended = false;
     run->aside_code = 0;
     run->aside_error[0] = '\0';
     return VERB_SEND_SECOND_SESSION;
+}
+
+/* A receiver that has just connected shows a position at the beginning of the log, whatever it had received before. */
+static enum verb_next end_without_effect(struct script *s)
+{
+    if (script_once(s, STAGE_PAUSED)) return script_pause(s, LOOK_MS);
+    MARK(verb_acknowledges_too_little);
+    return script_fail(s, "the semi-sync replica has not received the waiting commits");
 }
 
 enum verb_next script_acknowledge(struct script *s)
@@ -57,6 +67,7 @@ enum verb_next script_acknowledge(struct script *s)
     }
     if (script_waited_ms(s) < LOOK_MS) return script_poll(s, "a commit to be acknowledged");
     if (script_once(s, STAGE_SENT)) return send_acknowledgement(s, false);
+    if (run->has_aside_ended && facts->source_clients > 0) return end_without_effect(s);
     if (seems_deadlocked(s) && script_once(s, STAGE_STAYED)) return send_acknowledgement(s, true);
     return script_poll(s, "the waiting commits to be answered");
 }
