@@ -81,7 +81,7 @@ static const char *find_verdict(const struct work *w, uint8_t server)
     if (!work_reads(w, server)) return STOPPED_LOST_VERDICT;
     const struct view_channel *ch = &facts_of(w, server)->channels[0];
     if (ch->io != VIEW_IO_NO) return ch->applier ? DETACH_SURPLUS_VERDICT : STOPPED_APPLIER_VERDICT;
-    if (stopped_by_hand(w, server)) return "acker-stopped";
+    if (stopped_by_hand(w, server)) return STOPPED_RECEIVER_VERDICT;
     if (stopped_awaits_repointing(w, server)) MARK(detach_of_unpointed);
     bool is_left = stopped_by_plan(w, server) || stopped_awaits_repointing(w, server);
     return is_left ? STOPPED_LEFT_VERDICT : DETACH_SURPLUS_VERDICT;

@@ -128,14 +128,16 @@ static bool is_left_by_protect(const struct work *w, uint8_t server)
     return ch->applier;
 }
 
-/* A plan DETACH also finishes by locking the account. Its verb may then have ended behind the STOP, which waits for a
- * master that is cut off: the next statement would have switched the flag off. */
-static bool is_left_by_detach(const struct fsm_plan *p, const struct view_facts *f)
+/* DETACH and REOPEN may finish without their verb DETACH. That one may then have ended behind its STOP, which waits for
+ * a master that is cut off: the next statement would have switched the flag off. */
+static bool has_torn_detach(const struct work *w, uint8_t server)
 {
-    if (may_have_left_stopped(p)) return true;
-    if (!f->replica_enabled || !text_equal(p->verdict, DETACH_SURPLUS_VERDICT)) return false;
-    MARK(stopped_by_torn_detach);
-    return true;
+    const struct view_facts *f = facts_of(w, server);
+    const struct fsm_plan *p = work_find_plan(w, f->token);
+    if (p == NULL || !f->replica_enabled || !f->channels[0].applier) return false;
+    if (w->cluster->servers[server].stopped != fsm_thread_none) return false;
+    if (p->kind == PLAN_DETACH) return !text_equal(p->verdict, STOPPED_RECEIVER_VERDICT);
+    return p->kind == PLAN_REOPEN && !fsm_set_has(fsm_plan_ackers(p), server);
 }
 
 bool stopped_by_plan(const struct work *w, uint8_t server)
@@ -143,12 +145,16 @@ bool stopped_by_plan(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     const struct fsm_plan *p = find_last_plan(w, server);
     if (f->has_resumed) return false;
+    if (has_torn_detach(w, server)) {
+        MARK(stopped_by_torn_detach);
+        return true;
+    }
     /* The plans of other clusters have displaced its record. Only a move that did not finish leaves such an epoch. */
     if (p == NULL) return f->fence_epoch > w->cluster->epoch;
     if (p->kind == PLAN_NEUTRALISE) return neutralise_leaves_stopped(p, server);
     if (p->kind == PLAN_PROTECT) return is_left_by_protect(w, server);
     if (text_equal(p->verdict, STOPPED_APPLIER_VERDICT)) return f->channels[0].applier;
-    if (p->kind == PLAN_DETACH && is_left_by_detach(p, f)) return f->channels[0].applier; /* It stops no applier. */
+    if (p->kind == PLAN_DETACH && may_have_left_stopped(p)) return f->channels[0].applier; /* It stops no applier. */
     if (p->kind == PLAN_DETACH) return hides_failed_plan(w, p);
     if (is_site_fence(p)) return hides_interrupted_plan(w, p);
     return fsm_kind_of(p)->stops_receivers && (p->state != PLAN_STATE_FINISHED || p->kind == PLAN_HALT);
@@ -321,6 +327,16 @@ static void propose(struct work *w, uint8_t server, enum fsm_thread thread)
     c->thread = thread;
 }
 
+/* A plan may finish before its verb, and on a slow disk seconds lie between a STOP and the next START. */
+static bool may_be_in_verb(const struct work *w, uint8_t server)
+{
+    const struct verb_outcome *o = &w->in->outcomes[server];
+    if (o->token != facts_of(w, server)->token || o->age_ms >= PLAN_LAST_VERB_MS) return false;
+    if (o->state != VERB_STATE_RUNNING && o->state != VERB_STATE_UNKNOWN) return false;
+    MARK(stop_may_be_in_verb);
+    return true;
+}
+
 void stopped_step(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n && !w->update->propose; i++) {
@@ -329,7 +345,7 @@ void stopped_step(struct work *w)
             propose(w, i, fsm_thread_none);
         } else if (is_to_record(w, i)) {
             work_look_again(w);
-            if (f->stopped_ms < LASTING_MS || !work_is_read_since(w, i)) continue;
+            if (f->stopped_ms < LASTING_MS || !work_is_read_since(w, i) || may_be_in_verb(w, i)) continue;
             propose(w, i, f->channels[0].applier ? THREAD_RECEIVER : THREAD_APPLIER);
         }
     }

@@ -7,6 +7,8 @@
 
 /* The verdict of a plan DETACH that has to stop a receiver, because the applier is stopped. */
 #define STOPPED_APPLIER_VERDICT "applier-stopped"
+/* Of one whose server an operator has stopped. */
+#define STOPPED_RECEIVER_VERDICT "acker-stopped"
 /* Of one whose server an earlier plan has left stopped; and of one whose server cannot be read. */
 #define STOPPED_LEFT_VERDICT "replica-left"
 #define STOPPED_LOST_VERDICT "acker-lost"
