@@ -359,9 +359,15 @@ static enum verb_next point_at_source(struct script *s, const char *flag)
  * effect when a receiver starts (A2). The applier keeps running, so the relay log stays. */
 static enum verb_next restart_receiver(struct script *s, const char *flag)
 {
+    enum { FINISH_MS = 60000 };
+
     script_block(s);
-    script_on_outside(s, "STOP");
+    /* This STOP comes first: it may outlast the deadline, and no later verb would start what was stopped before. */
     if (the_channel(s)->io != VIEW_IO_NO) script_on_channel(s, "STOP", channel_name(s), "IO_THREAD");
+    /* A receiver that is left stopped looks like an operator's stop. A late start that acknowledges nothing does no
+     * harm, and a later verb still ends this session first (S3). */
+    if (the_channel(s)->io != VIEW_IO_NO && text_equal(flag, "0")) s->run->clock_left_ms += FINISH_MS;
+    script_on_outside(s, "STOP");
     script_set_semi_sync(s, WORD_REPLICA_ENABLED, flag);
     script_on_outside(s, "START");
     script_on_channel(s, "START", channel_name(s), "IO_THREAD");
