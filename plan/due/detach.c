@@ -57,7 +57,7 @@ static bool is_one_too_many(const struct work *w, const struct fsm_reign *reign,
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     bool is_useless = s->state != SERVER_MEMBER || fsm_server_steps_down(s) || repair_is_lost(w, server) ||
-                      stopped_applier_by_hand(w, server);
+                      stopped_applier_by_hand(w, server) || repair_is_cut_off(w, server);
     fsm_set misplaced = ackers_misplaced(w);
     if (misplaced != 0 && fsm_set_has(ackers_working(w) & ~misplaced, server)) return false; /* Those leave first. */
     return fsm_set_count(ackers_working(w) & ~FSM_BIT(server)) >= (is_useless ? reign->k : ackers_wanted(w));
