@@ -43,6 +43,7 @@ enum {
     YOUNG_MS = 100,          /* A reading of the master may be this much older than a probe period. */
     BACKOFF_MS = 15000,      /* After the first failure; then it doubles, */
     BACKOFF_DOUBLINGS = 2,   /* up to this often: 1 min. */
+    BLOCKED_MS = 3000,       /* Instead, while commits wait for that server. */
     AGAIN_MS = 5000,         /* Between two that succeeded; */
     SOURCE_AGAIN_MS = 30000, /* where an operator or a tool keeps switching the semi-sync source on. */
 };
@@ -398,6 +399,10 @@ static bool backs_off(const struct work *w, uint8_t server)
     if (last == NULL) return false;
     if (last->state == PLAN_STATE_FINISHED) {
         return work_since_ms(w, last) < (is_still_source(w, facts_of(w, server)) ? SOURCE_AGAIN_MS : AGAIN_MS);
+    }
+    if (w->update->diagnosis.row == DIAGNOSIS_BLOCKED && follow_is_to_acknowledge(w, server)) {
+        MARK(follow_hurries_for_commits);
+        return work_since_ms(w, last) < BLOCKED_MS;
     }
     for (unsigned n = 0; n < BACKOFF_DOUBLINGS; n++) {
         p = ended_before(w, server, p->token);
