@@ -51,17 +51,6 @@ void maria_start_until(struct script *s, const char *channel)
     text_add(&s->sql, ";\n");
 }
 
-/* A former master has no channel whose settings could stay, and the default differs between versions. It uses TLS if it
- * offers TLS itself: the servers of a cluster are set up alike. Each CHANGE MASTER resets the heartbeat period. */
-static void add_tls(struct script *s, const char *name)
-{
-    text_add(&s->sql, "IF @@GLOBAL.have_ssl = 'YES' THEN\n");
-    maria_change_channel(s, name, "MASTER_SSL=1, MASTER_HEARTBEAT_PERIOD=0.25");
-    text_add(&s->sql, "END IF;\nIF @@GLOBAL.have_ssl <> 'YES' THEN\n");
-    maria_change_channel(s, name, "MASTER_SSL=0, MASTER_HEARTBEAT_PERIOD=0.25");
-    text_add(&s->sql, "END IF;\n");
-}
-
 const char *maria_status_of(const struct script *s, const char *channel, const char *column)
 {
     struct db_reader in = db_reader_of(s->result, "Relay_Log_Space");
@@ -89,9 +78,9 @@ static void reset_if_unopened(struct script *s, const struct view_channel *chann
     text_addf(&s->sql, " MASTER_DELAY=%u, MASTER_SSL_VERIFY_SERVER_CERT=%d;\n", channel->delay_s, (int)verifies);
 }
 
-/* 'position': slave_pos or current_pos. */
+/* 'options' begins with the value of MASTER_USE_GTID. */
 static void change_source(struct script *s, const char *name, const char *user, const char *password,
-                          const char *position)
+                          const char *options)
 {
     script_guard(s);
     maria_add_statement(&s->sql, "CHANGE MASTER", name, "TO");
@@ -102,14 +91,30 @@ static void change_source(struct script *s, const char *name, const char *user, 
     text_add(&s->sql, ", MASTER_PASSWORD=");
     text_add_sql(&s->sql, password);
     /* The diagnosis judges by missing heartbeats (docs/internals/design.md), so they are frequent. */
-    text_addf(&s->sql, ", MASTER_USE_GTID=%s, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1;\n", position);
+    text_addf(&s->sql, ", MASTER_USE_GTID=%s, MASTER_HEARTBEAT_PERIOD=0.25, MASTER_CONNECT_RETRY=1;\n", options);
+}
+
+/* A former master has no channel whose settings could stay, and the default differs between versions. It uses TLS if it
+ * offers TLS itself: the servers of a cluster are set up alike. One statement does all, since a later verb could not
+ * tell a channel that was left half made. 'position': slave_pos or current_pos. */
+static void make_channel(struct script *s, const char *name, const char *user, const char *password,
+                         const char *position)
+{
+    char options[64];
+
+    for (int has_tls = 1; has_tls >= 0; has_tls--) {
+        TEXT_FORMAT(options, "%s, MASTER_SSL=%d", position, has_tls);
+        text_addf(&s->sql, "IF @@GLOBAL.have_ssl %s 'YES' THEN\n", has_tls ? "=" : "<>");
+        change_source(s, name, user, password, options);
+        text_add(&s->sql, "END IF;\n");
+    }
 }
 
 void maria_change_source(struct script *s, const char *name, const char *user, const char *password)
 {
     if (s->facts->channels_n == 1) reset_if_unopened(s, &s->facts->channels[0]);
-    change_source(s, name, user, password, "slave_pos");
-    if (s->facts->channels_n == 0) add_tls(s, name);
+    if (s->facts->channels_n == 0) make_channel(s, name, user, password, "slave_pos");
+    else change_source(s, name, user, password, "slave_pos");
 }
 
 void maria_stop_link(struct script *s, const struct view_channel *link)
@@ -125,8 +130,8 @@ void maria_point_link(struct script *s, const struct view_channel *link)
 
     if (link != NULL) maria_stop_link(s, link);
     if (link != NULL) reset_if_unopened(s, link);
-    change_source(s, verb->link, s->run->repl_user, s->run->repl_password, "current_pos");
-    if (link == NULL) add_tls(s, verb->link);
+    if (link == NULL) make_channel(s, verb->link, s->run->repl_user, s->run->repl_password, "current_pos");
+    else change_source(s, verb->link, s->run->repl_user, s->run->repl_password, "current_pos");
     maria_start_until(s, verb->link);
 }
 
