@@ -155,6 +155,7 @@ static const struct meaning causes[] = {
     {"binlog-failed", "its binary log is off after an error"},
     {"channel-changed", "its replication settings were changed"},
     {"long-net-timeout", "its replication timeout is too long"},
+    {"old-channel", "it still has its channel as a replica"},
     {"procedures-missing", "a stored procedure of Regent is missing"},
     {"semi-sync-changed", "its semi-sync settings were changed"},
     {"head-writable", "the head of a standby site is writable"},

@@ -1,6 +1,7 @@
 /* Questions and exits that the plans of repair share: repair.h. PURE. */
 #include "plan/due/repair.h"
 
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/due/protect.h"
@@ -88,6 +89,17 @@ bool repair_is_cut_off(const struct work *w, uint8_t server)
     bool is_overdue = evidence_idle_ms(o, ch) >= (int64_t)w->cluster->timeout_ms;
     if (ch->io == VIEW_IO_YES) return is_overdue && evidence_reports_silence(w->cluster, ch);
     return is_overdue || evidence_idle_ms(o, ch) >= CONNECT_MS;
+}
+
+bool repair_has_old_channel(const struct work *w)
+{
+    const struct fsm_plan *promotion = work_find_plan(w, w->cluster->reigns[0].token);
+    if (promotion == NULL || !fsm_plan_is_promotion(promotion) || promotion->to != w->cluster->master) return false;
+    const struct view_facts *f = facts_of(w, w->cluster->master);
+    for (uint8_t i = 0; f->channels_n == 1 && i < w->cluster->servers_n; i++) {
+        if (evidence_channel_from(w->cluster, f, i) != NULL) return true;
+    }
+    return false;
 }
 
 bool repair_pauses(const struct work *w, enum fsm_plan_kind kind, uint8_t server, int64_t first_ms, bool only_failed)

@@ -23,6 +23,10 @@ bool repair_is_lost(const struct work *w, uint8_t server);
 /* True when it answers, but no longer hears its master. Both may still show the connection as open. */
 bool repair_is_cut_off(const struct work *w, uint8_t server);
 
+/* True when the plan that promoted the master has ended before it dropped its channel. With that channel the master
+ * could not follow its next successor. */
+bool repair_has_old_channel(const struct work *w);
+
 /* True while the next plan of 'kind' for 'server' has to wait. The pause is 'first_ms', and doubles with each such plan
  * of this reign in the last half hour, up to 64 times. 'only_failed': plans that succeeded do not count. */
 bool repair_pauses(const struct work *w, enum fsm_plan_kind kind, uint8_t server, int64_t first_ms, bool only_failed);

@@ -169,25 +169,12 @@ static void leave_former_primary(struct work *w)
     TEXT_FORMAT(next->evidence, "%s: read-only, at %s\n", work_name(w, head), r->executed);
 }
 
-/* True when the master was restarted before the plan that promoted it had dropped its channel. Nothing else would do
- * that, and with the channel it could not follow its next successor. */
-static bool has_old_channel(const struct work *w)
-{
-    const struct fsm_plan *promotion = work_find_plan(w, w->cluster->reigns[0].token);
-    if (promotion == NULL || !fsm_plan_is_promotion(promotion) || promotion->to != w->plan->to) return false;
-    const struct view_facts *f = facts_of(w, w->plan->to);
-    for (uint8_t i = 0; f->channels_n == 1 && i < w->cluster->servers_n; i++) {
-        if (evidence_channel_from(w->cluster, f, i) != NULL) return true;
-    }
-    return false;
-}
-
 /* One attempt, since clients wait. True while it lasts. */
 static bool drops_old_channel(struct work *w)
 {
     const struct verb_outcome *cleared = work_outcome(w, w->plan->to, VERB_CLEAR);
     if (cleared != NULL) return cleared->state == VERB_STATE_RUNNING;
-    if (work_outcome(w, w->plan->to, VERB_PROMOTE) != NULL || !has_old_channel(w)) return false;
+    if (work_outcome(w, w->plan->to, VERB_PROMOTE) != NULL || !repair_has_old_channel(w)) return false;
     MARK(reopen_drops_old_channel);
     (void)work_ask(w, w->plan->to, VERB_CLEAR);
     return true;

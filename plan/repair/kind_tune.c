@@ -3,6 +3,7 @@
  * Happy path: PREPARE corrects one setting; DONE. Failure modes: the server refuses, or the master needs attention: the
  * plan ends at once, because every other plan is more urgent. It is repeated after a pause that doubles. */
 #include "fsm/words.h"
+#include "lib/base/mark.h"
 #include "model/words.h"
 #include "plan/due/admit.h"
 #include "plan/due/repair.h"
@@ -19,7 +20,7 @@ enum {
 };
 
 static const char net_timeout[] = "long-net-timeout", semi_sync[] = "semi-sync-changed", channel[] = "channel-changed";
-static const char guards[] = "procedures-missing", admins[] = "super-read-only-off";
+static const char guards[] = "procedures-missing", admins[] = "super-read-only-off", old_channel[] = "old-channel";
 
 static const char *find_source_problem(const struct work *w)
 {
@@ -75,6 +76,15 @@ static bool lets_admins_write(const struct work *w, uint8_t server)
     return repair_receiver(w, server) == NULL || own->facts.held_up_ms - own->age_ms < HELD_UP_MS;
 }
 
+/* One that runs is an operator's, and is reported. */
+static bool has_stopped_old_channel(const struct work *w)
+{
+    const struct view_channel *ch = &facts_of(w, w->cluster->master)->channels[0];
+    if (!repair_has_old_channel(w) || ch->io != VIEW_IO_NO || ch->applier) return false;
+    MARK(tune_drops_old_channel);
+    return true;
+}
+
 /* The verdict of the plan that 'server' needs; NULL: none. */
 static const char *find_cause(struct work *w, uint8_t server)
 {
@@ -86,8 +96,9 @@ static const char *find_cause(struct work *w, uint8_t server)
     bool is_replica = server != w->cluster->master && facts_of(w, server)->channels_n > 0;
     if ((is_replica || fsm_site_stays_closed(w->cluster)) && lets_admins_write(w, server)) return admins;
     if (view_is_to_tune(facts_of(w, server))) return net_timeout;
-    if (server == w->cluster->master) return lacks_semi_sync(w) ? semi_sync : NULL;
-    return find_channel_problem(w, server) != NULL ? channel : NULL;
+    if (server != w->cluster->master) return find_channel_problem(w, server) != NULL ? channel : NULL;
+    if (lacks_semi_sync(w)) return semi_sync;
+    return has_stopped_old_channel(w) ? old_channel : NULL;
 }
 
 static void add_evidence(const struct work *w, uint8_t server, const char *cause, struct text *t)
@@ -97,6 +108,10 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
         text_addf(t, "%s: %s\n", work_name(w, server),
                   cause == guards ? "a stored procedure of the schema regent is missing, and is installed again"
                                   : "super_read_only is off and is set, so that no account writes on a replica");
+        return;
+    }
+    if (cause == old_channel) {
+        text_addf(t, "%s: the stopped channel from before its promotion is dropped\n", work_name(w, server));
         return;
     }
     if (cause == net_timeout) {
@@ -129,6 +144,7 @@ static void step(struct work *w)
     uint8_t from = w->plan->from;
     bool is_channel = text_equal(w->plan->verdict, channel);
     enum verb_kind kind = text_equal(w->plan->verdict, semi_sync) ? VERB_PROTECT : VERB_TUNE;
+    if (text_equal(w->plan->verdict, old_channel)) kind = VERB_CLEAR;
     if (work_is_done(w, from, kind)) {
         (void)work_advance(w, STEP_DONE);
         return;
