@@ -15,6 +15,7 @@
 #include "plan/evidence.h"
 #include "plan/failover/failover.h"
 #include "plan/restarted.h"
+#include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/events.h"
 #include "plan/rules/head.h"
@@ -24,15 +25,26 @@
 enum {
     STEP_MS = 6000,  /* Of a step, beside the time for its probes. */
     SALVAGE_MS = 3000, /* For a restarted acker to execute its relay log. */
+    ACKER_LOST_MS = 1000,
     AHEAD_MS = 1000, /* A follower may only seem ahead: read_only does not stop every account from writing. */
 };
+
+/* True for an acker that is lost, and that the next plan can do without. */
+static bool is_to_replace(const struct work *w, uint8_t server)
+{
+    if (!fsm_set_has(fsm_plan_ackers(w->plan), server) || !work_is_lost(w, server, ACKER_LOST_MS)) return false;
+    if (ackers_are_too_few(w, w->plan->to, FSM_BIT(server))) return false;
+    MARK(reopen_loses_acker);
+    return true;
+}
 
 static void wait_for(struct work *w, uint8_t server, const char *what)
 {
     enum diagnosis_row row = w->update->diagnosis.row;
     bool is_lost = row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT || work_has_met_restart(w, w->plan->to);
     WORK_WHY(w, "%s: waiting for %s (%s)", work_doing(w), work_name(w, server), what);
-    if (!is_lost && (work_step_ms(w) < STEP_MS + evidence_fresh_ms(w->cluster) || head_needs_time(w))) return;
+    bool has_time = work_step_ms(w) < STEP_MS + evidence_fresh_ms(w->cluster) || head_needs_time(w);
+    if (!is_lost && has_time && !is_to_replace(w, server)) return;
     if (is_lost) WORK_FAIL(w, lost_again, work_name(w, w->plan->to));
     else WORK_FAIL(w, not_reopened, work_name(w, w->plan->to), work_name(w, server), what);
 }
