@@ -695,6 +695,12 @@ static void close_old_master(struct work *w)
     else (void)work_ask(w, old_master(w), VERB_CLOSE);
 }
 
+/* No other server replaces an operator's choice. The closed master can continue by the next plan. */
+static bool has_lost_choice(const struct work *w, const struct revoke *r)
+{
+    return w->plan->by_operator && r->is_closed && work_is_lost(w, w->plan->to, FAILOVER_LOST_MS);
+}
+
 void revoke_step(struct work *w)
 {
     struct revoke r = {.ackers = choose_ackers(w->cluster)};
@@ -720,6 +726,9 @@ void revoke_step(struct work *w)
         wait_for_target(w, &r);
     } else if (is_ready(w, &r, to)) {
         end_revoke(w, &r, to);
+    } else if (has_lost_choice(w, &r)) {
+        MARK(revoke_loses_choice);
+        WORK_FAIL(w, candidate_lost, work_name(w, w->plan->to), fsm_step_name(w->plan->step));
     } else if (work_step_ms(w) >= WORK_GIVE_UP_MS && !waits_for_salvage(w, &r)) {
         give_up(w, &r, to);
     } else if ((salvaging(w) & r.ackers) != 0 || (salvaging(w) != 0 && async_is_unprotected(w->cluster))) {

@@ -452,6 +452,8 @@ bool work_backs_off(struct work *w, enum fsm_plan_kind kind)
     int64_t ms = work_since_ms(w, newest);
     if (ms < 0 || newest->state == PLAN_STATE_FINISHED) return false;
     if (newest->is_early && newest->epoch == w->cluster->epoch_undone) return false; /* It has tried nothing. */
+    /* Its master is closed, and the next plan has another candidate. */
+    if (newest->by_operator && phrase_has(newest->reason, PHRASE_candidate_lost)) return false;
     if (ms >= WORK_BACKOFF_MS && !(MUTANT(never_again) && kind == PLAN_FAILOVER)) return false;
     MARK(work_backs_off);
     const char *brake = fsm_plan_moves_master(newest) ? "brake back-off: " : "";
