@@ -314,10 +314,10 @@ static bool is_fenced_by_policy(const struct check_site *cs, const struct fsm_cl
     return is_proven_by_ackers(cs, c, r) || (c->durability == DURABILITY_ASYNC && has_witness(cs, c));
 }
 
-/* They do, or its own master runs, or is gone; or it has had neither a client nor an acker to wait for. */
+/* They do, or its own master runs, or is gone; or it is a candidate's that has had no client. */
 static bool is_accounted_for(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_reign *r)
 {
-    if (r->k == 0 && !r->opened && r->epoch > c->epoch) return true;
+    if (!r->opened && !r->is_prepared && r->epoch > c->epoch) return true;
     if (c->fence.lease_ms != 0 && r->master == c->master) return is_up(cs, r->master) || is_fenced_by_policy(cs, c, r);
     return (r->master == c->master && is_up(cs, r->master)) || is_proven_by_ackers(cs, c, r) || is_gone(cs, c, r);
 }
