@@ -393,12 +393,15 @@ static int64_t unfollowed_ms(const struct work *w)
 static bool fail_unfollowed(struct work *w)
 {
     int64_t since_ms = unfollowed_ms(w);
-    if (!needs_acker(w) || w->plan->by_operator || since_ms < UNFOLLOWED_MS) return false;
+    if (!needs_acker(w) || since_ms < UNFOLLOWED_MS) return false;
+    if (w->plan->by_operator && w->cluster->paused) return false; /* No further plan would begin. */
     if (w->plan->from == w->plan->to || w->plan->step_at[STEP_PROMOTE].us == 0) return false;
-    if (!has_other_candidate(w) && !is_master_back(w)) return false;
+    bool has_other = !w->plan->by_operator && has_other_candidate(w); /* An operator's choice yields to no replica. */
+    if (!has_other && !is_master_back(w)) return false;
     /* This leader may reach ackers that the last one did not (L3). */
     if (w->in->led_ms < 2 * FAILOVER_ACKER_MS) return false;
     MARK(candidate_unfollowed);
+    if (w->plan->by_operator) MARK(operator_candidate_unfollowed);
     uint8_t acker = awaited_acker(w);
     WORK_FAIL(w, none_attaches, work_name(w, w->plan->to), work_name(w, acker), work_error(w, acker, VERB_FOLLOW));
     return true;
