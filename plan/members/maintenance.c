@@ -144,6 +144,11 @@ static const char *find_duty(const struct work *w, uint8_t server)
     }
     if (has_followers(w, server))
         return "another server still replicates from it, and is repointed first";
+    /* It was replaced in its window. Once it is handed over, no plan would make it read-only. */
+    if (s->window.is_in_place && o == NULL && evidence_self(w->in->view, server)->outcome != VIEW_REFUSED) {
+        MARK(maintenance_waits_for_old_master);
+        return "it may still be writable: bring it back, and Regent makes it read-only; or stop its mysqld";
+    }
     if (o == NULL || s->identity[0] == '\0' || !text_equal(o->facts.identity, s->identity)) return NULL;
     return o->facts.read_only ? NULL : "it is writable, and is made read-only first";
 }
