@@ -593,7 +593,7 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
 {
     const char *master = work_name(w, r->master);
     const char *weakness = find_weakness(w, r);
-    fsm_set missing = r->ackers & ~reached;
+    fsm_set missing = r->ackers & ~reached, restarted = r->lossless ? find_restarted(w, r) : 0;
     bool is_unprotected = r->master == w->cluster->master && async_is_unprotected(w->cluster);
     if (is_unprotected && device_add_obstacle(w->cluster, w->in->view, t)) return;
     if (r->master == w->cluster->master && !r->lossless && sick_cannot_close(w->cluster, w->in->view, r->master)) {
@@ -610,21 +610,21 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
     } else if (work_select(w, missing & choose_reached(w), has_too_many_channels) != 0) {
         work_names(t, w->cluster, work_select(w, missing, has_too_many_channels));
         text_add(t, " has the acknowledged writes, but " VIEW_TOO_MANY_CHANNELS);
-    } else if (missing != 0) {
+    } else if (fsm_reign_is_revoked(w->cluster, r, r->ackers & ~restarted, r->started_s)) {
         MARK(unprovable_acker_away);
         text_add(t, "bring back ");
-        work_names(t, w->cluster, missing);
+        work_names(t, w->cluster, missing & ~restarted);
         text_addf(t, " (semi-sync replica of epoch %llu: it has the acknowledged writes)",
                   (unsigned long long)r->epoch);
         if (weakness == NULL) text_addf(t, " or %s", master);
         else text_addf(t, "; %s %s", master, weakness);
     } else if (weakness != NULL) {
-        work_names(t, w->cluster, r->ackers);
+        work_names(t, w->cluster, restarted);
         text_addf(t, " was restarted, and %s %s (last resort: regent failover %s --accept-loss)", master, weakness,
                   w->cluster->name);
     } else {
         MARK(unprovable_acker_restarted);
-        work_names(t, w->cluster, r->ackers);
+        work_names(t, w->cluster, restarted);
         text_addf(t, " was restarted since it acknowledged for epoch %llu, so it may lack writes: "
                      "bring back %s (last resort: regent failover %s --accept-loss)",
                   (unsigned long long)r->epoch, master, w->cluster->name);
