@@ -80,8 +80,10 @@ def test_backup_hinders_neither_commits_nor_a_promotion(scene: Scene, move: str)
     is_mariadb = "MariaDB" in backup.value("@@version")
     if not is_mariadb:
         # 8.0 copies a small server at once, whatever the limit.
+        stage.group.regent("cluster", "pause", "shop")  # Else Regent sets super_read_only again within a slow INSERT.
         backup.force("CREATE TABLE shop.ballast (id SERIAL, v LONGBLOB)",
                      *["INSERT INTO shop.ballast (v) VALUES (REPEAT('x', 8000000))"] * 30, logged=False)
+        stage.group.regent("cluster", "resume", "shop")
         backup.sql("SET GLOBAL clone_max_data_bandwidth = 1")
     command = scene.spawn("backup", [binary("regent"), "--connect", stage.group.wait_leader().address, "backup", "take",
                                      "shop"], env=stage.group.environment())
