@@ -12,6 +12,8 @@ from jepsen.stage.managers import Follow
 from jepsen.stage.ring import MESH, RING, TABLE, Ring
 from jepsen.stage.scene import binary, wait_for
 
+pytestmark = pytest.mark.rings
+
 SURVIVORS = ("west", "north")
 HEALED = {"east": "lost", "east-west": "detour", "west-north": "ok", "north-east": "cut"}
 BEHIND = 1000

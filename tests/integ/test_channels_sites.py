@@ -8,6 +8,8 @@ from jepsen.stage.scene import Scene, wait_for
 from jepsen.stage.servers import Server
 from jepsen.stage.sites import Sites
 
+pytestmark = pytest.mark.rings
+
 ONE_WAY = (("east", "west"),)
 BACK = (("west", "east"),)
 

@@ -37,6 +37,7 @@ def pytest_configure(config):
         config.addinivalue_line("markers", f"{name}: written for {written_for}; `make test` runs it on {quick}")
     config.addinivalue_line("markers", "also_on_8_0: a main scenario, which runs on MySQL 8.0 too")
     config.addinivalue_line("markers", "on_8_0_in_full: beside also_on_8_0; `make test` leaves out that version")
+    config.addinivalue_line("markers", "rings: on MySQL one at a time; four of them starve the managers of two cores")
     known = (*FLAVOURS, mysql.OLDER_FLAVOUR, "ndb")
     for name in set(_asked_flavours()) - set(known):
         raise pytest.UsageError(f"REGENT_TEST_FLAVOUR: no flavour '{name}'; there are {', '.join(known)}")
@@ -60,16 +61,24 @@ def pytest_generate_tests(metafunc):
         metafunc.parametrize("flavour", written_for, indirect=True, scope="module")
 
 
+def _flavour_of(item):
+    return item.callspec.params.get("flavour", "mariadb") if hasattr(item, "callspec") else "mariadb"
+
+
+@pytest.hookimpl(tryfirst=True)  # Before xdist reads the groups.
 def pytest_collection_modifyitems(items):
     def is_wanted(item):
         written_for, quick = _marks_of(item)[-1]  # The mark of a case outranks that of its function.
-        name = item.callspec.params.get("flavour", "mariadb") if hasattr(item, "callspec") else "mariadb"
+        name = _flavour_of(item)
         flavour = "mysql" if name == mysql.OLDER_FLAVOUR else name
         asked = _asked_flavours()
         is_quick = flavour in quick and not (name == mysql.OLDER_FLAVOUR and item.get_closest_marker("on_8_0_in_full"))
         return flavour in written_for and (name in asked if asked else is_quick)
 
     items[:] = filter(is_wanted, items)
+    for item in items:
+        if item.get_closest_marker("rings") and _flavour_of(item) != "mariadb":
+            item.add_marker(pytest.mark.xdist_group("mysql_rings"))
 
 
 @pytest.fixture(scope="module", autouse=True)
