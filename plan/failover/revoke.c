@@ -318,7 +318,7 @@ static enum fsm_fence fence_of(const struct work *w, const struct revoke *r, uin
         const struct fsm_reign *reign = &w->cluster->reigns[i];
         if (reign->master == to || reign->loss_accepted) continue;
         if (MUTANT(open_unfenced)) continue;
-        if (fsm_reign_needs_no_fence(w->in->state, w->cluster, reign)) {
+        if (choose_passes_over(w, reign, to, r->done)) {
             MARK(revoke_passes_over_unopened);
             continue;
         }

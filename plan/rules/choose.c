@@ -653,10 +653,23 @@ bool choose_reads_ackers(const struct work *w)
         const struct fsm_reign *r = &w->cluster->reigns[i];
         unsigned ackers = fsm_set_count(r->ackers);
         if (r->loss_accepted || ackers == 0 || r->k > ackers) continue;
+        if (fsm_reign_needs_no_fence(w->in->state, w->cluster, r)) continue; /* They have acknowledged nothing. */
         if (r->epoch == w->cluster->epoch && async_is_unprotected(w->cluster)) continue; /* They would prove nothing. */
         if (fsm_set_count(r->ackers & read) < ackers - r->k + 1) return false;
     }
     return true;
+}
+
+bool choose_passes_over(const struct work *w, const struct fsm_reign *reign, uint8_t to, fsm_set read)
+{
+    const struct view_facts *candidate = facts_of(w, reign->master);
+    if (!fsm_reign_needs_no_fence(w->in->state, w->cluster, reign)) return false;
+    if (reign->k == 0) return true;
+    /* It may have written its row. Its acker, or the reader of a channel, could not follow a master without that. */
+    bool is_known = fsm_set_has(read, reign->master) && candidate->wait_sessions == 0;
+    if (is_known && position_contains(w->cluster->flavour, facts_of(w, to)->binlog, candidate->binlog)) return true;
+    MARK(unopened_may_have_row);
+    return false;
 }
 
 /* Alone, or with the layer that the cluster file wants besides. */
@@ -675,7 +688,7 @@ bool choose_is_provable(const struct work *w, uint8_t to, bool may_close, struct
     for (uint8_t i = 0; !fsm_site_stays_closed(w->cluster) && i < w->cluster->reigns_n; i++) {
         const struct fsm_reign *r = &w->cluster->reigns[i];
         if (r->master == to || r->loss_accepted) continue;
-        if (fsm_reign_needs_no_fence(w->in->state, w->cluster, r) || MUTANT(open_unfenced)) continue;
+        if (choose_passes_over(w, r, to, reached) || MUTANT(open_unfenced)) continue;
         if (may_close && choose_master_proves(w, r)) continue;
         if (r->master == w->cluster->master && async_fence(w) != fsm_fence_none) continue;
         if (r->master == w->cluster->master && async_is_unprotected(w->cluster) && stop_is_possible(w)) continue;

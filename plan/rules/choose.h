@@ -78,6 +78,10 @@ fsm_set choose_ackers(const struct fsm_cluster *cluster);
  * the followers that a verdict on the master has asked. */
 bool choose_reads_ackers(const struct work *w);
 
+/* A8: true for the reign of a candidate that was never asked to open, if 'to' can be promoted while its ackers are
+ * away. 'read': the servers whose position is known. */
+bool choose_passes_over(const struct work *w, const struct fsm_reign *reign, uint8_t to, fsm_set read);
+
 /* True when the end of every listed reign could be proven with the servers that the leader reaches now, if 'to' is
  * promoted; 'may_close': closing the current master counts as a proof (F2); without it, only what its ackers said a
  * moment ago. If not, says in 't' which server to bring back. */

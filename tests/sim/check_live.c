@@ -317,7 +317,9 @@ static bool is_fenced_by_policy(const struct check_site *cs, const struct fsm_cl
 /* They do, or its own master runs, or is gone; or it is a candidate's that has had no client. */
 static bool is_accounted_for(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_reign *r)
 {
-    if (!r->opened && !r->is_prepared && r->epoch > c->epoch) return true;
+    bool has_no_row = is_up(cs, r->master) && is_up(cs, c->master) &&
+                      mysqld_can_follow(cs->site->servers[r->master], cs->site->servers[c->master]);
+    if (!r->opened && !r->is_prepared && r->epoch > c->epoch && (r->k == 0 || has_no_row)) return true;
     if (c->fence.lease_ms != 0 && r->master == c->master) return is_up(cs, r->master) || is_fenced_by_policy(cs, c, r);
     return (r->master == c->master && is_up(cs, r->master)) || is_proven_by_ackers(cs, c, r) || is_gone(cs, c, r);
 }
