@@ -46,6 +46,8 @@ static bool has_more(const struct work *w)
 /* True when the failover ended because its candidate would keep the clients waiting. */
 static bool has_yielded(const struct fsm_plan *failed)
 {
+    bool is_lost = failed->step == STEP_REVOKE && phrase_has(failed->reason, PHRASE_candidate_lost);
+    if (failed->by_operator && is_lost) return true; /* No other server replaces an operator's choice. */
     return phrase_has(failed->reason, PHRASE_none_attaches) || phrase_has(failed->reason, PHRASE_master_is_back) ||
            phrase_has(failed->reason, PHRASE_candidate_is_slow);
 }

@@ -14,6 +14,7 @@
 
 #include <string.h>
 
+#include "fsm/brake.h"
 #include "fsm/fencing.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
@@ -698,7 +699,10 @@ static void close_old_master(struct work *w)
 /* No other server replaces an operator's choice. The closed master can continue by the next plan. */
 static bool has_lost_choice(const struct work *w, const struct revoke *r)
 {
-    return w->plan->by_operator && r->is_closed && work_is_lost(w, w->plan->to, FAILOVER_LOST_MS);
+    if (!w->plan->by_operator || !r->is_closed || !work_is_lost(w, w->plan->to, FAILOVER_LOST_MS)) return false;
+    if (fsm_brake_find(w->cluster) == BRAKE_NONE) return true;
+    MARK(revoke_awaits_choice); /* No further plan would begin. */
+    return false;
 }
 
 void revoke_step(struct work *w)
