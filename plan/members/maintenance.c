@@ -239,7 +239,7 @@ void maintenance_step(struct work *w)
         const struct fsm_server *s = &w->cluster->servers[i];
         if (is_to_count(w, &s->window)) {
             propose(w, MAINTENANCE_COUNT, "");
-        } else if (s->window.phase == WINDOW_ASKED && find_duty(w, i) == NULL) {
+        } else if (s->window.phase == WINDOW_ASKED && find_duty(w, i) == NULL && !work_may_be_in_verb(w, i)) {
             MARK(maintenance_granted);
             propose(w, MAINTENANCE_GRANT, s->name);
         } else if (s->window.phase == WINDOW_RETURNING && is_back(w, i)) {

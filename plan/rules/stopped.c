@@ -327,16 +327,6 @@ static void propose(struct work *w, uint8_t server, enum fsm_thread thread)
     c->thread = thread;
 }
 
-/* A plan may finish before its verb, and on a slow disk seconds lie between a STOP and the next START. */
-static bool may_be_in_verb(const struct work *w, uint8_t server)
-{
-    const struct verb_outcome *o = &w->in->outcomes[server];
-    if (o->token != facts_of(w, server)->token || o->age_ms >= PLAN_LAST_VERB_MS) return false;
-    if (o->state != VERB_STATE_RUNNING && o->state != VERB_STATE_UNKNOWN) return false;
-    MARK(stop_may_be_in_verb);
-    return true;
-}
-
 void stopped_step(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n && !w->update->propose; i++) {
@@ -345,7 +335,11 @@ void stopped_step(struct work *w)
             propose(w, i, fsm_thread_none);
         } else if (is_to_record(w, i)) {
             work_look_again(w);
-            if (f->stopped_ms < LASTING_MS || !work_is_read_since(w, i) || may_be_in_verb(w, i)) continue;
+            if (f->stopped_ms < LASTING_MS || !work_is_read_since(w, i)) continue;
+            if (work_may_be_in_verb(w, i)) { /* On a slow disk seconds lie between a STOP and the next START. */
+                MARK(stop_may_be_in_verb);
+                continue;
+            }
             propose(w, i, f->channels[0].applier ? THREAD_RECEIVER : THREAD_APPLIER);
         }
     }

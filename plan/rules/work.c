@@ -84,6 +84,13 @@ bool work_is_read_after(const struct work *w, uint8_t server, int64_t since_ms)
     return evidence_ok(w->cluster, o) && evidence_is_after(o, since_ms);
 }
 
+bool work_may_be_in_verb(const struct work *w, uint8_t server)
+{
+    const struct verb_outcome *o = &w->in->outcomes[server];
+    if (o->token != facts_of(w, server)->token || o->age_ms >= PLAN_LAST_VERB_MS) return false;
+    return o->state == VERB_STATE_RUNNING || o->state == VERB_STATE_UNKNOWN;
+}
+
 bool work_is_lost(const struct work *w, uint8_t server, int64_t after_ms)
 {
     const struct view_observation *o = evidence_self(w->in->view, server);
