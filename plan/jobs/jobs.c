@@ -6,6 +6,7 @@
  * away: its job fails, unless it may be replacing the data, which only the agent can finish. */
 #include "plan/jobs/jobs_private.h"
 
+#include "fsm/brake.h"
 #include "fsm/channel.h"
 #include "fsm/fork.h"
 #include "fsm/kind.h"
@@ -13,6 +14,7 @@
 #include "fsm/version.h"
 #include "lib/base/mark.h"
 #include "plan/broken.h"
+#include "plan/due/repair.h"
 #include "plan/due/returning.h"
 #include "plan/evidence.h"
 #include "plan/lease.h"
@@ -231,6 +233,24 @@ static bool may_drop_tail(const struct work *w, uint8_t server)
     return w->cluster->servers[server].job.failures_n == 0 && !fsm_rejoin_is_listed(w->cluster, server, true);
 }
 
+static bool is_spare(const struct work *w, uint8_t server)
+{
+    return work_may_touch(w, server) && !repair_is_lost(w, server);
+}
+
+/* False when no failover will begin, whatever the next probes show. */
+static bool may_fail_over(const struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    bool needs_ackers = fsm_durability_now(c) == DURABILITY_LOSSLESS && !fsm_site_stays_closed(c);
+    unsigned needed_n = 1 + (needs_ackers ? fsm_acks(c->acks_n) : 0u);
+    if (fsm_brake_find(c) == BRAKE_NONE && fsm_set_count(work_select(w, ~FSM_BIT(c->master), is_spare)) >= needed_n) {
+        return true;
+    }
+    MARK(job_starts_only_master);
+    return false;
+}
+
 /* A master that came back in the middle of its failover would only delay that. */
 static bool is_left_to_failover(const struct work *w, uint8_t server)
 {
@@ -238,7 +258,7 @@ static bool is_left_to_failover(const struct work *w, uint8_t server)
         return jobs_since_ms(w, w->plan->started) < WORK_GIVE_UP_MS;
     }
     bool is_early = w->in->hosts[server]->down_ms < FAILOVER_MS + w->cluster->timeout_ms;
-    if (server == w->cluster->master) return is_early;
+    if (server == w->cluster->master) return is_early && may_fail_over(w);
     if (jobs_find_lossless_end(w, server) == NULL || may_drop_tail(w, server)) return false;
     bool has_acker = fsm_reign_awaited(w->cluster, fsm_reign_current(w->cluster)) != 0;
     return is_early && has_acker && (w->plan != NULL || work_ended_ms(w) < PROOF_MS);

@@ -172,6 +172,19 @@ static void a_dead_master_is_started_only_after_its_failover(void **state)
     assert_int_equal(world_cluster(w)->master, DB2);
 }
 
+static void a_master_that_no_failover_can_replace_is_started_at_once(void **state)
+{
+    (void)state;
+    hosts[DB3].is_connected = hosts[DB4].is_connected = false;
+    kill_server(DB3);
+    kill_server(DB4);
+    run(3000);
+    kill_server(DB1);
+    run(500);
+    assert_true(fsm_job_runs(job_of(DB1)));
+    assert_int_equal(job_of(DB1)->kind, JOB_START);
+}
+
 static void the_donor_is_a_replica_then_the_master_and_never_the_last_acker(void **state)
 {
     (void)state;
@@ -764,6 +777,7 @@ int main(void)
         TEST(a_restore_beside_gives_way_only_to_the_start_of_its_server),
         TEST(a_paused_cluster_gets_no_job),
         TEST(a_dead_master_is_started_only_after_its_failover),
+        TEST(a_master_that_no_failover_can_replace_is_started_at_once),
         TEST(the_donor_is_a_replica_then_the_master_and_never_the_last_acker),
         TEST(a_rebuild_is_tried_three_times),
         TEST(a_new_acker_is_not_the_donor),
