@@ -79,13 +79,23 @@ static void propose(struct work *w, uint8_t server, bool is_open)
              is_open ? "is writable" : "runs scheduled events");
 }
 
+/* A reading from before the last plan ended may show a server as open that this plan has closed. Clients wait on a
+ * replaced master, or read old rows there, so for that one the leader's next reading is enough. */
+static bool is_settled(const struct work *w, uint8_t server)
+{
+    int64_t decided_ms = work_decided_ms(w);
+    if (!work_is_settling(w, decided_ms)) return true;
+    if (!fsm_server_is_replaced(&w->cluster->servers[server]) || !is_open_stranger(w, server)) return false;
+    if (!work_is_read_after(w, server, decided_ms)) return false;
+    MARK(close_follows_failover);
+    return true;
+}
+
 bool close_begin(struct work *w)
 {
-    /* A reading from before the last plan ended may show a server as open that this plan has closed. */
-    if (work_is_settling(w, work_decided_ms(w))) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         bool is_open = is_open_stranger(w, i);
-        if (!is_open && !runs_events(w, i)) continue;
+        if ((!is_open && !runs_events(w, i)) || !is_settled(w, i)) continue;
         if (sick_cannot_close(w->cluster, w->in->view, i)) continue;
         if (work_backs_off(w, PLAN_CLOSE)) return true;
         propose(w, i, is_open);
@@ -98,12 +108,11 @@ bool close_begin(struct work *w)
 void close_begin_replaced(struct work *w)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_CLOSE);
-    if (work_is_settling(w, work_decided_ms(w))) return;
     /* Without a word: the operator has to see why there is no failover. */
     if (last != NULL && last->state != PLAN_STATE_FINISHED && work_since_ms(w, last) < WORK_BACKOFF_MS) return;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_server_is_replaced(&w->cluster->servers[i]) || !is_open_stranger(w, i)) continue;
-        if (sick_cannot_close(w->cluster, w->in->view, i)) continue;
+        if (!is_settled(w, i) || sick_cannot_close(w->cluster, w->in->view, i)) continue;
         MARK(close_without_master);
         propose(w, i, true);
         return;
