@@ -20,6 +20,15 @@ struct library_tls {
     SSL *tls;
 };
 
+/* Takes the place of OpenSSL's function in this program. Without a CA of its own, the library calls it for each login,
+ * and has no option against that. It would read all CAs of the system, which takes 80 ms with OpenSSL 3.0, also within
+ * a failover. Regent never trusts those: it checks a server by ssl-ca, or not at all. */
+int SSL_CTX_set_default_verify_paths(SSL_CTX *ctx)
+{
+    (void)ctx;
+    return 1;
+}
+
 static bool uses_our_openssl(MYSQL *mysql)
 {
     const char *name = NULL;

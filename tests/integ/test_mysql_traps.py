@@ -418,7 +418,10 @@ def test_required_tls_needs_no_ca(pair):
     pair.group.stop()
     for server in (old, new):
         server.sql("SET GLOBAL require_secure_transport=1")
+    system_cas = f"{pair.scene.dir}/system-cas"
+    os.mkfifo(system_cas)  # To read them would cost each login 80 ms; here it would hang.
     for manager in pair.group.managers:
+        manager.variables["SSL_CERT_FILE"] = system_cas
         manager.start()
     pair.wait_whole(old, new)
     pair.group.switch_over()
