@@ -173,8 +173,11 @@ static bool awaits_source(const struct work *w, uint8_t server)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == server || evidence_channel_from(w->cluster, facts_of(w, server), i) == NULL) continue;
         if (neutralise_is_pending(w, i)) return true;
-        if (!has_domains(w) || i == w->cluster->master || !work_reads(w, i)) continue;
-        /* Only the next probe of the source may show them. A reset before that would make them unreadable. */
+        if (i == w->cluster->master || !work_reads(w, i)) continue;
+        if (!has_domains(w) && !may_judge(w, i)) continue;
+        if (!has_domains(w) && errant_is_in(w, facts_of(w, i)->executed)) return true; /* It is pending soon. */
+        /* Only the next probe of the source may show them. A reset before that would make them unreadable, and on MySQL
+         * it would be quarantined for GTIDs that are not its own. */
         const struct view_observation *o = evidence_self(w->in->view, server);
         int64_t had_ms = o->facts.unmoved_ms > o->age_ms ? o->facts.unmoved_ms : o->age_ms;
         bool is_older = !evidence_is_after(evidence_self(w->in->view, i), had_ms);

@@ -28,6 +28,7 @@ static struct {
     const char *written, *retrieved;
     bool is_unseen; /* No probe shows them before a verb has. */
     bool lacks_plugin;
+    int64_t late_ms;    /* The leader's reading is so much older than those of the other servers. */
     int64_t surplus_at; /* Since then it counts one semi-sync client more; 0: it does not. */
 } more[4];
 
@@ -72,6 +73,7 @@ static void run(int64_t ms)
         world_look(w);
         for (uint8_t i = 0; i < w->servers_n; i++) {
             for (uint8_t m = 0; m < WORLD_MANAGERS; m++) translate_facts(&w->view->managers[m].servers[i].facts, i);
+            w->view->managers[w->view->self].servers[i].age_ms += more[i].late_ms;
             translate(w->view->readings[i].received, i, true);
             translate(w->view->readings[i].executed, i, true);
         }
@@ -570,6 +572,26 @@ static void test_master_takes_only_harmless_gtids_of_the_replica(void **arg)
     }
 }
 
+static void test_source_is_judged_before_its_replica(void **arg)
+{
+    (void)arg;
+    begin_with_own(NULL, true)->replicas_from_backup = true;
+    run(10000);
+    assert_int_equal(w->servers[2].source, 1);
+    w->servers[1].has_flushed = true;
+    more[1].written = more[2].retrieved = UUID(2) ":8";
+    more[1].is_unseen = true;
+    more[1].late_ms = 600;
+    more[2].late_ms = 100;
+    world_write(&w->servers[0], 1);
+    run(300);
+    assert_null(first_plan(PLAN_NEUTRALISE));
+    more[1].is_unseen = false;
+    more[1].late_ms = more[2].late_ms = 0;
+    assert_int_equal(run_until_judged()->from, 1);
+    assert_int_equal(world_cluster(w)->servers[2].state, SERVER_MEMBER);
+}
+
 static void test_no_rebuild_before_the_judgement(void **arg)
 {
     struct verb_outcome outcomes[FSM_SERVERS_MAX];
@@ -670,6 +692,7 @@ int main(void)
         cmocka_unit_test(test_failover_passes_over_harmless_gtids_only),
         cmocka_unit_test(test_unread_replica_is_released_for_a_failover),
         cmocka_unit_test(test_unread_replica_holds_up_no_failover),
+        cmocka_unit_test(test_source_is_judged_before_its_replica),
         cmocka_unit_test(test_master_takes_only_harmless_gtids_of_the_replica),
         cmocka_unit_test(test_no_rebuild_before_the_judgement),
         cmocka_unit_test_teardown(errant_backup_is_replaced_until_it_is_cured, end),
