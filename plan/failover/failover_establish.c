@@ -395,7 +395,7 @@ static bool fail_unfollowed(struct work *w)
 {
     int64_t since_ms = unfollowed_ms(w);
     if (!needs_acker(w) || since_ms < UNFOLLOWED_MS) return false;
-    if (w->plan->by_operator && fsm_brake_find(w->cluster) != BRAKE_NONE) return false; /* No further plan would begin. */
+    if (w->plan->by_operator && fsm_brake_find(w->cluster) != BRAKE_NONE) return false; /* No other plan would begin. */
     if (w->plan->from == w->plan->to || w->plan->step_at[STEP_PROMOTE].us == 0) return false;
     bool has_other = !w->plan->by_operator && has_other_candidate(w); /* An operator's choice yields to no replica. */
     if (!has_other && !is_master_back(w)) return false;
