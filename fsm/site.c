@@ -260,7 +260,7 @@ enum fsm_code fsm_site_check_step(struct fsm_apply *a, const struct fsm_cluster 
     return FSM_REFUSE(a, FSM_INVALID, "step repoint cannot follow %s", fsm_step_name(plan->step));
 }
 
-/* On MySQL the closing of a head also ends the applier of its link. That must not look like a stop by hand. */
+/* The closing of a head may end the applier of its link. That must not look like a stop by hand. */
 void fsm_site_note_begun(struct fsm_cluster *cluster, const struct fsm_plan *plan)
 {
     bool closes_master = (plan->kind == PLAN_CLOSE || plan->kind == PLAN_FAILOVER) && plan->from == cluster->master;

@@ -59,6 +59,12 @@ bool passing_is_halted(const struct view_facts *facts, const struct view_channel
     return facts->channels_n == 1 && position_is_in_order_again(facts);
 }
 
+bool passing_is_killed(uint32_t error)
+{
+    static const uint32_t errors[] = {1317, 1756, 1927, 1964};
+    return has(errors, ARRAY_LEN(errors), error);
+}
+
 bool passing_is_lasting(const struct view_channel *channel)
 {
     enum { MARIADB_UNREADABLE = 1594 }; /* A damaged relay log is fetched again. */

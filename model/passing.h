@@ -20,6 +20,9 @@ bool passing_source_refuses(uint32_t error);
  * not by the data; and its receiver runs, so the relay log stays when the applier is started again. */
 bool passing_is_halted(const struct view_facts *facts, const struct view_channel *channel);
 
+/* True when the applier's 'error' says that it, or one of its workers, was killed. */
+bool passing_is_killed(uint32_t error);
+
 /* True when the applier was stopped by a transaction that it will fail on again. */
 bool passing_is_lasting(const struct view_channel *channel);
 

@@ -84,8 +84,8 @@ static bool is_closed(const struct view_facts *facts)
 static enum verb_next end_clients(struct script *s)
 {
     /* The applier of a link writes like a client, and super_read_only does not stop it. */
-    const char *older = view_first_link(s->facts) == NULL ? OLDER MY_CLIENTS
-                                                          : OLDER "(USER = 'system user' OR " MY_CLIENTS ")";
+    bool ends_link = view_first_link(s->facts) != NULL && !s->run->verb.keeps_link;
+    const char *older = ends_link ? OLDER "(USER = 'system user' OR " MY_CLIENTS ")" : OLDER MY_CLIENTS;
     unsigned long long last_id = is_closed(s->facts) ? s->run->mark[MARK_LAST_ID] : 0;
 
     s->dialect->need(s, "SELECT 'PROCESS' AS p UNION SELECT 'CONNECTION_ADMIN' UNION SELECT 'SYSTEM_USER'");

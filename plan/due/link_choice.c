@@ -353,7 +353,9 @@ static const char *judge_link(const struct choosing *c)
     if (link == NULL) return "link-missing";
     if (!is_at(c)) return "source-changed";
     if (c->channel->linked_s != c->master->started_s && (link->io == VIEW_IO_NO || c->channel->linked_s == 0)) {
-        return link->sql_errno == 0 ? "link-stopped" : NULL;
+        /* A plan that has closed the master may have killed the applier within a transaction. */
+        bool is_killed = c->channel->linked_s == 0 && passing_is_killed(link->sql_errno);
+        return link->sql_errno == 0 || is_killed ? "link-stopped" : NULL;
     }
     if (link->sql_errno != 0) return NULL;
     bool is_refused =

@@ -129,7 +129,9 @@ static bool yields_to_failover(const struct work *w)
 static void step(struct work *w)
 {
     uint8_t from = w->plan->from;
-    if (!promoted_is_undecided(w, from)) (void)work_ask(w, from, VERB_CLOSE);
+    struct verb *v = promoted_is_undecided(w, from) ? NULL : work_ask(w, from, VERB_CLOSE);
+    /* An applier that is killed within a transaction stops with an error, which only an operator would clear. */
+    if (v != NULL) v->keeps_link = is_head(w, from) && !text_equal(w->plan->verdict, FSM_OLD_PRIMARY);
     if (work_is_done(w, from, VERB_CLOSE)) {
         (void)work_advance(w, STEP_DONE);
         return;

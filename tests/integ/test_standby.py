@@ -104,6 +104,21 @@ def test_a_standby_that_is_changed_by_hand(scene: Scene) -> None:
 
 
 @pytest.mark.only_in_full
+def test_a_head_that_is_closed_within_a_transaction_goes_on_reading(scene: Scene) -> None:
+    sites = running(scene)
+    head = sites["west"].master
+    waiting = "COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for table%'"
+    with head.connect() as report:
+        report.query(f"LOCK TABLES {TABLE} READ")
+        wait_for("the applier waits", 60, lambda: head.value(waiting) > 0)
+        head.sql("SET GLOBAL read_only = 0")
+        wait_for("the head is closed", 60, lambda: "site.head_was_writable" in kinds(sites))
+    settle(sites)
+    sites.stop_writers()
+    sites.check()
+
+
+@pytest.mark.only_in_full
 def test_two_standbys_wait_for_their_lost_primary_and_one_is_removed(scene: Scene) -> None:
     sites = Sites(scene, ("east", "west", "north"))
     sites.start()

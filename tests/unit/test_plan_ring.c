@@ -266,6 +266,14 @@ static void copy_to_backup(uint8_t c)
     (void)TEXT_COPY(facts(c, 1)->executed, facts(c, 0)->binlog);
 }
 
+/* With 'by_plan' as after a plan that has closed its master. */
+static void stop_applier(uint8_t c, uint32_t error, bool by_plan)
+{
+    facts(c, 0)->channels[0].applier = false;
+    facts(c, 0)->channels[0].sql_errno = error;
+    if (by_plan) x->state->clusters[c].channels[0].linked_s = 0;
+}
+
 static void command(uint8_t c, char **words)
 {
     enum fsm_policy policy = words[2] == NULL ? POLICY_HOLD : words[2][0] == 'm' ? POLICY_MERGE : POLICY_DISCARD;
@@ -294,6 +302,7 @@ static void perform(char **words)
     else if (text_equal(words[0], "lease")) give_lease(&x->state->clusters[c]);
     else if (text_equal(words[0], "events")) judge_events(c);
     else if (text_equal(words[0], "copied")) copy_to_backup(c);
+    else if (text_equal(words[0], "error")) stop_applier(c, (uint32_t)strtoul(words[2], NULL, 10), words[3] != NULL);
     else if (text_equal(words[0], "step")) step(c);
     else if (text_equal(words[0], "collect")) collect(c);
     else if (words[1] != NULL) command(c, words);
