@@ -63,5 +63,7 @@ enum verb_kind failover_proving_verb(const struct work *w);
 /* --- a restarted master that continues (reopen.c) --- */
 bool reopen_is_fit(const struct work *w, uint8_t master); /* By its own state, whatever its reign needs. */
 bool reopen_is_possible(const struct work *w, enum diagnosis_row row);
+/* False when a master that a failed plan has closed would stay so until an operator acts. */
+bool reopen_may_begin(const struct work *w);
 
 #endif

@@ -3,7 +3,6 @@
  * Failure modes: the acker does not attach (another acker is listed and tried, then none, unless the cluster is
  * lossless); the candidate was restarted (it must be promoted again); no acker ever reaches it (another candidate is
  * tried); its only ackers lag (the old master continues, if it is back). */
-#include "fsm/brake.h"
 #include "fsm/channel.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
@@ -395,7 +394,7 @@ static bool fail_unfollowed(struct work *w)
 {
     int64_t since_ms = unfollowed_ms(w);
     if (!needs_acker(w) || since_ms < UNFOLLOWED_MS) return false;
-    if (w->plan->by_operator && fsm_brake_find(w->cluster) != BRAKE_NONE) return false; /* No other plan would begin. */
+    if (w->plan->by_operator && !reopen_may_begin(w)) return false;
     if (w->plan->from == w->plan->to || w->plan->step_at[STEP_PROMOTE].us == 0) return false;
     bool has_other = !w->plan->by_operator && has_other_candidate(w); /* An operator's choice yields to no replica. */
     if (!has_other && !is_master_back(w)) return false;

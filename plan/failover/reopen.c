@@ -52,6 +52,11 @@ static bool has_yielded(const struct fsm_plan *failed)
            phrase_has(failed->reason, PHRASE_candidate_is_slow);
 }
 
+bool reopen_may_begin(const struct work *w)
+{
+    return !w->cluster->paused && !fsm_awaits_confirmation(w->cluster);
+}
+
 bool reopen_is_due(const struct work *w)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);

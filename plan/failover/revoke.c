@@ -14,7 +14,6 @@
 
 #include <string.h>
 
-#include "fsm/brake.h"
 #include "fsm/fencing.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
@@ -700,8 +699,8 @@ static void close_old_master(struct work *w)
 static bool has_lost_choice(const struct work *w, const struct revoke *r)
 {
     if (!w->plan->by_operator || !r->is_closed || !work_is_lost(w, w->plan->to, FAILOVER_LOST_MS)) return false;
-    if (fsm_brake_find(w->cluster) == BRAKE_NONE) return true;
-    MARK(revoke_awaits_choice); /* No further plan would begin. */
+    if (reopen_may_begin(w)) return true;
+    MARK(revoke_awaits_choice);
     return false;
 }
 
