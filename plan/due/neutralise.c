@@ -176,6 +176,7 @@ static bool awaits_source(const struct work *w, uint8_t server)
         if (i == w->cluster->master || !work_reads(w, i)) continue;
         if (!has_domains(w) && !may_judge(w, i)) continue;
         if (!has_domains(w) && errant_is_in(w, facts_of(w, i)->executed)) return true; /* It is pending soon. */
+        if (!has_domains(w) && errant_has_unread(w, server)) continue; /* Those have its own UUID. */
         /* Only the next probe of the source may show them. A reset before that would make them unreadable, and on MySQL
          * it would be quarantined for GTIDs that are not its own. */
         const struct view_observation *o = evidence_self(w->in->view, server);
