@@ -185,7 +185,7 @@ struct verb {
     bool has_proxy;                /* GRACE: SETTLE will follow. */
     bool is_candidate;             /* INSPECT: only the lock of a backup is in its way. */
     bool leaves_busy;              /* EVICT: sessions that are owed an answer are left to a later one. */
-    bool keeps_link;               /* CLOSE: of a head, which goes on reading its primary site. */
+    bool keeps_link;               /* CLOSE: of a head, which continues to read its primary site. */
     bool ends_locks;               /* It ends sessions whose locks hold up the server for some seconds. */
     uint32_t limit_ms;             /* DRAIN: each progress renews its patience, but it waits no longer than this. */
     bool was_relaxed;              /* SALVAGE: the server may have crashed while it was not durable. */

@@ -130,8 +130,10 @@ static void step(struct work *w)
 {
     uint8_t from = w->plan->from;
     struct verb *v = promoted_is_undecided(w, from) ? NULL : work_ask(w, from, VERB_CLOSE);
-    /* An applier that is killed within a transaction stops with an error, which only an operator would clear. */
-    if (v != NULL) v->keeps_link = is_head(w, from) && !text_equal(w->plan->verdict, FSM_OLD_PRIMARY);
+    /* An applier that is killed within a transaction stops with an error, and its server is then in doubt. But
+     * a long statement of it holds up read_only, so only the first attempt spares it. */
+    bool is_first = work_outcome(w, from, VERB_CLOSE) == NULL;
+    if (v != NULL) v->keeps_link = is_first && is_head(w, from) && !text_equal(w->plan->verdict, FSM_OLD_PRIMARY);
     if (work_is_done(w, from, VERB_CLOSE)) {
         (void)work_advance(w, STEP_DONE);
         return;
