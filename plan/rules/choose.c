@@ -610,6 +610,11 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
     } else if (work_select(w, missing & choose_reached(w), has_too_many_channels) != 0) {
         work_names(t, w->cluster, work_select(w, missing, has_too_many_channels));
         text_add(t, " has the acknowledged writes, but " VIEW_TOO_MANY_CHANNELS);
+    } else if (fsm_reign_needs_no_fence(w->in->state, w->cluster, r)) {
+        text_add(t, "bring back ");
+        work_names(t, w->cluster, missing);
+        text_addf(t, ": it may have a test write of %s, whose failover did not finish (last resort: regent failover %s "
+                     "--accept-loss)", master, w->cluster->name);
     } else if (fsm_reign_is_revoked(w->cluster, r, r->ackers & ~restarted, r->started_s)) {
         MARK(unprovable_acker_away);
         text_add(t, "bring back ");
