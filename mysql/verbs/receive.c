@@ -359,7 +359,7 @@ static enum verb_next point_at_source(struct script *s, const char *flag)
  * effect when a receiver starts (A2). The applier keeps running, so the relay log stays. */
 static enum verb_next restart_receiver(struct script *s, const char *flag)
 {
-    enum { FINISH_MS = 2000 }; /* With the deadline, within PLAN_LAST_VERB_MS. */
+    enum { FINISH_MS = 2000 }; /* With the deadline of DETACH, within PLAN_LAST_VERB_MS. */
 
     script_block(s);
     /* This STOP comes first: it may outlast the deadline, and no later verb would start what was stopped before. */

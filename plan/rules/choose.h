@@ -74,8 +74,8 @@ bool choose_is_errant(const struct work *w, const char *position);
 /* The ackers of all listed reigns (A8). */
 fsm_set choose_ackers(const struct fsm_cluster *cluster);
 
-/* True when enough ackers of every listed reign to end it (A3) are reached, and were read a moment ago: they are among
- * the followers that a verdict on the master has asked. */
+/* True when enough ackers of every reign that needs a fence (A3) are reached, and were read a moment ago: they are
+ * among the followers that a verdict on the master has asked. */
 bool choose_reads_ackers(const struct work *w);
 
 /* A8: true for the reign of a candidate that was never asked to open, if 'to' can be promoted while its ackers are
