@@ -73,6 +73,21 @@ static void write_row(struct client *c)
     wait_for_answer(c);
 }
 
+/* Only one of the sites takes writes, so they count together. */
+static int64_t *last_ok_us(struct site *site)
+{
+    return site->world->options.topology == TOPOLOGY_SITES ? &site->world->sites[0].acked_us : &site->acked_us;
+}
+
+void client_end_outage(struct site *site)
+{
+    struct world_stats *stats = &site->world->stats;
+    int64_t *since_us = last_ok_us(site);
+    int64_t outage_us = *since_us == 0 ? 0 : sim_now_us(site->world->sim) - *since_us;
+    if (outage_us > stats->outage_us) stats->outage_us = outage_us;
+    *since_us = 0;
+}
+
 static void on_opened(void *arg)
 {
     struct client *c = arg;
@@ -91,6 +106,8 @@ static void on_received(void *arg, struct sim_blob *blob)
         write_row(c);
     } else {
         c->site->world->stats.acks++;
+        client_end_outage(c->site);
+        *last_ok_us(c->site) = sim_now_us(c->sim);
         check_acked(c->site->world->check, c->site, c->server, c->written_id);
         c->stage = CLIENT_READY;
         int64_t think_us = rng_between(&c->rng, c->think_us / 2, c->think_us * 3 / 2);
@@ -152,6 +169,7 @@ void client_start(struct client *client)
 
 void client_stop(struct client *client)
 {
+    client_end_outage(client->site);
     sim_kill(client->sim, client->node);
 }
 

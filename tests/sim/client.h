@@ -12,6 +12,8 @@ struct client *client_new(struct site *site, unsigned index);
 void client_free(struct client *client);
 void client_start(struct client *client);
 void client_stop(struct client *client); /* For good. */
+/* Lets the time since the last OK of that cluster count as an outage, and stops counting. */
+void client_end_outage(struct site *site);
 /* True while it waits for the answer to a write that it has sent to a server other than 'server'. */
 bool client_waits_elsewhere(const struct client *client, unsigned server);
 

@@ -1,16 +1,19 @@
 /* Plays a scenario. See play.h. */
 #include "tests/sim/play.h"
 
+#include "lib/base/text.h"
 #include "tests/sim/minimise.h"
 #include "tests/sim/mutant.h"
 
 struct expected {
     struct value mark, mutant, rules; /* Empty: none. */
+    int64_t outage_max_us;
 };
 
 static void read_expected(const struct line *line, struct expected *e)
 {
-    *e = (struct expected){line_get(line, "mark"), line_get(line, "mutant"), line_get(line, "rule")};
+    *e = (struct expected){line_get(line, "mark"), line_get(line, "mutant"), line_get(line, "rule"),
+                           line_has(line, "outage") ? line_get_time(line, "outage") : INT64_MAX};
     bool has_mark = e->mark.text[0] != '\0', has_mutant = e->mutant.text[0] != '\0';
     if (!has_mark && !has_mutant) line_refuse(line, "the line", "a mark or a mutant");
     if (has_mark && marks_find(e->mark.text) == marks_n())
@@ -39,6 +42,11 @@ static int play_seed(const struct run_options *options, const struct expected *e
     run_one(&o, seed, told);
     if (told->code != RUN_OK) return told->code;
     if (e->mark.text[0] != '\0' && told->marks_s[marks_find(e->mark.text)] == 0) return RUN_MISSED;
+    if (told->stats.outage_us > e->outage_max_us) {
+        TEXT_FORMAT(told->broken, "outage: no write was acknowledged for %lld ms, and %lld ms are allowed",
+                    (long long)(told->stats.outage_us / SIM_MS), (long long)(e->outage_max_us / SIM_MS));
+        return RUN_LIVENESS;
+    }
     if (options->is_minimised) minimise(&o, told, e->mark.text);
     return RUN_OK;
 }
@@ -61,6 +69,7 @@ int play(const struct run_options *options, const struct line *expect)
     } else {
         marks_add(marks, told.seed, told.marks_s);
         if (options->lists_marks) marks_print(marks);
+        run_print_outage(&told.stats);
         printf("played: as expected with seed %llu, after %llu others\n", (unsigned long long)told.seed,
                (unsigned long long)(played_n - 1));
     }

@@ -150,6 +150,7 @@ static void note_told(struct run *r, const struct told *t)
     r->sum.writes += s->writes;
     r->sum.acks += s->acks;
     r->sum.probes += s->probes;
+    if (s->outage_us > r->sum.outage_us) r->sum.outage_us = s->outage_us;
     r->sum.digest ^= s->digest; /* Of all seeds, in any order. */
     r->cpu_us += t->cpu_us;
     for (unsigned i = 0; i < WORLD_TRAITS_N; i++) r->by_trait_n[i] += s->traits[i];
@@ -233,6 +234,11 @@ void run_show(const struct run_options *options, const struct told *failed)
     }
 }
 
+void run_print_outage(const struct world_stats *stats)
+{
+    printf("outage: at most %lld ms without an acknowledged write\n", (long long)(stats->outage_us / SIM_MS));
+}
+
 static int compare_failures(const void *a, const void *b)
 {
     const struct told *x = a, *y = b;
@@ -264,6 +270,7 @@ static void tell(struct run *r)
            (unsigned long long)(r->sum.events / seconds), (unsigned long long)(r->sum.writes / seconds),
            (unsigned long long)(r->sum.probes / seconds), (long long)(r->shortest_us / SIM_S),
            (unsigned long long)r->fewest_faults);
+    if (o->scenario->lines_n > 0) run_print_outage(&r->sum); /* Drawn faults leave some cluster down for minutes. */
     if (o->lists_marks) marks_print(r->marks);
     /* Not to the standard output: that has the same bytes at every run. */
     fflush(stdout);

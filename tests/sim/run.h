@@ -44,6 +44,7 @@ void run_one(const struct run_options *options, uint64_t seed, struct told *told
 struct value run_rule(const struct told *told);
 /* After its line "FAILED": a seed that has failed is minimised, or runs again with its trace, as the options say. */
 void run_show(const struct run_options *options, const struct told *failed);
+void run_print_outage(const struct world_stats *stats);
 
 /* Runs them and prints: a line a failing seed, its trace, the sums. Returns the exit code: the worst that came. */
 int run_seeds(const struct run_options *options);

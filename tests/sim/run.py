@@ -318,6 +318,9 @@ def exit_cases():
     cases += [(5, [*calm, "--line", f"expect {what}"], "FAILED: none of 1 seeds")
               for what in ("mark=close_begins", "mutant=begin_over rule=L3")]
     cases += [(1, [*calm, "--line", "expect mark=close_begins", "--pretend", "1"], "FAILED seed 2: ")]
+    cases += [(3, ["--line", "world clusters=a faults=listed heals=5s", "--line", "cluster a servers=3",
+                   "--line", "fault pause-server at=0s who=master host=yes for=5s",
+                   "--line", "expect mark=close_begins outage=0.1s"], "ms, and 100 ms are allowed")]
     return cases
 
 

@@ -324,6 +324,7 @@ void world_run(struct world *world)
     note_traits(world);
     live(world);
     note_marks(world);
+    for (unsigned i = 0; i < world->sites_n; i++) client_end_outage(&world->sites[i]);
     world->stats.ended_us = world_time_us(world);
     world->stats.simulated_us = sim_now_us(world->sim) - start_us;
     world->stats.events = sim_events_n(world->sim);

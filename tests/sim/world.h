@@ -45,6 +45,7 @@ struct world_stats {
     bool traits[WORLD_TRAITS_N];
     int64_t simulated_us;
     int64_t ended_us; /* After the faults have begun. */
+    int64_t outage_us; /* The longest time in which no client of one cluster, or of any of the sites, got an OK. */
     uint64_t events, failovers, faults, writes, acks, probes, leader_changes, restores;
     bool leader_changed_in_plan;
     uint64_t digest;
@@ -75,6 +76,7 @@ struct site {
     bool is_declared, is_confirmed;
     bool is_late; /* It is declared when the faults have begun. */
     bool is_to_replace; /* So the last refusal of its return to the ring says. */
+    int64_t acked_us; /* When a client last got an OK; 0: none has, or they have stopped. */
     int64_t calm_us; /* When it last had no server in doubt, or an open master to compare one with. */
 };
 
