@@ -41,13 +41,39 @@ static uint8_t find_donor(const struct aiming *a, uint8_t lost, ring_set among)
     return best;
 }
 
+static bool is_catch_up(const struct work *w, const struct fsm_plan *p, uint8_t lost)
+{
+    return p->kind == PLAN_ROUTE && p->token >= w->in->state->clusters[lost].ring.since &&
+           ring_has(p->link.route.fetches, lost);
+}
+
+static bool is_log_too_short(const struct work *w, uint8_t lost, uint32_t server_id)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (!is_catch_up(w, p, lost) || p->link.source.server_id != server_id) continue;
+        if (phrase_has(p->reason, PHRASE_log_too_short)) return true;
+    }
+    return false;
+}
+
+static bool are_all_logs_too_short(const struct work *w, uint8_t lost, uint8_t donor)
+{
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
+        const struct view_facts *f = ndb_facts(w, donor, i);
+        if (f != NULL && f->ndb.logs && !is_log_too_short(w, lost, f->server_id)) return false;
+    }
+    return true;
+}
+
 const struct fsm_plan *ndb_refused_catch_up(const struct work *w, uint8_t lost)
 {
     const struct fsm_ring *ring = &w->in->state->clusters[lost].ring;
-    if (ring->may_mix || ring->absence == fsm_absence_none) return NULL;
+    if (ring->absence == fsm_absence_none) return NULL;
     FOR_EACH_PLAN(w, p) {
-        if (p->kind != PLAN_ROUTE || p->token < ring->since || !ring_has(p->link.route.fetches, lost)) continue;
-        if (phrase_has(p->reason, PHRASE_would_repeat)) return p;
+        if (!is_catch_up(w, p, lost)) continue;
+        if (phrase_has(p->reason, PHRASE_would_repeat) && !ring->may_mix) return p;
+        if (!phrase_has(p->reason, PHRASE_log_too_short)) continue;
+        if (are_all_logs_too_short(w, lost, ring_place(w->in->state, p->link.source.cluster))) return p;
     }
     return NULL;
 }

@@ -116,12 +116,20 @@ static unsigned rank_of(const struct choosing *c, uint8_t sink, uint8_t source)
     return rank;
 }
 
+/* True when the plan has failed for a reason that says nothing of its source's log. */
+static bool has_left_log_untried(const struct fsm_plan *p)
+{
+    bool has_failed = p->state == PLAN_STATE_FAILED || p->state == PLAN_STATE_ABORTED;
+    return has_failed && !phrase_has(p->reason, PHRASE_log_too_short);
+}
+
 /* The token of the last plan for these ends, or 0. With 'at_gap': for that source, at the present epoch. */
 static uint64_t last_tried(const struct choosing *c, uint8_t sink, uint8_t source, bool at_gap)
 {
     const struct fsm_plan *p = ndb_plan_before(c->w, c->channel->spec.name, UINT64_MAX);
     if (c->cluster == c->aim.cluster && source == c->source && (at_gap || sink == c->sink)) return UINT64_MAX;
     for (; p != NULL; p = ndb_plan_before(c->w, c->channel->spec.name, p->token)) {
+        if (at_gap && has_left_log_untried(p)) continue;
         bool is_same = at_gap ? p->link.route.has == c->choice->link.route.has : p->to == sink;
         if (is_same && p->link.source.server_id == cluster_at(c, c->aim.cluster)->servers[source].server_id) break;
     }
@@ -236,10 +244,25 @@ static bool takes_shortest_gap(struct choosing *c)
     return c->choice->verdict != NULL;
 }
 
+/* True when an SQL node of the source runs, and is not read: its log may have no gap. */
+static bool awaits_unread_source(struct choosing *c)
+{
+    const struct fsm_cluster *from = cluster_at(c, c->cluster);
+    for (uint8_t i = 0; i < from->servers_n; i++) {
+        if (from->servers[i].state != SERVER_MEMBER || ndb_facts(c->w, c->cluster, i) != NULL) continue;
+        if (ndb_is_gone(c->w, c->cluster, i)) continue;
+        text_addf(&c->problem, "it has stopped at a gap. %s of %s does not answer, and may have logged what is missing: "
+                               "let the managers reach it", from->servers[i].name, from->name);
+        return true;
+    }
+    return false;
+}
+
 static void stop_at_gap(struct choosing *c)
 {
     const struct fsm_cluster *from = cluster_at(c, c->cluster);
     if (takes_shortest_gap(c)) return;
+    if (ndb_newest(c->w, c->cluster, 0) != NULL && awaits_unread_source(c)) return;
     if (from->ring.absence == ABSENCE_OPENING && ndb_newest(c->w, c->cluster, 0) != NULL) { /* An operator knows. */
         c->choice->verdict = NDB_PASSES_GAP;
         c->choice->from = FSM_SERVER_NONE;
@@ -366,7 +389,7 @@ static bool awaits_sink(struct choosing *c)
         return true;
     }
     c->choice->from = FSM_SERVER_NONE;
-    if (ndb_is_gone(c->w, c->sink) || evidence_ok(c->w->cluster, o)) return false;
+    if (ndb_is_gone(c->w, c->w->in->cluster, c->sink) || evidence_ok(c->w->cluster, o)) return false;
     if (!evidence_fails(c->w->cluster, o) || ndb_newest(c->w, c->w->in->cluster, 0) == NULL) return true;
     text_addf(&c->problem, "its sink %s does not answer, but the data nodes still serve it, so it may still apply: "
                            "bring it back. If you cannot, stop its mysqld", work_name(c->w, c->sink));

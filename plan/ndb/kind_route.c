@@ -347,7 +347,7 @@ static void point(struct work *w, const struct fsm_channel *channel)
     WORK_WHY(w, "pointing the link of %s (%s)", work_name(w, server), repair_error(w, server, VERB_ROUTE));
     bool is_down = source != NULL && evidence_fails(from, source) && source->failing_ms >= from->timeout_ms;
     bool is_late = work_step_ms(w) >= GIVE_UP_MS && (o == NULL || o->state != VERB_STATE_RUNNING);
-    if (is_down || !fsm_cluster_feeds(from) || ndb_is_gone(w, server)) {
+    if (is_down || !fsm_cluster_feeds(from) || ndb_is_gone(w, w->in->cluster, server)) {
         give_up(w, server, "one of them is down");
     } else if (is_late || (o != NULL && o->state == VERB_STATE_FAILED)) {
         give_up(w, server, repair_error(w, server, VERB_ROUTE));

@@ -39,7 +39,8 @@ struct ndb_aim {
 
 /* For a channel of w's cluster. */
 struct ndb_aim ndb_aim(const struct work *w, const struct fsm_channel *channel);
-/* The plan that has refused w's cluster the catch-up with 'lost', since a statement would be repeated; or NULL. */
+/* The plan that has refused w's cluster the catch-up with 'lost', since a statement would be repeated or no log reaches
+ * back far enough; or NULL. */
 const struct fsm_plan *ndb_refused_catch_up(const struct work *w, uint8_t lost);
 /* The channel of 'to' that is declared to come from 'from', or NULL. */
 const struct fsm_channel *ndb_channel_from(const struct fsm_state *state, uint8_t to, uint8_t from);

@@ -60,6 +60,12 @@ static const char *judge_change(const struct work *w, const struct fsm_channel *
 static const char *judge_cut(const struct work *w, const struct fsm_channel *channel, struct text *t)
 {
     const struct fsm_plan *refused = ndb_refused_catch_up(w, ring_place(w->in->state, channel->spec.from));
+    if (refused != NULL && phrase_has(refused->reason, PHRASE_log_too_short)) {
+        text_addf(t, "%s has updates of %s that %s lacks, but no longer in its binary logs. They come when %s returns "
+                     "with its own: bring it back", refused->link.source.cluster, channel->spec.from,
+                  w->cluster->name, channel->spec.from);
+        return "blocked";
+    }
     if (refused != NULL) {
         text_addf(t, "%s has updates of %s that %s lacks, but %s. They also come when %s returns. To fetch them now, "
                      "save the tables of such statements in %s, then: regent channel heal %s --anyway",

@@ -122,7 +122,7 @@ static enum fsm_code check_servers(const struct work *w, struct text *t)
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (w->cluster->servers[i].state != SERVER_MEMBER || ndb_facts(w, w->in->cluster, i) != NULL) continue;
-        if (ndb_is_gone(w, i)) continue;
+        if (ndb_is_gone(w, w->in->cluster, i)) continue;
         return REFUSE(t, FSM_UNSAFE, "%s does not answer, and may still apply: bring it back. If you cannot, stop its "
                                      "mysqld", work_name(w, i));
     }

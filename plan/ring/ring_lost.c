@@ -44,7 +44,8 @@ static bool has_lost_source(const struct work *w, uint8_t reader, const struct f
     struct ring_other room;
     const struct work *other = ring_other(w, reader, &room);
     if (sink == NULL && other != NULL && is_unreached(other, 0)) return true;
-    if (sink == NULL && other != NULL && is_ndb && ndb_is_gone(other, ndb_sink(to, channel))) return true;
+    bool is_unread = sink == NULL && other != NULL;
+    if (is_unread && is_ndb && ndb_is_gone(other, other->in->cluster, ndb_sink(to, channel))) return true;
     if (sink == NULL) {
         text_addf(t, "%s: its %s cannot be read, and may still receive\n", to->name, is_ndb ? "sink" : "master");
         return false;

@@ -90,14 +90,14 @@ uint64_t ndb_logged(const struct work *w, uint8_t cluster)
 }
 
 /* The managers are not believed: they may only be cut off from it. The data nodes know whom they serve. */
-bool ndb_is_gone(const struct work *w, uint8_t server)
+bool ndb_is_gone(const struct work *w, uint8_t cluster, uint8_t server)
 {
-    const struct view_observation *o = ndb_observed(w, w->in->cluster, server);
+    const struct view_observation *o = ndb_observed(w, cluster, server);
     if (o == NULL || o->outcome == VIEW_OK || o->outcome == VIEW_NONE) return false;
-    const struct view_facts *other = ndb_newest(w, w->in->cluster, o->ok_age_ms + 1);
+    const struct view_facts *other = ndb_newest(w, cluster, o->ok_age_ms + 1);
     if (other == NULL || other->ndb.attached_n == 0) return other != NULL && o->outcome == VIEW_REFUSED;
     for (uint8_t i = 0; i < other->ndb.attached_n; i++) {
-        if (other->ndb.attached[i] == w->cluster->servers[server].server_id) return false;
+        if (other->ndb.attached[i] == w->in->state->clusters[cluster].servers[server].server_id) return false;
     }
     return true;
 }

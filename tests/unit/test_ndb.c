@@ -158,6 +158,23 @@ static struct ndb_choice route(const char *name, const char *verdict, uint64_t h
     return choice;
 }
 
+#define TOO_SHORT "s1 cannot read s2: its binary log does not reach back to epoch 0/40 of a"
+
+/* Lets the next plan of a channel fail in that step. */
+static struct ndb_choice fail_route(const char *name, const char *verdict, enum fsm_step last, const char *reason)
+{
+    struct ndb_choice choice = choose(name);
+    assert_string_equal(choice.verdict != NULL ? choice.verdict : choice.problem, verdict);
+    begin(&choice);
+    if (last == STEP_REPOINT) assert_int_equal(step(STEP_REVOKE, STEP_REPOINT, 0), FSM_OK);
+    x->command.kind = CMD_PLAN_END;
+    x->command.u.plan_end.token = w.cluster->plan;
+    x->command.u.plan_end.state = PLAN_STATE_FAILED;
+    (void)TEXT_COPY(x->command.u.plan_end.reason, reason);
+    assert_int_equal(apply(), FSM_OK);
+    return choice;
+}
+
 static void lose(const char *name)
 {
     x->command.kind = CMD_RING;
@@ -317,6 +334,54 @@ static void each_source_is_tried_once_at_a_gap(void **state)
     assert_non_null(strstr(choose("ab").problem, "s2 the shortest"));
     applied(1, 11, 41);
     route("ab", "gap", 0);
+}
+
+static void stop_at_gap_of_s1(void)
+{
+    set_up_ring("ab", false);
+    route("ab", "no-link", 0);
+    applied(1, 11, 40);
+    seen(1, 0)->facts.channels[0].sql_errno = VIEW_LOST_EVENTS;
+}
+
+static void a_failed_plan_says_nothing_of_a_gap_unless_the_log_is_too_short(void **state)
+{
+    (void)state;
+    stop_at_gap_of_s1();
+    assert_int_equal(fail_route("ab", "gap", STEP_REVOKE, "not in time").link.source.server_id, 12);
+    assert_int_equal(fail_route("ab", "gap", STEP_REVOKE, TOO_SHORT).link.source.server_id, 12);
+    assert_non_null(strstr(choose("ab").problem, "after epoch 0/40"));
+}
+
+static void no_gap_is_passed_while_an_unread_sql_node_may_have_the_rows(void **state)
+{
+    (void)state;
+    stop_at_gap_of_s1();
+    x->state->clusters[0].ring.absence = ABSENCE_OPENING;
+    seen(0, 1)->outcome = VIEW_TIMED_OUT;
+    seen(0, 1)->ok_age_ms = 5000;
+    assert_null(choose("ab").verdict);
+    assert_non_null(strstr(choose("ab").problem, "s2 of a does not answer"));
+    seen(0, 0)->facts.ndb.attached_n = 1;
+    assert_string_equal(choose("ab").verdict, NDB_PASSES_GAP);
+}
+
+static void a_catch_up_that_no_log_can_serve_leaves_the_channel_working(void **state)
+{
+    struct channel_report report = {0};
+    (void)state;
+    set_up_ring("ab ac bc", false);
+    route("ab", "no-link", 0);
+    route("ac", "no-link", 0);
+    lose("a");
+    route("ac", NDB_SOURCE_LOST, 60);
+    route("ab", NDB_SOURCE_LOST, 100);
+    assert_int_equal(fail_route("bc", "catch-up", STEP_REPOINT, TOO_SHORT).link.source.server_id, 21);
+    assert_int_equal(fail_route("bc", "retry", STEP_REPOINT, TOO_SHORT).link.source.server_id, 22);
+    assert_int_equal(route("bc", NDB_ROUTE_CHANGED, 0).link.route.carries.words[0], 0x2);
+    ndb_channel_report(at(2), fsm_channel_find(x->state, "ac", NULL), &report);
+    assert_string_equal(report.state, "blocked");
+    assert_non_null(strstr(report.problem, "They come when a returns"));
 }
 
 static void a_mesh_with_forwarded_epochs_is_not_moved(void **state)
@@ -668,6 +733,9 @@ int main(void)
         TEST(a_sink_is_replaced_only_when_the_data_nodes_have_dropped_it),
         TEST(the_error_of_a_route_makes_no_code),
         TEST(each_source_is_tried_once_at_a_gap),
+        TEST(a_failed_plan_says_nothing_of_a_gap_unless_the_log_is_too_short),
+        TEST(no_gap_is_passed_while_an_unread_sql_node_may_have_the_rows),
+        TEST(a_catch_up_that_no_log_can_serve_leaves_the_channel_working),
         TEST(a_mesh_with_forwarded_epochs_is_not_moved),
         TEST(the_check_refuses_forwarded_epochs_in_a_mesh),
         TEST(the_link_begins_behind_an_epoch_that_the_sink_has),
