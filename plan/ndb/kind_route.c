@@ -293,6 +293,8 @@ static int64_t drop(struct work *w, const struct fsm_channel *channel)
         give_up(w, server, repair_error(w, server, VERB_UNROUTE));
         return -1;
     }
+    /* N2: whether its relay log can be executed shows only in a reading, and a new leader may have none yet. */
+    if (ndb_is_source_failure(w->plan->verdict) && !ndb_observed(w, w->in->cluster, server)->facts.set) return -1;
     struct verb *v = work_ask(w, server, VERB_UNROUTE);
     if (v != NULL) v->route.drains = drains(w, channel);
     if (v != NULL && leaves_detour(w, channel)) {

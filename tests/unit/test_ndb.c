@@ -482,8 +482,7 @@ static void a_source_that_was_handed_over_during_the_plan_is_not_taken(void **st
     assert_int_equal(update.command.u.plan_step.next, STEP_DONE);
 }
 
-/* Whether the running plan of b asks its sink to execute the relay log. */
-static bool asks_to_drain(void)
+static const struct plan_update *take_step(void)
 {
     static struct plan_update update;
     static struct verb_outcome outcomes[FSM_SERVERS_MAX];
@@ -492,9 +491,16 @@ static bool asks_to_drain(void)
     w.update = &update;
     in.outcomes = outcomes;
     plan_kind_route.step(&w);
-    assert_int_equal(update.verbs_n, 1);
-    assert_int_equal(update.verbs[0].kind, VERB_UNROUTE);
-    return update.verbs[0].route.drains;
+    return &update;
+}
+
+/* Whether the running plan of b asks its sink to execute the relay log. */
+static bool asks_to_drain(void)
+{
+    const struct plan_update *update = take_step();
+    assert_int_equal(update->verbs_n, 1);
+    assert_int_equal(update->verbs[0].kind, VERB_UNROUTE);
+    return update->verbs[0].route.drains;
 }
 
 static void the_relay_log_of_a_failed_source_is_executed_before_the_move(void **state)
@@ -511,6 +517,13 @@ static void the_relay_log_of_a_failed_source_is_executed_before_the_move(void **
     sink->ndb.skips_status = true;
     assert_false(asks_to_drain());
     sink->ndb.skips_status = false;
+
+    /* A new leader has not read the sink yet. */
+    static struct view_observation known;
+    known = *seen(1, 0);
+    memset(seen(1, 0), 0, sizeof(known));
+    assert_int_equal(take_step()->verbs_n, 0);
+    *seen(1, 0) = known;
 
     /* The backlog outlasts the plan, which has stopped the receiver, and the source returns. */
     x->command.kind = CMD_PLAN_END;
