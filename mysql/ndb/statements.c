@@ -164,6 +164,15 @@ static void take_offered(struct script *s)
     }
 }
 
+/* A link that goes back would skip rows together with the statements. */
+static void follow_decision(struct script *s)
+{
+    uint64_t n = s->run->ndb.decided_n;
+
+    if (n == 0 || !goes_back(s->run)) skip(s, n);
+    else refuse(s, "where none can be skipped: save their tables, and give 0 as N to repeat them");
+}
+
 void ndb_check_statements(struct script *s)
 {
     const struct verb_route *route = &s->run->verb.route;
@@ -171,6 +180,6 @@ void ndb_check_statements(struct script *s)
     bool is_first = ndb->has[route->source] == 0 && route->due == 0;
 
     if (is_first || route->may_mix) allow(s);
-    else if (ndb->is_decided) skip(s, goes_back(s->run) ? 0 : ndb->decided_n); /* Else rows would be skipped too. */
+    else if (ndb->is_decided) follow_decision(s);
     else scan_source(s, (struct ndb_scan){.at = ndb->begin, .ends_at_gap = !goes_back(s->run), .then = take_offered});
 }

@@ -651,6 +651,8 @@ static void a_link_begins_behind_the_statements_that_have_run(void **state)
     for (uint64_t n = 0; n <= 3; n++) {
         run = (struct verb_run){.ndb = {.is_decided = true, .decided_n = n}};
         assert_int_equal(begin_between(&run, rows[2].source, NULL), n <= 2 ? 100 + n : 0);
+        run = (struct verb_run){.ndb = {.is_decided = true, .decided_n = n, .rewinds = true}};
+        assert_int_equal(begin_between(&run, rows[2].source, NULL), n == 0 ? 100 : 0);
     }
     run = (struct verb_run){.ndb = {.detoured = 1, .merged = 1}};
     assert_int_equal(begin_between(&run, rows[2].source, NULL), 102);
