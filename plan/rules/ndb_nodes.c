@@ -77,6 +77,14 @@ const char *ndb_arrival_wait(const struct work *w, uint8_t server)
     return "another cluster is not past the gap in its binary log yet: see regent ring status";
 }
 
+static bool has_unread_reader(const struct work *w)
+{
+    RING_EACH(c, ring_readers(w->in->state, w->in->cluster)) {
+        if (ndb_newest(w, c, 0) == NULL) return true;
+    }
+    return false;
+}
+
 const char *ndb_removal_problem(const struct work *w, uint8_t server, uint32_t leaving)
 {
     const char *problem = fsm_sql_node_removal_problem(w->in->state, w->cluster, server);
@@ -86,6 +94,10 @@ const char *ndb_removal_problem(const struct work *w, uint8_t server, uint32_t l
     if (!ring_is_whole(w->in->state, w->in->cluster) && (leaving & (FSM_LEAVE_GONE | FSM_LEAVE_ANYWAY)) == 0) {
         return "a cluster is out of the ring, and its return may need this binary log: regent channel return first "
                "(last resort: --anyway)";
+    }
+    if (is_read && has_unread_reader(w) && (leaving & FSM_LEAVE_ANYWAY) == 0) {
+        return "a cluster that reads this one does not answer, and may need this binary log: bring it back first (last "
+               "resort: --anyway)";
     }
     return ndb_departure_problem(w, server);
 }

@@ -452,6 +452,10 @@ static void a_removed_sql_node_is_read_while_needed_and_leaves_its_id(void **sta
     seen(0, 1)->facts.ndb.logs = false;
     assert_non_null(strstr(ndb_removal_problem(at(0), 0, 0), "ndb_log_bin"));
     seen(0, 1)->facts.ndb.logs = true;
+    seen(1, 0)->outcome = seen(1, 1)->outcome = VIEW_REFUSED;
+    assert_non_null(ndb_removal_problem(at(0), 0, 0));
+    assert_null(ndb_removal_problem(at(0), 0, FSM_LEAVE_ANYWAY));
+    seen(1, 0)->outcome = seen(1, 1)->outcome = VIEW_OK;
     assert_int_equal(change_server("s1", SERVER_ACT_LEAVE), FSM_OK);
     assert_int_equal(change_server("s1", SERVER_ACT_DROP), FSM_UNSAFE);
     seen(0, 1)->facts.ndb.whole_since = 50;
