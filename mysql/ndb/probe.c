@@ -61,7 +61,7 @@ void ndb_write_probe_for_verb(struct text *sql, const struct verb *verb, bool wi
     }
     if (kind == VERB_UNROUTE) {
         text_add(sql, "SELECT COUNT(*) AS busy_n FROM information_schema.PROCESSLIST WHERE USER = 'system user' AND"
-                      " COMMAND <> 'Daemon' AND IFNULL(STATE, '') NOT LIKE 'Replica has read all relay log%' AND"
+                      " COMMAND <> 'Daemon' AND IFNULL(STATE, '') NOT LIKE '% has read all relay log%' AND"
                       " IFNULL(STATE, '') <> 'Waiting for an event from Coordinator';\n");
     }
     probe_mysql_write_for_verb(sql, verb, with_events);
