@@ -15,7 +15,8 @@ static void read_expected(const struct line *line, struct expected *e)
     *e = (struct expected){line_get(line, "mark"), line_get(line, "mutant"), line_get(line, "rule"),
                            line_has(line, "outage") ? line_get_time(line, "outage") : INT64_MAX};
     bool has_mark = e->mark.text[0] != '\0', has_mutant = e->mutant.text[0] != '\0';
-    if (!has_mark && !has_mutant) line_refuse(line, "the line", "a mark or a mutant");
+    if (!has_mark && !has_mutant && !line_has(line, "outage"))
+        line_refuse(line, "the line", "a mark, a mutant or an outage");
     if (has_mark && marks_find(e->mark.text) == marks_n())
         line_refuse(line, "mark", "a mark of this program, and a build with MUTANTS=1");
     if (has_mutant && !mutant_exists(e->mutant.text))

@@ -298,7 +298,7 @@ def exit_cases():
         (["--line", "cluster a servers=9"], "servers needs a number from"),
         (["--line", "world " + "x" * 500], "needs room in the line"))]
     cases += [(2, [*calm, "--line", line], what) for line, what in (
-        ("expect", "needs a mark or a mutant"), ("expect mark=no_such", "needs a mark of this program"),
+        ("expect", "needs a mark, a mutant or an outage"), ("expect mark=no_such", "needs a mark of this program"),
         ("expect mutant=no_such", "needs a mutant of this program"), ("expect mutant=lose_vote", "rule needs"),
         ("fault no-such at=0s", "needs a name from"), ("fault transfer at=soon", "at needs seconds"),
         ("fault kill-manager at=0s who=m4", "needs a manager"), ("fault isolate at=0s who=x", "needs a node"),
