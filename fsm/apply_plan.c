@@ -155,9 +155,7 @@ enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a)
     fsm_limits_drop_plans(a->state, plan->cluster / FSM_BLOCK_PLACES);
     note_begin(a, cluster, plan);
     fsm_site_note_begun(cluster, plan);
-    /* The host of a master that is opened again may have rebooted, and so lost the rules of its lease. */
-    bool replaces = (plan->kind == PLAN_FAILOVER && plan->to != plan->from) || plan->kind == PLAN_SITE_FAILOVER;
-    if (fsm_kind_of(plan)->moves_mode && !replaces) fsm_lease_ask_again(a, cluster);
+    fsm_lease_note_begun(a, cluster, plan);
     if (fsm_kind_of(plan)->begin != NULL) fsm_kind_of(plan)->begin(a, cluster, plan);
     return FSM_OK;
 }

@@ -75,6 +75,31 @@ void fsm_lease_ask_again(const struct fsm_apply *a, struct fsm_cluster *cluster)
     cluster->lease.token = fsm_token_at(a->state, a->index);
 }
 
+bool fsm_lease_waits_for(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    if (plan == NULL || !fsm_kind_of(plan)->moves_mode) return false;
+    if (state->version < 3) return true; /* S4 */
+    if (plan->kind == PLAN_CLOSE) return plan->from == cluster->master;
+    bool is_move = plan->kind == PLAN_FAILOVER || plan->kind == PLAN_SWITCHOVER;
+    return !is_move || plan->step != STEP_REPOINT; /* The new master is open, and a lost replica may hold that up. */
+}
+
+/* The undo of a switchover opens only the process that the plan has found open, so the lease guards it. */
+static bool stays_guarded(const struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    if (a->state->version < 3) return false; /* S4 */
+    return plan->kind == PLAN_SWITCHOVER && !fsm_plan_switches_back(plan) && fsm_lease_phase(cluster) == LEASE_HELD;
+}
+
+void fsm_lease_note_begun(const struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan)
+{
+    bool replaces = (plan->kind == PLAN_FAILOVER && plan->to != plan->from) || plan->kind == PLAN_SITE_FAILOVER;
+
+    if (replaces || !fsm_lease_waits_for(a->state, cluster, plan) || stays_guarded(a, cluster, plan)) return;
+    /* The host of a master that is opened again may have rebooted, and so lost the rules of its lease. */
+    fsm_lease_ask_again(a, cluster);
+}
+
 void fsm_lease_replace(struct fsm_cluster *cluster, enum fsm_fence fence)
 {
     if (fence != FENCE_F2_CLOSED && fsm_lease_phase(cluster) != fsm_lease_phase_none) {
@@ -130,7 +155,7 @@ enum fsm_code fsm_apply_lease(struct fsm_apply *a)
         FSM_RECORD(a, cluster, lease_ended, fsm_server_name(cluster, cluster->master));
         return FSM_OK;
     }
-    if (plan != NULL && fsm_kind_of(plan)->moves_mode) return FSM_REFUSE(a, FSM_BUSY, "a plan is changing read_only");
+    if (fsm_lease_waits_for(a->state, cluster, plan)) return FSM_REFUSE(a, FSM_BUSY, "a plan is changing read_only");
     if (c->act == LEASE_ACT_ASK) return ask(a, cluster, c);
     if (c->act == LEASE_ACT_HOLD && phase == LEASE_ASKED) {
         cluster->lease.phase = LEASE_HELD;

@@ -4,8 +4,8 @@
  *
  *   none -> ASKED -> HELD -> ENDED
  *
- * Each change of its length or its confirmers, and each plan that may open the master, makes it ASKED again, under a
- * new token. So HELD and ENDED mean: the master is closed, or its ports close when the renewals end. */
+ * Each change of its length or its confirmers, and each plan that may open a restarted master, makes it ASKED again,
+ * under a new token. So HELD and ENDED mean: the master is closed, or its ports close when the renewals end. */
 #ifndef REGENT_FSM_FENCING_H
 #define REGENT_FSM_FENCING_H
 
@@ -26,6 +26,9 @@ extern const char *const fsm_fence_layers[FSM_LAYERS_N];
 
 /* The phase of the present master's lease; none when the lease is that of an earlier one. */
 enum fsm_lease_phase fsm_lease_phase(const struct fsm_cluster *cluster);
+/* True while the lease can be neither asked for nor held, since this running plan (NULL: none) may open or close the
+ * master. Planner and FSM must both use this function. */
+bool fsm_lease_waits_for(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct fsm_plan *plan);
 /* The servers whose agents must all confirm while no leader answers; empty: only a leader renews it. */
 fsm_set fsm_lease_confirmers(const struct fsm_lease *lease);
 

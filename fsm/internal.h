@@ -201,6 +201,8 @@ const char *fsm_limits_invariant(const struct fsm_state *state);
 enum fsm_code fsm_apply_lease(struct fsm_apply *a);
 /* The lease does not count until the agent has reported it again. */
 void fsm_lease_ask_again(const struct fsm_apply *a, struct fsm_cluster *cluster);
+/* The same, if that plan may open a process which the lease does not guard. */
+void fsm_lease_note_begun(const struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan);
 /* Before the epoch changes: a master that a failover has not closed loses its lease, and so its process. */
 void fsm_lease_replace(struct fsm_cluster *cluster, enum fsm_fence fence);
 enum fsm_code fsm_apply_job(struct fsm_apply *a);

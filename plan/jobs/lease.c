@@ -75,7 +75,7 @@ static void ask_if_changed(struct work *w)
 void lease_step(struct work *w)
 {
     const struct fsm_cluster *c = w->cluster;
-    if (w->plan != NULL && fsm_kind_of(w->plan)->moves_mode) return;
+    if (fsm_lease_waits_for(w->in->state, c, w->plan)) return;
     if (!is_wanted(c)) {
         if (fsm_lease_phase(c) != fsm_lease_phase_none) (void)propose(w, LEASE_ACT_DROP);
         return;
