@@ -52,21 +52,12 @@ bool detach_is_possible(const struct work *w, uint8_t server)
     return work_reads(w, server) || detach_can_be_locked_out(w, server);
 }
 
-/* One that comes back within seconds is a spare again sooner if it stays in A. */
-static bool stays_cut_off(const struct work *w, uint8_t server)
-{
-    enum { RECONNECT_MS = 5000 };
-    const struct view_observation *o = evidence_self(w->in->view, server);
-    if (!repair_is_cut_off(w, server)) return false;
-    return evidence_idle_ms(o, evidence_channel_from(w->cluster, &o->facts, w->cluster->master)) >= RECONNECT_MS;
-}
-
 /* One of several whose receiver is stopped, or that is on its way back, stays until enough others work. */
 static bool is_one_too_many(const struct work *w, const struct fsm_reign *reign, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     bool is_useless = s->state != SERVER_MEMBER || fsm_server_steps_down(s) || repair_is_lost(w, server) ||
-                      stopped_applier_by_hand(w, server) || stays_cut_off(w, server);
+                      stopped_applier_by_hand(w, server) || repair_stays_cut_off(w, server);
     fsm_set misplaced = ackers_misplaced(w);
     if (misplaced != 0 && fsm_set_has(ackers_working(w) & ~misplaced, server)) return false; /* Those leave first. */
     return fsm_set_count(ackers_working(w) & ~FSM_BIT(server)) >= (is_useless ? reign->k : ackers_wanted(w));

@@ -91,6 +91,14 @@ bool repair_is_cut_off(const struct work *w, uint8_t server)
     return is_overdue || evidence_idle_ms(o, ch) >= CONNECT_MS;
 }
 
+bool repair_stays_cut_off(const struct work *w, uint8_t server)
+{
+    enum { RECONNECT_MS = 5000 };
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    if (!repair_is_cut_off(w, server)) return false;
+    return evidence_idle_ms(o, evidence_channel_from(w->cluster, &o->facts, w->cluster->master)) >= RECONNECT_MS;
+}
+
 bool repair_has_old_channel(const struct work *w)
 {
     const struct fsm_plan *promotion = work_find_plan(w, w->cluster->reigns[0].token);

@@ -22,6 +22,8 @@ bool repair_is_attached(const struct work *w, uint8_t server);
 bool repair_is_lost(const struct work *w, uint8_t server);
 /* True when it answers, but no longer hears its master. Both may still show the connection as open. */
 bool repair_is_cut_off(const struct work *w, uint8_t server);
+/* The same for several seconds: a short break is over sooner than a change would be. */
+bool repair_stays_cut_off(const struct work *w, uint8_t server);
 
 /* True when the plan that promoted the master has ended before it dropped its channel. With that channel the master
  * could not follow its next successor. */

@@ -4,7 +4,8 @@
 #include <string.h>
 
 #include "fsm/fencing.h"
-#include "fsm/kind.h"
+#include "lib/base/mark.h"
+#include "plan/due/repair.h"
 #include "plan/jobs/jobs_private.h"
 
 enum {
@@ -37,7 +38,12 @@ static fsm_set choose_confirmers(const struct work *w)
 {
     fsm_set ackers = fsm_reign_awaited(w->cluster, fsm_reign_current(w->cluster)), all = listening(w);
     if (w->cluster->fence.is_strict) return 0;
-    return (all & ackers) != 0 ? all & ackers : all;
+    if ((all & ackers) != 0) return all & ackers;
+    /* The master needs the answer of each, so one that it cannot reach would leave it without a lease. */
+    fsm_set cut_off = work_select(w, all, repair_stays_cut_off);
+    if (cut_off == 0 || cut_off == all) return all;
+    MARK(lease_passes_over_cut_off);
+    return all & ~cut_off;
 }
 
 static struct fsm_cmd_lease *propose(struct work *w, enum fsm_lease_act act)
