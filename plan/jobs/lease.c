@@ -130,8 +130,15 @@ void lease_report(const struct plan_input *input, struct text *t)
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
     const struct fsm_cluster *c = w.cluster;
-    if (!is_wanted(c) || c->plan != 0 || input->led_ms < GREETED_MS) return;
+    if (c->master >= c->servers_n || c->plan != 0 || input->led_ms < GREETED_MS) return;
     const struct host_report *r = jobs_agent(&w, c->master);
+    if (!is_wanted(c)) {
+        const struct host_view *host = input->hosts[c->master];
+        if (r != NULL || host == NULL || host->report.lease_token == 0) return;
+        text_add(t, "its agent does not report, and has not lifted the lease: unless it runs, the master's ports are "
+                    "blocked when that runs out");
+        return;
+    }
     bool is_held = fsm_lease_phase(c) == LEASE_HELD;
     if (r == NULL && is_held) {
         text_add(t, "its agent does not report: unless it runs, the lease runs out and the master is replaced");
