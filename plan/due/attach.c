@@ -55,6 +55,10 @@ bool attach_is_fit(const struct work *w, uint8_t server)
         MARK(attach_needs_other_managers);
         return false;
     }
+    if (repair_is_cut_off(w, server)) { /* Commits would wait for the attempt, and it would stay in A. */
+        MARK(attach_passes_over_cut_off);
+        return false;
+    }
     if (evidence_lacks_plugin(w->cluster, f)) return false;
     /* A10: a restart would lose what it acknowledged. */
     if (!ackers_keeps_relay_log(w, f) && !is_async(w)) return false;
