@@ -44,7 +44,9 @@ bool detach_leaves_connection(const struct work *w, uint8_t server)
 {
     const struct fsm_reign *reign = work_reign(w);
     if (reign->k == 0 || !repair_is_cut_off(w, server)) return false;
-    return facts_of(w, w->cluster->master)->source_clients >= fsm_set_count(reign->ackers);
+    /* Not each member of A has had a connection: an attach may have failed. */
+    fsm_set alive = ackers_attached(w) & ~work_select(w, reign->ackers, repair_is_cut_off);
+    return facts_of(w, w->cluster->master)->source_clients > fsm_set_count(alive);
 }
 
 bool detach_is_possible(const struct work *w, uint8_t server)
