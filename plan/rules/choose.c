@@ -287,12 +287,38 @@ static bool has_failed(const struct work *w, uint8_t server)
     return series_is_older(w->in->view, server, last->holder);
 }
 
+/* How long it would take to execute its relay log. 0: that is too short to choose by. */
+static int64_t backlog_ms(const struct work *w, uint8_t server)
+{
+    enum { SHORT_MS = 1000 }; /* A busy replica always has a rest to execute, but its position moves. */
+    const struct view_facts *f = facts_of(w, server);
+    if (f->unmoved_ms < SHORT_MS) return f->backlog.least_ms >= SHORT_MS ? f->backlog.least_ms : 0;
+    return position_contains(w->cluster->flavour, f->executed, choose_received(w, server)) ? 0 : VIEW_UNBOUNDED_MS;
+}
+
+/* True when it has long had nothing from 'source', which it follows in a chain: not even a heartbeat. */
+static bool is_cut_off_from(const struct work *w, uint8_t server, uint8_t source)
+{
+    enum { SILENT_MS = 5000 };
+    if (source >= w->cluster->servers_n || source == w->cluster->master) return false;
+    const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, server), source);
+    if (ch == NULL || ch->idle_ms < (int64_t)w->cluster->timeout_ms + SILENT_MS) return false;
+    MARK(choose_cut_off_in_chain);
+    return true;
+}
+
 static bool is_better(const struct work *w, uint8_t server, uint8_t than, fsm_set ackers)
 {
     bool is_acker = fsm_set_has(ackers, server), than_is = fsm_set_has(ackers, than);
     if (has_failed(w, server) || has_failed(w, than)) return has_failed(w, than);
     if (async_is_unprotected(w->cluster)) return has_more(w, server, than); /* No acker proves anything. */
-    return is_acker != than_is ? is_acker : has_more(w, server, than);
+    if (is_acker != than_is) return is_acker;
+    /* What such a replica lacks, it fetches from an acker at once. */
+    if (!is_acker && backlog_ms(w, server) != backlog_ms(w, than)) {
+        MARK(choose_shorter_backlog);
+        return backlog_ms(w, server) < backlog_ms(w, than);
+    }
+    return has_more(w, server, than);
 }
 
 /* Right rows count first, then a version that the other one can follow, then rows that are not in doubt, then that
@@ -365,6 +391,7 @@ static bool may_displace(const struct work *w, uint8_t server, uint8_t chosen)
     if (evidence_self(w->in->view, server)->refuses_control) return false; /* No verb would work there. */
     if (was_tried(w, server)) return false; /* L1: it would fail again. */
     if (is_far_behind(w, server, chosen)) return false; /* Clients would wait for long. */
+    if (is_cut_off_from(w, server, chosen)) return false; /* It could neither fetch nor get that acker. */
     return !ackers_are_too_few(w, server, 0) || ackers_are_too_few(w, chosen, 0); /* It could not open. */
 }
 
@@ -472,15 +499,6 @@ static bool is_healthy_acker(const struct work *w, uint8_t server)
     return !choose_is_errant(w, f->executed) && !choose_is_errant(w, f->binlog);
 }
 
-/* An acker is the next successor, and may have to execute its backlog first. 0: that is too short to choose by. */
-static int64_t backlog_ms(const struct work *w, uint8_t server)
-{
-    enum { SHORT_MS = 1000 }; /* A busy replica always has a rest to execute, but its position moves. */
-    const struct view_facts *f = facts_of(w, server);
-    if (f->unmoved_ms < SHORT_MS) return f->backlog.least_ms >= SHORT_MS ? f->backlog.least_ms : 0;
-    return position_contains(w->cluster->flavour, f->executed, choose_received(w, server)) ? 0 : VIEW_UNBOUNDED_MS;
-}
-
 bool choose_keeps_backlog(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -532,6 +550,7 @@ static bool is_better_acker(const struct work *w, uint8_t to, uint8_t server, ui
     }
     bool can_follow = !series_is_older(w->in->view, server, to);
     if (can_follow == series_is_older(w->in->view, than, to)) return can_follow;
+    if (is_cut_off_from(w, server, to) != is_cut_off_from(w, than, to)) return is_cut_off_from(w, than, to);
     fsm_set allowed = zones_allowed_ackers(w->cluster, to);
     if (fsm_set_has(allowed, server) != fsm_set_has(allowed, than)) return fsm_set_has(allowed, server);
     int64_t later_ms = backlog_ms(w, server) - backlog_ms(w, than);
