@@ -461,6 +461,7 @@ bool work_backs_off(struct work *w, enum fsm_plan_kind kind)
     if (newest->is_early && newest->epoch == w->cluster->epoch_undone) return false; /* It has tried nothing. */
     /* Its master is closed, and the next plan has another candidate. */
     if (newest->by_operator && phrase_has(newest->reason, PHRASE_candidate_lost)) return false;
+    if (phrase_has(newest->reason, PHRASE_other_is_ready)) return false; /* Clients have waited for it already. */
     if (ms >= WORK_BACKOFF_MS && !(MUTANT(never_again) && kind == PLAN_FAILOVER)) return false;
     MARK(work_backs_off);
     const char *brake = fsm_plan_moves_master(newest) ? "brake back-off: " : "";
