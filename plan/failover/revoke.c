@@ -480,6 +480,13 @@ static void add_missing(const struct work *w, fsm_set missing, struct text *t)
     }
 }
 
+/* No lease is ended and no host powered off for a candidate that could not open, so that fence is not what it lacks. */
+static bool is_unproven(const struct work *w, const struct revoke *r, uint8_t to)
+{
+    if (ackers_are_too_few(w, to, 0) && !fsm_fence_suffices(w->cluster, FENCE_F1_ACKS_REVOKED)) return false;
+    return fence_of(w, r, to) == fsm_fence_none;
+}
+
 static void give_up(struct work *w, const struct revoke *r, uint8_t to)
 {
     struct text reason = work_fail(w);
@@ -491,7 +498,7 @@ static void give_up(struct work *w, const struct revoke *r, uint8_t to)
         unit_add_unfenced(w->cluster, old_master(w), &reason);
         return;
     }
-    if ((r->ackers & ~r->done) == 0 && to != FSM_SERVER_NONE && fence_of(w, r, to) == fsm_fence_none) {
+    if ((r->ackers & ~r->done) == 0 && to != FSM_SERVER_NONE && is_unproven(w, r, to)) {
         MARK(revoke_unproven);
         WORK_SAY(w, &reason, no_proof, work_name(w, old_master(w)));
         return;
