@@ -516,9 +516,10 @@ static void check_master_opens(struct check_site *cs, const struct fsm_state *st
 static bool has_acker(const struct check_site *cs, const struct fsm_cluster *c)
 {
     const struct fsm_reign *r = fsm_reign_current(c);
+    if (r == NULL) return false; /* It is not enrolled, so it has no master. */
     sim_node master = mysqld_node(cs->site->servers[c->master]);
     unsigned n = 0;
-    for (uint8_t i = 0; r && i < c->servers_n; i++) {
+    for (uint8_t i = 0; i < c->servers_n; i++) {
         bool can_join = c->reigns_n == 1 && is_fit(cs, c, i) &&
                         mysqld_can_follow(cs->site->servers[i], cs->site->servers[c->master]);
         bool is_member = (fsm_set_has(r->ackers, i) || can_join) && c->servers[i].state == SERVER_MEMBER;
