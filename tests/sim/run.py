@@ -136,7 +136,8 @@ def on_all_cores(function, items):
 def play_folder(o, folder):
     def play(path):
         name = os.path.relpath(path, ROOT)
-        if ("mutant" if folder == "mutants" else "mark") not in scenarios.expected(path):
+        needed = {"mutants": {"mutant"}, "marks": {"mark"}, "regressions": {"mark", "outage"}}[folder]
+        if not needed & scenarios.expected(path).keys():
             return f"{name}: it expects nothing, so it tests nothing"
         code, output = run([os.path.join(o.mutants, "regent-sim"), "--quiet", "--marks", "--play", path])
         o.reached.append(marks.read_marks(output))
