@@ -72,25 +72,18 @@ static bool is_network_error(uint32_t io_errno)
     return io_errno == 0 || io_errno == NO_SOCKET || io_errno == NO_CONNECTION || io_errno == CONNECTION_LOST;
 }
 
-/* True when the managers read every acker, and fewer of the replicas that they read reach the master than a commit
- * waits for. With enough of them, others may still be made its ackers, which costs less than a failover. */
+/* True when the managers read every acker, and every replica that they read fails to reach the master. Any
+ * other replica may still be made its acker, which costs less than a failover. */
 static bool is_cut_off(const struct fsm_cluster *cluster, const struct view *view)
 {
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     if (fsm_durability_now(cluster) != DURABILITY_LOSSLESS || reign == NULL || !reign->lossless) return false;
-    unsigned reaching_n = 0, cut_off_n = 0;
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         const struct view_observation *o = evidence_best(cluster, view, i);
         const struct view_channel *ch = o != NULL ? evidence_channel_from(cluster, &o->facts, cluster->master) : NULL;
         if (!fsm_set_has(reign->ackers, i) && (ch == NULL || cluster->servers[i].state != SERVER_MEMBER)) continue;
-        if (ch == NULL) return false;
-        if (ch->io == VIEW_IO_CONNECTING && is_network_error(ch->io_errno)) cut_off_n++;
-        else reaching_n++;
+        if (ch == NULL || ch->io != VIEW_IO_CONNECTING || !is_network_error(ch->io_errno)) return false;
     }
-    if (reaching_n == 0) return true;
-    if (reaching_n >= reign->k) return false;
-    if (reaching_n + cut_off_n <= reign->k) return false; /* The next master would have too few as well. */
-    MARK(sick_has_too_few_replicas);
     return true;
 }
 
@@ -172,9 +165,8 @@ void sick_add_outlook(const struct fsm_cluster *cluster, const struct view *view
 static void add_blocked_outlook(const struct work *w, struct text *t)
 {
     if (is_cut_off(w->cluster, w->in->view)) {
-        text_addf(t, "%s it, so a failover is due when commits have waited for %u s (detect.write_timeout)",
-                  work_reign(w)->k > 1 ? "too few replicas reach" : "no replica reaches",
-                  fsm_write_timeout_ms(w->cluster->write_timeout_ms) / 1000);
+        text_addf(t, "no replica reaches it, so a failover is due when commits have waited for %u s "
+                     "(detect.write_timeout)", fsm_write_timeout_ms(w->cluster->write_timeout_ms) / 1000);
         return;
     }
     text_add(t, "after 2 s another replica acknowledges its commits; if none can, ");
