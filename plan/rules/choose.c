@@ -307,14 +307,25 @@ static bool is_cut_off_from(const struct work *w, uint8_t server, uint8_t source
     return true;
 }
 
+/* True when both have received about as much, and until about the same moment. */
+static bool have_kept_pace(const struct work *w, uint8_t a, uint8_t b)
+{
+    enum { APART_MS = 2000 };
+    const struct view_channel *of_a = first_channel(facts_of(w, a)), *of_b = first_channel(facts_of(w, b));
+    if (of_a == NULL || of_b == NULL) return false;
+    if (of_a->idle_ms > of_b->idle_ms + APART_MS || of_b->idle_ms > of_a->idle_ms + APART_MS) return false;
+    return position_lacks(w->cluster->flavour, choose_received(w, a), choose_received(w, b)) <= BEHIND_MAX &&
+           position_lacks(w->cluster->flavour, choose_received(w, b), choose_received(w, a)) <= BEHIND_MAX;
+}
+
 static bool is_better(const struct work *w, uint8_t server, uint8_t than, fsm_set ackers)
 {
     bool is_acker = fsm_set_has(ackers, server), than_is = fsm_set_has(ackers, than);
     if (has_failed(w, server) || has_failed(w, than)) return has_failed(w, than);
     if (async_is_unprotected(w->cluster)) return has_more(w, server, than); /* No acker proves anything. */
     if (is_acker != than_is) return is_acker;
-    /* What such a replica lacks, it fetches from an acker at once. */
-    if (!is_acker && backlog_ms(w, server) != backlog_ms(w, than)) {
+    /* The little that such a replica lacks, it fetches from an acker at once. */
+    if (!is_acker && backlog_ms(w, server) != backlog_ms(w, than) && have_kept_pace(w, server, than)) {
         MARK(choose_shorter_backlog);
         return backlog_ms(w, server) < backlog_ms(w, than);
     }
