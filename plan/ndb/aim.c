@@ -60,7 +60,8 @@ static bool are_all_logs_too_short(const struct work *w, uint8_t lost, uint8_t d
 {
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
         const struct view_facts *f = ndb_facts(w, donor, i);
-        if (f != NULL && f->ndb.logs && !is_log_too_short(w, lost, f->server_id)) return false;
+        if (f != NULL ? !f->ndb.logs : !ndb_runs_unread(w, donor, i)) continue;
+        if (!is_log_too_short(w, lost, w->in->state->clusters[donor].servers[i].server_id)) return false;
     }
     return true;
 }

@@ -249,8 +249,7 @@ static bool awaits_unread_source(struct choosing *c)
 {
     const struct fsm_cluster *from = cluster_at(c, c->cluster);
     for (uint8_t i = 0; i < from->servers_n; i++) {
-        if (from->servers[i].state != SERVER_MEMBER || ndb_facts(c->w, c->cluster, i) != NULL) continue;
-        if (ndb_is_gone(c->w, c->cluster, i)) continue;
+        if (!ndb_runs_unread(c->w, c->cluster, i)) continue;
         text_addf(&c->problem, "it has stopped at a gap. %s of %s does not answer, and may have logged what is missing: "
                                "let the managers reach it", from->servers[i].name, from->name);
         return true;

@@ -26,6 +26,8 @@ uint64_t ndb_logged(const struct work *w, uint8_t cluster);
 bool ndb_is_ahead(const struct work *w, uint8_t cluster, uint64_t epoch);
 /* N1: true when an SQL node of w's cluster that cannot be read certainly applies nothing. */
 bool ndb_is_gone(const struct work *w, uint8_t cluster, uint8_t server);
+/* True for a member that the leader does not read, and that is not known to be gone. */
+bool ndb_runs_unread(const struct work *w, uint8_t cluster, uint8_t server);
 /* The SQL node that a channel of 'to' is committed to, or FSM_SERVER_NONE. */
 uint8_t ndb_sink(const struct fsm_cluster *to, const struct fsm_channel *channel);
 /* The cluster of 'among' from one of whose SQL nodes 'link' (may be NULL) reads, or RING_NONE. */

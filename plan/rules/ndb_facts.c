@@ -102,6 +102,12 @@ bool ndb_is_gone(const struct work *w, uint8_t cluster, uint8_t server)
     return true;
 }
 
+bool ndb_runs_unread(const struct work *w, uint8_t cluster, uint8_t server)
+{
+    if (ndb_observed(w, cluster, server) == NULL || ndb_facts(w, cluster, server) != NULL) return false;
+    return w->in->state->clusters[cluster].servers[server].state == SERVER_MEMBER && !ndb_is_gone(w, cluster, server);
+}
+
 uint8_t ndb_sink(const struct fsm_cluster *to, const struct fsm_channel *channel)
 {
     return fsm_server_with_id(to, channel->route.sink_id);

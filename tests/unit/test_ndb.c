@@ -377,6 +377,11 @@ static void a_catch_up_that_no_log_can_serve_leaves_the_channel_working(void **s
     route("ac", NDB_SOURCE_LOST, 60);
     route("ab", NDB_SOURCE_LOST, 100);
     assert_int_equal(fail_route("bc", "catch-up", STEP_REPOINT, TOO_SHORT).link.source.server_id, 21);
+    seen(1, 1)->outcome = VIEW_TIMED_OUT;
+    seen(1, 1)->ok_age_ms = 5000;
+    assert_null(ndb_refused_catch_up(at(2), 0)); /* That log may reach back. */
+    seen(1, 1)->outcome = VIEW_OK;
+    seen(1, 1)->ok_age_ms = 0;
     assert_int_equal(fail_route("bc", "retry", STEP_REPOINT, TOO_SHORT).link.source.server_id, 22);
     assert_int_equal(route("bc", NDB_ROUTE_CHANGED, 0).link.route.carries.words[0], 0x2);
     ndb_channel_report(at(2), fsm_channel_find(x->state, "ac", NULL), &report);
