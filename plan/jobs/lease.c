@@ -135,8 +135,8 @@ void lease_report(const struct plan_input *input, struct text *t)
     if (!is_wanted(c)) {
         const struct host_view *host = input->hosts[c->master];
         if (r != NULL || host == NULL || host->report.lease_token == 0) return;
-        text_add(t, "its agent does not report, and has not lifted the lease: unless it runs, the master's ports are "
-                    "blocked when that runs out");
+        text_add(t, "its agent does not report, and may not have lifted the lease, whose end blocks the master's "
+                    "ports: start regent-agent on its host");
         return;
     }
     bool is_held = fsm_lease_phase(c) == LEASE_HELD;

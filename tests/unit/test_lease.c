@@ -557,7 +557,7 @@ static void status_says_what_puts_it_at_risk(void **state)
     lose_agent(DB1);
     assert_report("the lease runs out and the master is replaced");
     pause_cluster(true);
-    assert_report("has not lifted the lease");
+    assert_report("may not have lifted the lease");
     hosts[DB1].report.lease_token = 0;
     assert_report("");
 }
