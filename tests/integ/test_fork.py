@@ -264,7 +264,9 @@ def test_a_standby_is_made_from_empty_hosts(sites: Sites) -> None:
     sites.group.add_cluster(sites.cluster_file("west"))
     wait_for("an alarm for the copy that has no donor", 60,
              lambda: "gets the data of the primary site" in " ".join(sites.regent("alarm", "list")[1].split()), 0.5)
+    sites.regent("cluster", "pause", "west")  # Else the first agent that reports would be the only donor.
     start_agents(sites, "east")
+    sites.regent("cluster", "resume", "west")
     wait_compared(sites, "west")
     finish(sites)
     assert [text.split()[-1] for text in texts(sites, "job.begin")] == ["east3", "west1", "west1"]
