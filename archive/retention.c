@@ -50,6 +50,7 @@ static const struct archive_proof *last_passed(const struct catalogue *c, const 
 static void pin_backups(struct retention *r)
 {
     const struct catalogue *c = &r->archive->catalogue;
+    const struct archive_backup *unproven = NULL; /* Its proof has failed, perhaps only for its host. */
     for (size_t i = c->backups_n; i-- > 0;) {
         const struct archive_backup *b = &c->backups[i];
         bool is_base = b->time.us <= r->since.us && !archive_has_failed_proof(b);
@@ -61,7 +62,10 @@ static void pin_backups(struct retention *r)
         if (b->proof.has_passed) r->pins[PIN_PROVEN] = b;
         if (is_base) r->pins[PIN_BASE] = b;
         if (is_base && !archive_is_suspect(b)) r->pins[PIN_BASE_SOUND] = b;
+        if (b->time.us <= r->since.us && !b->proof.faults.in_backup && !b->proof.faults.in_log) unproven = b;
     }
+    if (r->pins[PIN_BASE] == NULL) r->pins[PIN_BASE] = unproven;
+    if (r->pins[PIN_BASE_THEN] == NULL) r->pins[PIN_BASE_THEN] = unproven;
 }
 
 static bool stays(const struct retention *r, const struct archive_backup *b)

@@ -633,6 +633,19 @@ TEST(the_newest_proven_backup_stays_with_its_segments)
     FAILS(archive_read(a, &(struct archive_span){1, extent.span.last}, take_segment, NULL, &e), -ERANGE, "no longer");
 }
 
+TEST(the_only_base_stays_when_its_proof_fails_for_the_host)
+{
+    prove("a", false);
+    commit(5);
+    back_up("b");
+    commit(1);
+    OK(expire(3));
+    HAS_BACKUPS("a b");
+    fail_proof("a", (struct archive_faults){.in_backup = true});
+    OK(expire(3));
+    HAS_BACKUPS("b");
+}
+
 TEST(nothing_expires_on_a_doubt)
 {
     commit(2);
@@ -728,6 +741,7 @@ int main(void)
         CASE(a_timeline_has_a_spare_record),
         CASE(a_store_that_is_gone_is_not_empty),
         CASE(the_newest_proven_backup_stays_with_its_segments),
+        CASE(the_only_base_stays_when_its_proof_fails_for_the_host),
         CASE(nothing_expires_on_a_doubt),
     };
     int failed_n = cmocka_run_group_tests(tests, NULL, NULL) + cmocka_run_group_tests(history, NULL, NULL);
