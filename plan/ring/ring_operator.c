@@ -148,6 +148,33 @@ static bool has_any_lost_tail(const struct work *w, struct text *t)
     return false;
 }
 
+static enum fsm_code judge_discard(const struct work *w, const char *kept, struct text *t)
+{
+    const struct fsm_state *state = w->in->state;
+    ring_set readers = ring_readers(state, w->in->cluster), downstream = ring_downstream(state, w->in->cluster);
+    char executed[FSM_GTID_SIZE];
+    RING_EACH(c, downstream) {
+        if (fsm_cluster_reads(&state->clusters[c])) continue;
+        return REFUSE(t, FSM_UNSAFE, "%s is out of the ring too, and may have those transactions: return it first. "
+                                     "Only --policy merge, which keeps them, need not wait for it",
+                      state->clusters[c].name);
+    }
+    RING_EACH(c, readers) {
+        const struct view_facts *master = ring_master(w, c);
+        MUST(master != NULL); /* ring_sent() has read it. */
+        ring_executed(&state->clusters[c], master, executed);
+        if (position_contains(w->cluster->flavour, executed, kept)) continue;
+        return REFUSE(t, FSM_UNSAFE, "a discard empties the binary logs of %s, and %s still needs them (it has executed "
+                                     "%s of %s): let it catch up first, see regent ring status. Only --policy merge "
+                                     "need not wait for that",
+                      w->cluster->name, state->clusters[c].name, POSITION_PAIR(executed, kept));
+    }
+    if (w->cluster->reigns_n == 1) return FSM_OK;
+    return REFUSE(t, FSM_UNSAFE, "an earlier epoch of %s has not ended, so nothing can be undone there: see regent "
+                                 "status. Only --policy merge, which keeps those transactions, need not wait for that",
+                  w->cluster->name);
+}
+
 enum fsm_code ring_begin_return(const struct work *w, enum fsm_policy policy, bool anyway, struct fsm_command *command,
                                 struct text *t)
 {
@@ -170,12 +197,8 @@ enum fsm_code ring_begin_return(const struct work *w, enum fsm_policy policy, bo
     uint64_t unsent_n = !ring_is_empty(readers) ? position_lacks(w->cluster->flavour, kept, master->binlog) : 0;
     if (unsent_n > 0 && policy == POLICY_HOLD) return hold(w, unsent_n, master->binlog, kept, t);
     bool discards = unsent_n > 0 && policy == POLICY_DISCARD;
-    RING_EACH(c, readers) {
-        if (!discards || fsm_cluster_reads(&in->state->clusters[c])) continue;
-        return REFUSE(t, FSM_UNSAFE, "%s is out of the ring too, and may have those transactions: return it first. "
-                                     "Only --policy merge, which keeps them, need not wait for it",
-                      in->state->clusters[c].name);
-    }
+    code = discards ? judge_discard(w, kept, t) : FSM_OK;
+    if (code != FSM_OK) return code;
     bool misses = ring_would_miss(w, &why);
     /* To keep out a cluster that takes writes would only hold these back too. */
     if (misses && !anyway && (master->read_only || discards)) {

@@ -11,7 +11,7 @@
  *     step CLUSTER                what the leader records, or the next stage of a return
  *     collect CLUSTER             whether its readers let it fail over
  *     rejects CLUSTER MS          its master refuses the managers; its replicas lost it MS ago, or with 0 have not
- *     lease CLUSTER    events CLUSTER (what follows from its parked ones) */
+ *     lease CLUSTER    given-up CLUSTER (an earlier epoch)    events CLUSTER (what follows from its parked ones) */
 #include <glob.h>
 #include <stdio.h>
 
@@ -241,6 +241,14 @@ static void reject_managers(uint8_t c, int64_t unheard_ms)
     }
 }
 
+/* As after a failover with --accept-loss. */
+static void give_up_reign(struct fsm_cluster *cluster)
+{
+    cluster->reigns[cluster->reigns_n++] = cluster->reigns[0];
+    cluster->reigns[1].loss_accepted = true;
+    cluster->reigns[0].epoch = cluster->epoch_used = ++cluster->epoch;
+}
+
 static void give_lease(struct fsm_cluster *cluster)
 {
     cluster->lease = (struct fsm_lease){.phase = LEASE_HELD, .epoch = cluster->epoch, .token = 1, .length_ms = 5000};
@@ -300,6 +308,7 @@ static void perform(char **words)
     else if (text_equal(words[0], "master-down")) end_master(c);
     else if (text_equal(words[0], "rejects")) reject_managers(c, strtol(words[2], NULL, 10));
     else if (text_equal(words[0], "lease")) give_lease(&x->state->clusters[c]);
+    else if (text_equal(words[0], "given-up")) give_up_reign(&x->state->clusters[c]);
     else if (text_equal(words[0], "events")) judge_events(c);
     else if (text_equal(words[0], "copied")) copy_to_backup(c);
     else if (text_equal(words[0], "error")) stop_applier(c, (uint32_t)strtoul(words[2], NULL, 10), words[3] != NULL);
