@@ -27,6 +27,7 @@ struct replacing {
     char ids[IDS_SIZE], source_ids[IDS_SIZE];
     struct sql_nodes other;
     struct replace_unsent unsent; /* Of the SQL node that has logged most. */
+    uint64_t sent;                /* The last epoch of this cluster that the other one has. */
     uint64_t saved, seeded;       /* The backup of its old data; the epoch at which the new data begins. */
     char sql[SEED_SQL_SIZE];
 };
@@ -124,10 +125,9 @@ static int read_ring(struct replacing *r)
 
 static int count_unsent(struct replacing *r)
 {
-    uint64_t sent = 0;
-    int rv = ask_applied(r, &r->s.source, r->ids, &sent);
+    int rv = ask_applied(r, &r->s.source, r->ids, &r->sent);
     struct text sql = TEXT_ON(r->sql);
-    replace_write_unsent_question(sent, &sql);
+    replace_write_unsent_question(r->sent, &sql);
     for (uint8_t i = 0; rv == 0 && i < r->s.target.spec.servers_n; i++) {
         struct replace_unsent u = {0};
         const struct query query = {.sql = r->sql, .read = replace_unsent_read, .arg = &u};
@@ -216,6 +216,16 @@ static int empty(struct replacing *r)
     return rv == 0 ? tell_all(r, target, replace_forget_epochs) : rv;
 }
 
+/* No channel brings a cluster its own rows, so it would never get those that an older backup lacks. */
+static int check_copy(struct replacing *r)
+{
+    uint64_t has = 0;
+    int rv = ask_applied(r, &r->s.target, r->ids, &has);
+    if (rv != 0 || has >= r->sent) return rv;
+    return err_set(&r->s.e, -EBUSY, "backup %" PRIu64 " is older than the last rows that %s has of it: run this command "
+                   "again without --backup", r->s.backup, r->from);
+}
+
 static int tell_reader(struct replacing *r, const char *reader)
 {
     uint64_t has = 0;
@@ -234,6 +244,7 @@ static int replace(struct replacing *r)
     int rv = seeding_back_up(&r->s);
     if (rv == 0) rv = empty(r);
     if (rv == 0) rv = seeding_fill(&r->s);
+    if (rv == 0) rv = check_copy(r);
     struct text sql = TEXT_ON(r->sql);
     replace_write_seeded_question(&sql);
     if (rv == 0) rv = ask_any(r, &r->s.target, &r->seeded);
