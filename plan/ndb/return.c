@@ -93,6 +93,15 @@ bool ndb_return(struct work *w)
     return true;
 }
 
+static bool can_write_pulse(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_facts *facts = ndb_facts(w, w->in->cluster, i);
+        if (facts != NULL && facts->ndb.logs && !facts->read_only) return true;
+    }
+    return false;
+}
+
 void ndb_add_return(const struct work *w, struct text *t)
 {
     if (w->cluster->ring.absence == ABSENCE_LOST) {
@@ -102,6 +111,8 @@ void ndb_add_return(const struct work *w, struct text *t)
     const struct fsm_channel *awaited = w->cluster->ring.absence == ABSENCE_OPENING ? find_away(w) : find_behind(w);
     text_add(t, "keep its applications away until that is done");
     if (awaited != NULL) text_addf(t, "; it waits for channel %s", awaited->spec.name);
+    if (awaited == NULL || w->cluster->ring.absence != ABSENCE_OPENING || can_write_pulse(w)) return;
+    text_add(t, ", for which Regent has to write a row: switch read_only off on a running SQL node with ndb_log_bin");
 }
 
 /* True when no SQL node has logged without a gap since the last epoch that was sent. No pulse is written meanwhile. */

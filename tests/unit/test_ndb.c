@@ -366,6 +366,20 @@ static void no_gap_is_passed_while_an_unread_sql_node_may_have_the_rows(void **s
     assert_string_equal(choose("ab").verdict, NDB_PASSES_GAP);
 }
 
+static void a_return_says_that_read_only_holds_it_up(void **state)
+{
+    char said[2 * FSM_TEXT_SIZE];
+    (void)state;
+    set_up_ring("ab", false);
+    x->state->clusters[0].ring.absence = ABSENCE_OPENING;
+    for (uint8_t i = 0; i < 2; i++) {
+        struct text t = TEXT_ON(said);
+        seen(0, i)->facts.read_only = true;
+        ndb_add_return(at(0), &t);
+        assert_int_equal(strstr(said, "switch read_only off") != NULL, i == 1);
+    }
+}
+
 static void a_catch_up_that_no_log_can_serve_leaves_the_channel_working(void **state)
 {
     struct channel_report report = {0};
@@ -759,6 +773,7 @@ int main(void)
         TEST(each_source_is_tried_once_at_a_gap),
         TEST(a_failed_plan_says_nothing_of_a_gap_unless_the_log_is_too_short),
         TEST(no_gap_is_passed_while_an_unread_sql_node_may_have_the_rows),
+        TEST(a_return_says_that_read_only_holds_it_up),
         TEST(a_catch_up_that_no_log_can_serve_leaves_the_channel_working),
         TEST(a_mesh_with_forwarded_epochs_is_not_moved),
         TEST(the_check_refuses_forwarded_epochs_in_a_mesh),
