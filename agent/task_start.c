@@ -9,6 +9,7 @@
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "agent/cut.h"
 #include "agent/mysqld.h"
@@ -51,6 +52,30 @@ static int start_with(const struct task *task, const char *once, struct err *e)
     return is_down && kept_has_lines(task->site) ? start_without_declared(task, once, e) : rv;
 }
 
+/* The names of the logs without their numbers. Where no option gives that, they are named after the host, and those of
+ * an earlier name may still be there. */
+static void find_log_base(const struct site *site, struct path *base)
+{
+    glob_t indexes = {0};
+    time_t newest = 0;
+    if (site_log_base(site, "log_bin", base)) return;
+    (void)path_fill(base, "%s/*-bin", site->datadir);
+    (void)glob(PATH("%s.index", base->text), 0, NULL, &indexes);
+    for (size_t i = 0; i < indexes.gl_pathc; i++) {
+        const char *index = indexes.gl_pathv[i];
+        struct stat file;
+        if (strstr(strrchr(index, '/'), "relay") != NULL || stat(index, &file) != 0 || file.st_mtime < newest) continue;
+        newest = file.st_mtime;
+        (void)path_fill(base, "%.*s", (int)(strrchr(index, '.') - index), index);
+    }
+    globfree(&indexes);
+}
+
+static int compare_numbered(const void *a, const void *b)
+{
+    return strverscmp(*(char *const *)a, *(char *const *)b);
+}
+
 /* Recovery begins at the last checkpoint, which is in the last file, or for a moment after a rotation in the one
  * before. */
 static int save_logs(const struct site *site, const char *dir, struct err *e)
@@ -58,12 +83,13 @@ static int save_logs(const struct site *site, const char *dir, struct err *e)
     struct path base;
     glob_t logs = {0};
     if (tree_exists(dir)) return 0;
-    if (!site_log_base(site, "log_bin", &base)) (void)path_fill(&base, "%s/*-bin", site->datadir);
+    find_log_base(site, &base);
     const char *partial = PATH("%s.new", dir);
     int rv = tree_make(partial, &site->owner, e);
     if (rv == 0 && glob(PATH("%s.[0-9]*[0-9]", base.text), 0, NULL, &logs) != 0) {
         rv = err_set(e, -ENOENT, "there are no binary logs at %s", base.text);
     }
+    if (rv == 0) qsort(logs.gl_pathv, logs.gl_pathc, sizeof logs.gl_pathv[0], compare_numbered);
     for (size_t i = logs.gl_pathc, n = 0; rv == 0 && i > 0 && n < LOGS_SAVED; i--) {
         const char *log = logs.gl_pathv[i - 1];
         if (strstr(strrchr(log, '/'), "relay") != NULL) continue;

@@ -118,7 +118,26 @@ def test_backup_master_is_copied_once_although_its_donor_replaces_it(scene):
 
 @pytest.mark.mariadb
 def test_replaced_master_drops_the_tail_that_no_acker_has(scene):
-    stage = set_up(scene)
+    check_tail_is_dropped_and_saved(scene, set_up(scene))
+
+
+@pytest.mark.mariadb_in_full
+def test_the_tail_is_saved_beside_logs_of_an_earlier_host_name(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.cluster.master.append_option("log_bin")
+    stage.cluster.give_own_accounts()
+    stage.set_up(durability="lossless")
+    for name in ("000001", "000002", "index"):
+        stale = pathlib.Path(stage.cluster.master.data, f"zz-bin.{name}")
+        stale.touch()
+        os.utime(stale, (1, 1))
+    stage.add_agents()
+    stage.write(20)
+    stage.wait_whole(stage.cluster.master, stage.cluster.backup)
+    check_tail_is_dropped_and_saved(scene, stage)
+
+
+def check_tail_is_dropped_and_saved(scene, stage):
     master, backup, replica = stage.cluster.servers
     stage.writer.stop()
     stage.cluster.wait_caught_up(master, [backup, replica])
