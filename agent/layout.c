@@ -161,7 +161,10 @@ int layout_make_directories(const struct site *site, struct err *e)
 /* The directory of an option's logs, and the last part of the option. False: they are inside, or there are none. */
 static bool find_outside(const struct site *site, const char *key, struct path *dir, const char **file)
 {
-    if (!site_path(site, key, dir) || below_datadir(site, dir->text) != NULL) return false;
+    if (!site_path(site, key, dir)) return false;
+    const char *below = below_datadir(site, dir->text);
+    /* A directory that is hidden, or "..", is not moved with the data. */
+    if (below != NULL && (below[0] != '.' || strchr(below, '/') == NULL)) return false;
     char *slash = strrchr(dir->text, '/');
     *slash = '\0';
     *file = slash + 1;

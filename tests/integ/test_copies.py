@@ -2,6 +2,7 @@
 import glob
 import json
 import os
+import pathlib
 import shutil
 import subprocess
 
@@ -271,6 +272,22 @@ def test_logs_elsewhere_outlast_a_lost_data_volume(scene):
     wait_rebuilt(stage, replica)
     assert glob.glob(f"{logs}/regent-old-*/bin.0*")
     assert any("its old logs stay in" in text and "/old-1" in text for text in events(stage, "job.finished"))
+    finish(stage)
+
+
+@pytest.mark.mariadb_in_full
+@pytest.mark.parametrize("logs", [".logs", "../logs-of-db3"])
+def test_logs_that_do_not_move_with_the_data_are_kept_with_it(scene, logs):
+    def lay_out(_, server):
+        os.mkdir(f"{server.data}/{logs}")
+        server.append_option(f"log_bin={server.data}/{logs}/bin")
+
+    stage = set_up_with(scene, lay_out)
+    replica = stage.cluster.servers[2]
+    replica.force("CREATE TABLE shop.own (n INT)")
+    wait_rebuilt(stage, replica)
+    old = glob.glob(f"{replica.data}/{logs}/regent-old-*/bin.0*")
+    assert any(b"shop.own" in pathlib.Path(path).read_bytes() for path in old)
     finish(stage)
 
 
