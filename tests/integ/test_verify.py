@@ -612,7 +612,7 @@ def test_a_frozen_worker_does_not_hold_up_the_master(lab):
 def test_a_frozen_repair_overwrites_no_newer_row(lab):
     scatter(lab)
     finish = lab.begin("--repair")
-    wait_for("the repair begins", 30, lambda: lab.shown()["differences"])
+    wait_for("the repair begins", 30, lambda: (shown := lab.shown()) and shown["differences"])
     worker = freeze_worker_when(lab, lambda: holds_locks(lab.master))
     lab.run("UPDATE t SET n = 1")
     os.kill(worker, signal.SIGCONT)
