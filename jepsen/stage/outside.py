@@ -103,10 +103,10 @@ class Haproxy:
         self.scene, self.name = api.scene, f"haproxy-{example}"
         self.port, self.read_port, checks_port = (self.scene.ports.take() for _ in range(3))
         self.address = f"127.0.0.1:{self.port}"
-        self._socket = self.scene.path(f"{example}.sock")
+        self._socket = f"regent-haproxy-{self.port}"  # An abstract one: the directory may be too long for a path.
         ours = {"bind :3306": f"bind {self.address}", "bind :3307": f"bind 127.0.0.1:{self.read_port}",
                 "17404": str(checks_port), "17405": str(checks_port), "/etc/haproxy": EXAMPLES,
-                "maxconn 4000": f"maxconn 200\n    stats socket {self._socket}",
+                "maxconn 4000": f"maxconn 200\n    stats socket abns@{self._socket}",
                 **{f"{server.name}.example:3306": server.address for server in cluster.servers}}
         for name, ports in api.ports.items():
             ours[f"{name}.example:7405 port 7404"] = f"127.0.0.1:{ports['agent_check']} port {ports['plain']}"
@@ -120,10 +120,10 @@ class Haproxy:
         """The servers to which it sends the clients of "writes" or "reads"."""
         try:
             with socket.socket(socket.AF_UNIX) as s:
-                s.connect(self._socket)
+                s.connect(f"\0{self._socket}".ljust(108, "\0"))  # HAProxy binds it at its full length.
                 s.sendall(b"show stat\n")
                 rows = list(csv.DictReader(s.makefile()))
-        except (FileNotFoundError, ConnectionRefusedError):
+        except ConnectionRefusedError:
             return []
         return [row["svname"] for row in rows if row["# pxname"] == proxy and row["type"] == "2"
                 and row["status"].startswith(("UP", "no check"))]
