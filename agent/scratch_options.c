@@ -47,8 +47,9 @@ static void add_persisted_group(json_t *group, struct text *t)
     json_t *setting;
     json_object_foreach(group, name, setting)
     {
+        const char *option = text_equal(name, "time_zone") ? "default_time_zone" : name;
         const char *value = json_string_value(json_object_get(setting, "Value"));
-        if (value != NULL && is_inherited(name)) text_addf(t, "loose_%s = \"%s\"\n", name, value);
+        if (value != NULL && is_inherited(option)) text_addf(t, "loose_%s = \"%s\"\n", option, value);
     }
 }
 

@@ -242,6 +242,8 @@ static void say_outcome(const struct run *x)
     text_addf(&t, "the data is as of %.19sZ", time);
     if (gtid[0] != '\0') text_addf(&t, ", just before %s", gtid);
     text_addf(&t, ", from the backup %s", x->result->backup);
+    /* They may have been changed since, and the archive does not show that. */
+    if (x->result->manifest.filters[0] != '\0') text_add(&t, ", without what the backup's filters leave out");
     if (x->damage.code != 0) text_addf(&t, " (a newer one was skipped: %s)", x->damage.text);
     if (x->route.warning[0] != '\0') text_addf(&t, "%s%s", x->is_dry ? "\n" : "; ", x->route.warning);
     if (x->unknown_events_n > 0) text_add(&t, "; events of unknown state are off: see SHOW EVENTS");

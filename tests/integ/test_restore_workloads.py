@@ -224,6 +224,19 @@ def test_declared_filters_hold_in_a_restore(scene: Scene) -> None:
     master.sql(*(f"INSERT INTO shop.{name} VALUES (1)" for name in ("local", "kept", "other")))
     stage.wait_archived()
     assert "backup first is proven" in said(stage, "backup", "prove", "shop")
+    foreseen = said(stage, "restore", "shop", "--beside", "db2", "--dry-run")
+    assert "without what the backup's filters leave out" in " ".join(foreseen.split())
+
+
+@pytest.mark.mysql_in_full
+def test_a_persisted_time_zone_holds_in_a_restore(scene: Scene) -> None:
+    stage = BackupStage(scene)
+    start(stage)
+    for server in stage.cluster.servers:
+        server.sql("SET PERSIST time_zone = '+09:00'")
+    back_up(stage, "first")
+    with stage.beside(stage.cluster.servers[1]) as restored:
+        assert ask(restored, "SELECT @@GLOBAL.time_zone") == [("+09:00",)]
 
 
 def install_with_keyring(scene: Scene, server: Server) -> str:
