@@ -180,26 +180,41 @@ static bool has_replica(const struct run *run)
     return false;
 }
 
+static bool list_master(struct run *run)
+{
+    struct server *master = run->servers;
+    if (list_tables(run, &master->session, run->tables)) return true;
+    TEXT_FORMAT(run->failure, "the tables of %s cannot be listed: %s", master->name, master->session.error);
+    return false;
+}
+
+/* In the order in which they were listed. */
+static void compare_tables(struct run *run, size_t first)
+{
+    const char *id;
+    json_t *names;
+    size_t n = 0;
+    json_object_foreach(run->tables, id, names)
+    {
+        if (!has_replica(run)) return;
+        if (n++ < first) continue;
+        compare_table(run, json_string_value(json_array_get(names, 0)), json_string_value(json_array_get(names, 1)));
+    }
+}
+
 void catalog_compare(struct run *run)
 {
     struct text failure = TEXT_ON(run->failure);
-    struct server *master = run->servers;
-    const char *id;
-    json_t *names;
     run->tables = json_object();
-    if (!list_tables(run, &master->session, run->tables)) {
-        text_addf(&failure, "the tables of %s cannot be listed: %s", master->name, master->session.error);
-        return;
-    }
+    if (!list_master(run)) return;
     FOR_REPLICAS(r, run) {
         if (!r->is_out && !list_tables(run, &r->session, run->tables)) result_leave_server(run, r, r->session.error);
     }
     if (run->only[0] != '\0' && json_object_size(run->tables) == 0)
         text_addf(&failure, "no server has a table %s: name it as DATABASE.TABLE, without quotes. Views and the "
                             "server's own schemas are not compared, nor is what `filters` leaves out", run->only);
-    json_object_foreach(run->tables, id, names)
-    {
-        if (!has_replica(run)) return;
-        compare_table(run, json_string_value(json_array_get(names, 0)), json_string_value(json_array_get(names, 1)));
-    }
+    compare_tables(run, 0);
+    /* A table that was renamed before its turn has a name that is not listed yet. */
+    size_t listed_n = json_object_size(run->tables);
+    if (run->failure[0] == '\0' && has_replica(run) && list_master(run)) compare_tables(run, listed_n);
 }

@@ -235,6 +235,20 @@ def test_a_hot_row_that_differs_is_found_and_repaired(lab):
     assert not load.errors and rows_of(lab.db3, "t") == rows_of(lab.master, "t")
 
 
+@pytest.mark.both_in_full
+def test_a_table_that_is_renamed_before_its_turn_is_compared(lab):
+    for table in ("first", "log"):
+        lab.fill(table, rows_n=5)
+    lab.damage(lab.db3, "DELETE FROM log WHERE id = 2")
+    with lab.master.connect(timeout=30) as session, session.cursor() as cursor:
+        cursor.execute("LOCK TABLES lab.first WRITE")
+        finish = lab.begin()
+        wait_for("it waits for the first table", 30, lambda: lab.master.value(
+            "COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE = 'Waiting for table metadata lock'"), 0.01)
+        lab.master.sql("CREATE TABLE lab.next LIKE lab.log", "RENAME TABLE lab.log TO lab.old, lab.next TO lab.log")
+    assert found(finish()[1]) == [("db3", "lab.old", "missing", "2", "2")]
+
+
 # A column, the master's value, and the replica's.
 VALUES = [("VARCHAR(9)", "NULL", "''"), ("VARCHAR(9)", "'a'", "'A'"), ("VARCHAR(9)", "'a'", "'a '"),
           ("VARCHAR(9)", "'N'", "NULL"), ("INT", "NULL", "0"), ("INT(5) ZEROFILL", "7", "8"),
