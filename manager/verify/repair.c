@@ -1,8 +1,8 @@
 /* Gives a replica the master's rows where its own differ: run.h. S3, S5.
  *
- * A few rows at a time. They are locked on the master and read; the replica reaches that point (point.c); they are
- * locked there, so that its applier cannot get ahead; the master's locks are released. Then one transaction outside the
- * binary log saves the old rows, replaces them, and is committed if their checksums are now the master's.
+ * A few rows at a time. They are locked on the master and read; the replica reaches that point (point.c). There one
+ * transaction outside the binary log saves the old rows and replaces them; the master's locks are released. It is
+ * committed if their checksums are now the master's.
  *
  * The session is one of the control account, so every plan that takes the server ends it first. The transaction holds
  * a lock on the server's token, and refuses one that is newer than the leader's word. Whatever fails, it is rolled
@@ -114,16 +114,8 @@ static bool hold_replica(struct repair *x)
     return (table_add_insert(x->t, &x->control, &undo) && !undo.cut) || refuse(x, "a row is too large to be saved");
 }
 
-static bool meet(struct repair *x)
-{
-    bool is_held = read_master(x) && hold_replica(x);
-    bool was_locked = point_unlock(x->run, x->run->servers);
-    return is_held && (was_locked || fail(x, &x->run->servers[0].session));
-}
-
 /* --- the change --- */
 
-/* No statement can alter the table while its rows are held. */
 static bool check_table(struct repair *x)
 {
     struct table *now = table_read(&x->control, x->t->schema, x->t->name);
@@ -172,8 +164,21 @@ static bool replace(struct repair *x)
     json_t *written = rows_take(&x->control);
     bool is_same = json_equal(written, x->checksums);
     json_decref(written);
-    if (!is_same) return refuse(x, "a value of the master cannot be written exactly: rebuild the server");
-    return session_askf(&x->control, STILL_HELD "COMMIT") || fail(x, &x->control);
+    return is_same || refuse(x, "a value of the master cannot be written exactly: rebuild the server");
+}
+
+/* The master stays locked until the rows are written: a replicated statement would pass a missing row silently. */
+static bool replace_at_one_point(struct repair *x)
+{
+    bool is_written = read_master(x) && hold_replica(x) && replace(x);
+    bool was_locked = point_unlock(x->run, x->run->servers);
+    return is_written && (was_locked || fail(x, &x->run->servers[0].session));
+}
+
+/* Only now can no statement alter the table, since its rows are held. */
+static bool commit(struct repair *x)
+{
+    return check_table(x) && (session_askf(&x->control, STILL_HELD "COMMIT") || fail(x, &x->control));
 }
 
 static bool try_scope(struct repair *x)
@@ -181,7 +186,7 @@ static bool try_scope(struct repair *x)
     if (!point_read(x->run)) return fail(x, &x->run->servers[0].session);
     if (!point_await(x->run, x->replica)) return refuse(x, "it has stopped following the master");
     if (!leader_ask(x->replica, true, &x->permit)) return refuse(x, x->permit.problem);
-    bool is_done = prepare(x) && meet(x) && check_table(x) && check_zone(x) && replace(x);
+    bool is_done = prepare(x) && check_table(x) && check_zone(x) && replace_at_one_point(x) && commit(x);
     if (!session_askf(&x->control, "ROLLBACK; SET @regent_until = NULL, SESSION wait_timeout = 600%s",
                       x->run->flavour == FLAVOUR_MYSQL ? "; CALL regent.restore_1()" : "")) session_drop(&x->control);
     return is_done;

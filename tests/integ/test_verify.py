@@ -236,6 +236,23 @@ def test_a_hot_row_that_differs_is_found_and_repaired(lab):
 
 
 @pytest.mark.both_in_full
+def test_a_hot_row_that_is_missing_is_not_repaired_to_an_old_value(lab):
+    """As a statement, a change of that row passes the replica without an error."""
+    lab.run("CREATE TABLE t (id INT PRIMARY KEY, n INT)", "INSERT INTO t VALUES (1, 0), (2, 0)")
+    lab.damage(lab.db3, "DELETE FROM t WHERE id = 2")
+    load = Load(lab)
+    load.STATEMENTS = ("UPDATE lab.t SET n = n + 1 WHERE id = 2",)
+    lab.master.sql("SET GLOBAL binlog_format = MIXED")
+    try:
+        with load:
+            assert found(lab.verify("--table", "lab.t", "--repair")) == [("db3", "lab.t", "missing", "2", "2")]
+    finally:
+        lab.master.sql("SET GLOBAL binlog_format = ROW")
+    lab.run()
+    assert not load.errors and rows_of(lab.db3, "t") == rows_of(lab.master, "t")
+
+
+@pytest.mark.both_in_full
 def test_a_table_that_is_renamed_before_its_turn_is_compared(lab):
     for table in ("first", "log"):
         lab.fill(table, rows_n=5)
