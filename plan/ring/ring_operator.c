@@ -151,7 +151,8 @@ static bool has_any_lost_tail(const struct work *w, struct text *t)
 static enum fsm_code judge_discard(const struct work *w, const char *kept, struct text *t)
 {
     const struct fsm_state *state = w->in->state;
-    ring_set readers = ring_readers(state, w->in->cluster), downstream = ring_downstream(state, w->in->cluster);
+    ring_set downstream = ring_downstream(state, w->in->cluster);
+    ring_set readers = ring_common(ring_readers(state, w->in->cluster), downstream); /* Not those of a catch-up. */
     char executed[FSM_GTID_SIZE];
     RING_EACH(c, downstream) {
         if (fsm_cluster_reads(&state->clusters[c])) continue;
@@ -164,9 +165,9 @@ static enum fsm_code judge_discard(const struct work *w, const char *kept, struc
         MUST(master != NULL); /* ring_sent() has read it. */
         ring_executed(&state->clusters[c], master, executed);
         if (position_contains(w->cluster->flavour, executed, kept)) continue;
-        return REFUSE(t, FSM_UNSAFE, "a discard empties the binary logs of %s, and %s still needs them (it has executed "
-                                     "%s of %s): let it catch up first, see regent ring status. Only --policy merge "
-                                     "need not wait for that",
+        return REFUSE(t, FSM_UNSAFE, "a discard empties the binary logs of %s, and %s still needs them (it has "
+                                     "executed %s of %s): let it catch up first, if need be on a new channel. Only "
+                                     "--policy merge need not wait for that",
                       w->cluster->name, state->clusters[c].name, POSITION_PAIR(executed, kept));
     }
     if (w->cluster->reigns_n == 1) return FSM_OK;
