@@ -250,8 +250,8 @@ static bool awaits_unread_source(struct choosing *c)
     const struct fsm_cluster *from = cluster_at(c, c->cluster);
     for (uint8_t i = 0; i < from->servers_n; i++) {
         if (!ndb_runs_unread(c->w, c->cluster, i)) continue;
-        text_addf(&c->problem, "it has stopped at a gap. %s of %s does not answer, and may have logged what is missing: "
-                               "let the managers reach it", from->servers[i].name, from->name);
+        text_addf(&c->problem, "it has stopped at a gap. %s of %s does not answer, and may have logged what is "
+                               "missing: let the managers reach it", from->servers[i].name, from->name);
         return true;
     }
     return false;

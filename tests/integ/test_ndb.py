@@ -446,7 +446,7 @@ def test_a_seeded_ring_closes_and_a_cluster_is_replaced(scene):
     wait_for("its link is dropped", 60, lambda: not ring.master("east").slave(), 0.2)
     assert "regent channel replace east" in ring.regent("channel", "return", "east", check=False)[2]
     code, _, err = replace("--accept-loss", "--backup", "1")  # That of the first replacement.
-    assert code == 5 and "backup 1 is older than the last rows that north has of it" in err, err
+    assert code == 1 and "backup 1, which is older than the last rows that north has of it" in err, err
     code, _, err = replace("--accept-loss")
     assert code in (0, 4), err
     ring.wait_whole()

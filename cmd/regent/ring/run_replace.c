@@ -222,8 +222,8 @@ static int check_copy(struct replacing *r)
     uint64_t has = 0;
     int rv = ask_applied(r, &r->s.target, r->ids, &has);
     if (rv != 0 || has >= r->sent) return rv;
-    return err_set(&r->s.e, -EBUSY, "backup %" PRIu64 " is older than the last rows that %s has of it: run this command "
-                   "again without --backup", r->s.backup, r->from);
+    return err_set(&r->s.e, -ESTALE, "its tables now have backup %" PRIu64 ", which is older than the last rows that "
+                   "%s has of it. Do not return it: run this command again without --backup", r->s.backup, r->from);
 }
 
 static int tell_reader(struct replacing *r, const char *reader)
@@ -249,9 +249,10 @@ static int replace(struct replacing *r)
     replace_write_seeded_question(&sql);
     if (rv == 0) rv = ask_any(r, &r->s.target, &r->seeded);
     for (void *at = json_object_iter(r->others); rv == 0 && at != NULL; at = json_object_iter_next(r->others, at)) {
-        rv = tell_reader(r, json_object_iter_key(at));
+        if (!text_equal(json_object_iter_key(at), r->from)) rv = tell_reader(r, json_object_iter_key(at));
     }
-    return rv;
+    /* The donor last: a repeated command compares the copy with its position. */
+    return rv == 0 && json_object_get(r->others, r->from) != NULL ? tell_reader(r, r->from) : rv;
 }
 
 /* The leader refuses until its probes show the new positions. */
