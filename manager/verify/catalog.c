@@ -8,7 +8,7 @@
 #include "lib/clock.h"
 #include "manager/verify/run.h"
 
-enum { TABLES_MAX = 200000, LOOKS_N = 5, PAUSE_MS = 60, TRIES_MAX = 3 };
+enum { TABLES_MAX = 200000, LOOKS_N = 5, PAUSE_MS = 60, TRIES_MAX = 3, RELIST_MS = 700 };
 
 static bool is_asked_for(const struct run *run, const char *schema, const char *name)
 {
@@ -183,7 +183,10 @@ static bool has_replica(const struct run *run)
 static bool list_master(struct run *run)
 {
     struct server *master = run->servers;
-    if (list_tables(run, &master->session, run->tables)) return true;
+    for (unsigned tries_n = 0; tries_n < TRIES_MAX && !run->is_hopeless; tries_n++) {
+        if (tries_n > 0) run_pause_ms(RELIST_MS);
+        if (list_tables(run, &master->session, run->tables)) return true;
+    }
     TEXT_FORMAT(run->failure, "the tables of %s cannot be listed: %s", master->name, master->session.error);
     return false;
 }
