@@ -301,6 +301,7 @@ static bool is_cut_off_from(const struct work *w, uint8_t server, uint8_t source
 {
     enum { SILENT_MS = 5000 };
     if (source >= w->cluster->servers_n || source == w->cluster->master) return false;
+    if (choose_was_promoted(w, source)) return false; /* A failover has stopped the receivers of its ackers. */
     const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, server), source);
     if (ch == NULL || ch->idle_ms < (int64_t)w->cluster->timeout_ms + SILENT_MS) return false;
     MARK(choose_cut_off_in_chain);
