@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/base/text.h"
+#include "lib/clock.h"
 #include "lib/subprocess.h"
 
 enum { ARGUMENTS_MAX = 16, LINE_SIZE = 512, CONNECT_SIZE = 4 * FSM_ADDRESS_SIZE + 32, DEPTH_MAX = 6 };
@@ -84,15 +85,25 @@ int ndb_tools_check(const struct fsm_cluster_spec *source, const struct fsm_clus
     return rv != 0 ? rv : run((const char *const[]){"ndb_restore", "--no-defaults", "--version", NULL}, &said, e);
 }
 
-int ndb_tools_back_up(const struct fsm_cluster_spec *cluster, uint64_t *id, struct err *e)
+static int back_up(const struct fsm_cluster_spec *cluster, const char *command, uint64_t *id, struct err *e)
 {
     char connect[CONNECT_SIZE];
     struct said said = {0};
     (void)write_connect(cluster, connect);
-    int rv = run((const char *const[]){"ndb_mgm", "--no-defaults", connect, "--connect-retries=1", "-e",
-                                       "START BACKUP WAIT COMPLETED", NULL}, &said, e);
+    int rv = run((const char *const[]){"ndb_mgm", "--no-defaults", connect, "--connect-retries=1", "-e", command, NULL},
+                 &said, e);
     *id = said.backup;
     return rv != 0 || *id != 0 ? rv : err_set(e, -EIO, "ndb_mgm names no completed backup: %s", said.error);
+}
+
+/* Data nodes that have lost their data count from 1 again, and refuse an id whose files they still have. */
+int ndb_tools_back_up(const struct fsm_cluster_spec *cluster, uint64_t *id, struct err *e)
+{
+    char command[64];
+    int rv = back_up(cluster, "START BACKUP WAIT COMPLETED", id, e);
+    if (rv != -EIO) return rv;
+    TEXT_FORMAT(command, "START BACKUP %u WAIT COMPLETED", (unsigned)(clock_wall().us / 1000000));
+    return back_up(cluster, command, id, e);
 }
 
 /* A data node with several threads writes BACKUP-n/BACKUP-n-PART-1-OF-2/. */
