@@ -86,15 +86,23 @@ static struct traffic_verdict judge_unreached_master(const struct traffic_questi
                          : verdict(TRAFFIC_UNSURE, "this manager has no leader, and does not reach the servers");
 }
 
+/* After a restart without a quorum, this manager's state may be several masters behind. */
+static bool may_be_unknown_master(const struct traffic_question *q)
+{
+    if (has_newer_reign(q, q->server)) return true;
+    if (q->has_leader || facts_in(q, q->server) != NULL) return false;
+    const struct view_facts *master = q->cluster->master != FSM_SERVER_NONE ? facts_in(q, q->cluster->master) : NULL;
+    return master == NULL || master->read_only;
+}
+
 static struct traffic_verdict judge_master(const struct traffic_question *q)
 {
     const struct view_facts *f = facts_in(q, q->server);
     if (q->cluster->servers[q->server].is_abandoned) return verdict(TRAFFIC_NO, "its data is from before a restore");
     if (q->cluster->restore.stage == RESTORE_COPYING) return verdict(TRAFFIC_NO, "not writable yet");
     if (q->server != find_master(q)) {
-        return has_newer_reign(q, q->server) ? verdict(TRAFFIC_UNSURE, "it may be a master that this manager has not "
-                                                                       "heard of")
-                                             : verdict(TRAFFIC_NO, "not the master");
+        if (!may_be_unknown_master(q)) return verdict(TRAFFIC_NO, "not the master");
+        return verdict(TRAFFIC_UNSURE, "it may be a master that this manager has not heard of");
     }
     if (is_replaced_unheard(q)) return verdict(TRAFFIC_NO, "other managers have replaced it");
     if (f != NULL && evidence_is_foreign(q->cluster, q->server, f)) {

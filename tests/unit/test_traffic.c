@@ -99,6 +99,10 @@ static void manager_that_missed_a_failover_names_no_master(void **state)
     (void)TEXT_COPY(own(DB2)->facts.reigns, "12,1");
     assert_int_equal(judge_alone(DB1), TRAFFIC_NO);
     assert_int_equal(judge_alone(DB2), TRAFFIC_UNSURE);
+    world_fail(own(DB2), VIEW_TIMED_OUT, 5000, 0);
+    assert_int_equal(judge_alone(DB2), TRAFFIC_NO);
+    own(DB1)->facts.read_only = true;
+    assert_int_equal(judge_alone(DB2), TRAFFIC_UNSURE);
 }
 
 static void replica_is_judged_by_lag_and_delay(void **state)
