@@ -40,6 +40,9 @@ static void server_that_is_out_for_half_an_hour_raises_it(void **state)
     assert_true(is_open_after_search(a));
     c->servers[2].roll_step = ROLL_PROGRAM; /* That has its own time limit. */
     assert_false(is_open_after_search(a));
+    c->servers[2].roll_step = ROLL_RETURN;
+    c->servers[2].maintenance = false;
+    assert_true(is_open_after_search(a));
     alarms_free(a);
     free(h);
 }

@@ -30,7 +30,7 @@ static uint8_t find_stuck(const struct report_cluster *c)
     uint8_t current = fsm_roll_find_current(c->cluster);
     if (!fsm_roll_runs(c->cluster) || current == FSM_SERVER_NONE || c->input == NULL) return FSM_SERVER_NONE;
     const struct fsm_server *s = &c->cluster->servers[current];
-    if (!s->maintenance || s->roll_step == ROLL_PROGRAM) return FSM_SERVER_NONE;
+    if ((!s->maintenance && s->roll_step != ROLL_RETURN) || s->roll_step == ROLL_PROGRAM) return FSM_SERVER_NONE;
     return (c->input->wall.us - c->cluster->roll.changed.us) / 1000000 >= STUCK_S ? current : FSM_SERVER_NONE;
 }
 

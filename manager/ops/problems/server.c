@@ -238,7 +238,7 @@ static void find_maintenance(const struct report_cluster *c, uint8_t server, str
     }
     problem_is(p, PROBLEM_MAINTENANCE, "%s is %s.", p->subject, buffer);
     if (server == fsm_roll_find_current(c->cluster) && c->cluster->roll.state != PLAN_STATE_ABORTED) {
-        problem_doing(p, "The rolling restart takes it back.");
+        problem_doing(p, "The rolling restart takes it back%s.", fsm_roll_runs(c->cluster) ? "" : " once resumed");
         return;
     }
     problem_doing(p, "Regent takes it back at that time.");
