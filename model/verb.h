@@ -159,6 +159,7 @@ struct verb {
                                       first where the server keeps it. */
     bool has_new_password;         /* FOLLOW: a channel that works is set up again, too. */
     bool resumes;                  /* FORGET_OWN: the applier is to run afterwards. DETACH: the receiver is. */
+    bool spares_outside;           /* CLEAR: no receiver was stopped before, so those of other channels work. */
     bool has_events;               /* CLEAR: scheduled events that are parked are to run, */
     char events_off[VIEW_EVENTS_SIZE]; /* but for these (view_events.off). */
     /* CLEAR, THAW: the events of other clusters stay parked. They are known by name (fsm_cluster.foreign_events), or

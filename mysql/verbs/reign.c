@@ -387,7 +387,9 @@ static enum verb_next restart_outside(struct script *s)
 
 static enum verb_next end_clear(struct script *s)
 {
-    if (script_has_outside(s->facts) && script_once(s, STAGE_OUTSIDE)) return restart_outside(s);
+    bool must_restart = script_has_outside(s->facts) && !s->run->verb.spares_outside;
+
+    if (must_restart && script_once(s, STAGE_OUTSIDE)) return restart_outside(s);
     bool is_parked = s->run->verb.has_events && s->facts->events.parked_n > 0;
 
     if (is_parked && script_once(s, STAGE_EVENTS)) return s->dialect->events_on(s);

@@ -282,7 +282,10 @@ static void open_master(struct work *w)
     if (cleared == NULL && !await(w, master, VERB_OPEN)) return;
     /* The scheduled events get one attempt: status reports those that stay parked. */
     if (starts_events(w) && (cleared == NULL || cleared->state == VERB_STATE_RUNNING)) {
-        events_hand_over(w, work_ask(w, master, VERB_CLEAR));
+        struct verb *v = work_ask(w, master, VERB_CLEAR);
+        events_hand_over(w, v);
+        /* If that attempt ended between a STOP and its START, the channel would look stopped by hand. */
+        if (v != NULL) v->spares_outside = true;
         return;
     }
     const struct view_reading *last = work_reading(w, master, cleared != NULL ? VERB_CLEAR : VERB_OPEN);

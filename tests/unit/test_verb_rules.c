@@ -459,6 +459,22 @@ static void test_clear_keeps_what_is_not_executed(void **state)
     refused(&v, "replicates from another one");
 }
 
+static void test_clear_can_spare_the_channels_of_other_clusters(void **state)
+{
+    (void)state;
+    struct verb v = a_verb(VERB_CLEAR);
+
+    as_promoted();
+    model.s.channels[0].name = "regent-north-east";
+    model.s.channels[0].io = model.s.channels[0].sql = "Yes";
+    v.spares_outside = true;
+    assert_int_equal(perform("", &v)->state, VERB_STATE_DONE);
+    assert_null(strstr(transcript_room, "STOP SLAVE"));
+    v.spares_outside = false;
+    (void)perform("", &v);
+    assert_non_null(strstr(transcript_room, "STOP SLAVE"));
+}
+
 /* --- A6: exactly the listed ackers --- */
 
 static void test_strangers_do_not_count_as_ackers(void **state)
@@ -718,6 +734,7 @@ int main(void)
         T(test_promote_never_touches_an_open_server),
         T(test_promote_refuses_a_running_receiver),
         T(test_clear_keeps_what_is_not_executed),
+        T(test_clear_can_spare_the_channels_of_other_clusters),
         T(test_strangers_do_not_count_as_ackers),
         T(test_open_looks_at_the_ackers_at_the_moment_of_opening),
         T(test_open_refuses_a_server_that_replicates),
