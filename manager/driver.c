@@ -58,7 +58,7 @@ struct driver {
     uint64_t term;
     uint64_t client; /* Random number that identifies this process. */
     uint64_t seq;
-    struct mono ran_at;
+    struct mono ran_at, woke_at; /* Its last round; the last one that came after a pause. */
     struct wall ran_wall;
     uint64_t index, events_n; /* Of the state, as last seen. */
     bool poked[FSM_CLUSTERS_MAX];
@@ -299,6 +299,8 @@ static bool fill_input(struct driver *d, struct driver_cluster *dc, struct plan_
     in->outcomes = execute_outcomes(d->execute, dc->cluster);
     in->step_ms = dc->token ? mono_since_ms(now, dc->step_at) : 0;
     in->try_ms = dc->token ? mono_since_ms(now, dc->try_at) : 0;
+    bool was_paused = dc->token && mono_is_set(d->woke_at) && mono_before(dc->try_at, d->woke_at);
+    in->paused_ms = was_paused ? mono_since_ms(d->woke_at, dc->try_at) : 0;
     in->led_ms = mono_is_set(d->led_at) ? mono_since_ms(now, d->led_at) : 0;
     in->lease_ms = follow_lease(dc, &in->state->clusters[dc->cluster].lease, now);
     follow_count(d, in->state, dc->cluster, now);
@@ -433,6 +435,7 @@ static bool time_is_sane(struct driver *d, struct mono now)
     if (first) return true;
     if (since_us > DRIVER_LAG_MAX_MS * 1000) {
         MARK(driver_lagged);
+        d->woke_at = now;
         return false;
     }
     if (drift_us <= DRIVER_LAG_MAX_MS * 1000 && drift_us >= -DRIVER_LAG_MAX_MS * 1000) return true;

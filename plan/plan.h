@@ -32,6 +32,7 @@ struct plan_input {
     bool has_opening;                    /* It knows of a plan that has opened a master (fsm_find_opening()), */
     int64_t opening_ms;                  /* and for how long it has known the newest. */
     struct wall wall;                    /* For the commands' time. */
+    int64_t paused_ms; /* The part of try_ms until this manager woke from its last pause; 0: it had none in it. */
     bool may_act; /* False in a round of clock doubt (docs/internals/design.md): diagnose, do not act. */
     uint64_t random[FSM_SERVERS_MAX][2]; /* Fresh random numbers, for identities. */
 };

@@ -202,6 +202,14 @@ static void end_undecided(struct work *w)
     WORK_FAIL(w, evidence_gone, work_name(w, w->cluster->master), diagnosis_name(row));
 }
 
+/* A leader reads nothing during its own pause, so that time has not shown that a server cannot be read. */
+static int64_t probed_ms(const struct work *w)
+{
+    int64_t ms = work_step_ms(w) - w->in->paused_ms;
+    if (ms < WAIT_MS && work_step_ms(w) >= WAIT_MS) MARK(reconsider_after_pause);
+    return ms;
+}
+
 bool failover_reconsider(struct work *w)
 {
     if (MUTANT(stale_begin)) return false;
@@ -211,16 +219,16 @@ bool failover_reconsider(struct work *w)
     if (readers(w) >= evidence_majority(w->in->view) && fsm_set_count(receiving_ackers(w)) >= k) {
         MARK(reconsider_master_works);
         end_unneeded(w);
-    } else if (work_step_ms(w) < WAIT_MS && w->plan->is_early) {
+    } else if (probed_ms(w) < WAIT_MS && w->plan->is_early) {
         MARK(reconsider_awaits_verdict);
         WORK_WHY(w, "it is not certain yet that %s is down (%s): nothing is changed before",
                  work_name(w, w->cluster->master), diagnosis_name(verdict(w)));
-    } else if (work_step_ms(w) < WAIT_MS) {
+    } else if (probed_ms(w) < WAIT_MS) {
         WORK_WHY(w, "%s may work again (%s): probing it before anything is changed",
                  work_name(w, w->cluster->master), diagnosis_name(verdict(w)));
     } else if (w->plan->is_early || fsm_set_count(untouched_ackers(w)) >= k || is_serving(w)) {
         end_undecided(w);
-    } else if (!is_provable(w) && work_step_ms(w) < WORK_GIVE_UP_MS) {
+    } else if (!is_provable(w) && probed_ms(w) < WORK_GIVE_UP_MS) {
         MARK(reconsider_sees_nobody);
         WORK_WHY(w, "%s may work, and neither it nor its semi-sync replicas are seen: probing before anything is "
                     "changed",
