@@ -183,9 +183,10 @@ static bool has_replica(const struct run *run)
 static bool list_master(struct run *run)
 {
     struct server *master = run->servers;
-    for (unsigned tries_n = 0; tries_n < TRIES_MAX && !run->is_hopeless; tries_n++) {
+    for (unsigned tries_n = 0; tries_n < TRIES_MAX; tries_n++) {
         if (tries_n > 0) run_pause_ms(RELIST_MS);
         if (list_tables(run, &master->session, run->tables)) return true;
+        if (json_object_size(run->tables) == TABLES_MAX) break;
     }
     TEXT_FORMAT(run->failure, "the tables of %s cannot be listed: %s", master->name, master->session.error);
     return false;
