@@ -69,9 +69,7 @@ enum fsm_code roll_judge(const struct plan_input *input, const struct fsm_cmd_ro
     for (uint8_t i = 0; i < w.cluster->servers_n; i++) {
         if (fsm_set_has(needed, i) && ready_agent(&w, i, begin->options.program, why) != READY) return FSM_UNSAFE;
     }
-    if (rest.current != FSM_SERVER_NONE) return FSM_OK;
-    if (ready_managers(&w, &begin->options, why) != READY) return FSM_UNSAFE;
-    return can_spare_each(&w, rest.waiting, why) ? FSM_OK : FSM_UNSAFE;
+    return rest.current != FSM_SERVER_NONE || can_spare_each(&w, rest.waiting, why) ? FSM_OK : FSM_UNSAFE;
 }
 
 /* --- the dry run --- */

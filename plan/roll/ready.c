@@ -126,18 +126,6 @@ enum readiness ready_agent(const struct work *w, uint8_t server, const char *pro
     return NOT_READY;
 }
 
-enum readiness ready_managers(const struct work *w, const struct fsm_roll_options *options, struct text *why)
-{
-    const struct view *view = w->in->view;
-    unsigned heard_n = 0;
-    for (uint8_t m = 0; m < view->managers_n; m++) heard_n += evidence_heard(view, m);
-    if (options->program[0] == '\0' || options->anyway) return READY;
-    if (heard_n == view->managers_n || heard_n > evidence_majority(view)) return READY;
-    text_add(why, "a manager is down, and if the program reboots the host of another one, no failover is possible: "
-                  "bring it back (if no manager runs beside a server: --anyway)");
-    return NOT_READY;
-}
-
 enum readiness ready_maintenance(const struct work *w, uint8_t server, struct fsm_cmd_maintenance *on,
                                  struct text *why)
 {

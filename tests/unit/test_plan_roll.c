@@ -24,14 +24,12 @@ static struct scene {
     const char *installs;  /* The version that the program brings. */
     enum fsm_job_kind failing;
     fsm_set lagging, with_temporary_tables;
-    bool lacks_manager;
 } scene;
 
 static void look(void)
 {
     static struct verb_outcome outcomes[FSM_SERVERS_MAX];
     world_input(w, &in, outcomes);
-    if (scene.lacks_manager) w->view->managers[(w->view->self + 1) % WORLD_MANAGERS].heard = false;
     for (uint8_t i = 0; i < shop->servers_n; i++) {
         hosts[i].report.is_running = w->servers[i].alive;
         hosts[i].down_ms = w->servers[i].alive ? 0 : w->now - w->servers[i].down_at;
@@ -226,19 +224,6 @@ static void waits_for_a_catch_up_however_long(void **state)
     assert_ends(PLAN_STATE_FINISHED, "is the master", "321");
 }
 
-static void runs_no_program_while_the_majority_needs_each_manager(void **state)
-{
-    (void)state;
-    begin(3, DURABILITY_LOSSLESS);
-    (void)ASK(.program = "update");
-    RUN_UNTIL(shop->servers[DB3].roll_step == ROLL_RETURN);
-    scene.lacks_manager = true;
-    assert_ends(PLAN_STATE_FAILED, "a manager is down", "3");
-    assert_has(ASK(.program = "update"), "a manager is down");
-    (void)ASK(.program = "update", .anyway = true);
-    assert_ends(PLAN_STATE_FINISHED, "is the master", "321");
-}
-
 static void asks_nobody_to_start_a_server_that_runs(void **state)
 {
     (void)state;
@@ -396,7 +381,6 @@ int main(void)
         TEST(the_dry_run_says_what_the_servers_allow),
         TEST(refuses_before_any_change),
         TEST(waits_for_a_catch_up_however_long),
-        TEST(runs_no_program_while_the_majority_needs_each_manager),
         TEST(asks_nobody_to_start_a_server_that_runs),
         TEST(halts_and_resumes),
         TEST(a_resumed_program_also_runs_on_new_servers),
