@@ -132,8 +132,7 @@ static enum fsm_code check_servers(const struct work *w, struct text *t)
         return REFUSE(t, FSM_UNSAFE, "no SQL node of %s has data nodes: start all, without --initial", name);
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (w->cluster->servers[i].state != SERVER_MEMBER || ndb_facts(w, w->in->cluster, i) != NULL) continue;
-        if (ndb_is_gone(w, w->in->cluster, i)) continue;
+        if (!ndb_runs_unread(w, w->in->cluster, i)) continue;
         return REFUSE(t, FSM_UNSAFE, "%s does not answer, and may still apply: bring it back. If you cannot, stop its "
                                      "mysqld", work_name(w, i));
     }
