@@ -44,7 +44,7 @@ static int play_seed(const struct run_options *options, const struct expected *e
     if (told->code != RUN_OK) return told->code;
     if (e->mark.text[0] != '\0' && told->marks_s[marks_find(e->mark.text)] == 0) return RUN_MISSED;
     if (told->stats.outage_us > e->outage_max_us) {
-        TEXT_FORMAT(told->broken, "outage: no write was acknowledged for %lld ms, and %lld ms are allowed",
+        TEXT_FORMAT(told->broken, "outage: no write was acknowledged for %lld ms; the limit is %lld ms",
                     (long long)(told->stats.outage_us / SIM_MS), (long long)(e->outage_max_us / SIM_MS));
         return RUN_LIVENESS;
     }

@@ -321,7 +321,7 @@ def exit_cases():
     cases += [(1, [*calm, "--line", "expect mark=close_begins", "--pretend", "1"], "FAILED seed 2: ")]
     cases += [(3, ["--line", "world clusters=a faults=listed heals=5s", "--line", "cluster a servers=3",
                    "--line", "fault pause-server at=0s who=master host=yes for=5s",
-                   "--line", "expect mark=close_begins outage=0.1s"], "ms, and 100 ms are allowed")]
+                   "--line", "expect mark=close_begins outage=0.1s"], "ms; the limit is 100 ms")]
     return cases
 
 
