@@ -40,7 +40,7 @@ static const struct verb_outcome *find_confirmation(const struct work *w)
 /* The ackers of which k take its part. */
 static fsm_set find_successors(const struct work *w)
 {
-    return ackers_are_several(w) ? ackers_attached(w) & ~FSM_BIT(w->plan->from) : fsm_set_one(w->cluster->backup);
+    return ackers_are_several(w) ? ackers_left_without(w, w->plan->from) : fsm_set_one(w->cluster->backup);
 }
 
 /* True while the server acknowledges commits for which its successors would make clients wait. */
@@ -125,7 +125,8 @@ static void revoke(struct work *w)
 static void catch_up(struct work *w)
 {
     const char *awaited = ackers_are_several(w) ? "another semi-sync replica" : work_name(w, w->cluster->backup);
-    fsm_set holders = find_successors(w) & ackers_having(w, w->plan->target);
+    fsm_set acknowledging = find_successors(w) & ackers_left_without(w, w->plan->from);
+    fsm_set holders = ackers_select_having(w, acknowledging, w->plan->target);
     /* A reign without semi-sync promises nothing that the backup would have to take over (A7). */
     if (fsm_set_count(holders) < work_reign(w)->k) {
         WORK_WHY(w, "waiting until %s has received %s", awaited,

@@ -4,6 +4,7 @@
 #include "plan/due/neutralise.h"
 #include "plan/due/protect.h"
 #include "plan/due/repair.h"
+#include "plan/due/returning.h"
 #include "plan/evidence.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/stopped.h"
@@ -60,9 +61,14 @@ static bool is_one_too_many(const struct work *w, const struct fsm_reign *reign,
     const struct fsm_server *s = &w->cluster->servers[server];
     bool is_useless = s->state != SERVER_MEMBER || fsm_server_steps_down(s) || repair_is_lost(w, server) ||
                       stopped_applier_by_hand(w, server) || repair_stays_cut_off(w, server);
-    fsm_set misplaced = ackers_misplaced(w);
+    fsm_set misplaced = ackers_misplaced(w), quarantined = ackers_left_without(w, server) & ~ackers_attached(w);
     if (misplaced != 0 && fsm_set_has(ackers_working(w) & ~misplaced, server)) return false; /* Those leave first. */
-    return fsm_set_count(ackers_working(w) & ~FSM_BIT(server)) >= (is_useless ? reign->k : ackers_wanted(w));
+    fsm_set others = ackers_working(w) & ~FSM_BIT(server);
+    if (quarantined != 0 && returning_is_being_rebuilt(s)) { /* Else each of the two would wait for the other. */
+        MARK(detach_leaves_quarantined);
+        others |= quarantined;
+    }
+    return fsm_set_count(others) >= (is_useless ? reign->k : ackers_wanted(w));
 }
 
 /* Without semi-sync the backup stays in A: PROTECT prefers it. */

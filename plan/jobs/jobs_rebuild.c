@@ -25,6 +25,7 @@
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/privileged.h"
+#include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
 #include "plan/rules/head.h"
@@ -544,8 +545,7 @@ static bool would_delete_writes(const struct work *w, uint8_t server)
 /* A replica that failed to attach stays listed, and acknowledges nothing. */
 static bool are_other_ackers_too_few(const struct work *w, uint8_t server)
 {
-    const struct fsm_reign *reign = work_reign(w);
-    return fsm_set_count(work_select(w, reign->ackers & ~FSM_BIT(server), repair_is_attached)) < reign->k;
+    return fsm_set_count(ackers_left_without(w, server)) < work_reign(w)->k;
 }
 
 /* The next step takes the server's data away: first it leaves the candidates, then the ackers. */

@@ -29,9 +29,26 @@ fsm_set ackers_attached(const struct work *w)
     return work_select(w, work_reign(w)->ackers, repair_is_attached);
 }
 
+static bool acknowledges(const struct work *w, uint8_t server)
+{
+    return repair_receiver(w, server) != NULL && facts_of(w, server)->replica_on;
+}
+
+fsm_set ackers_left_without(const struct work *w, uint8_t server)
+{
+    const struct fsm_reign *reign = work_reign(w);
+    bool counts_quarantined = reign->k > 1 && !reign->lossless; /* No proof may rest on one. */
+    return work_select(w, reign->ackers & ~FSM_BIT(server), counts_quarantined ? acknowledges : repair_is_attached);
+}
+
 fsm_set ackers_having(const struct work *w, const char *position)
 {
-    fsm_set having = ackers_attached(w);
+    return ackers_select_having(w, ackers_attached(w), position);
+}
+
+fsm_set ackers_select_having(const struct work *w, fsm_set among, const char *position)
+{
+    fsm_set having = among;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(having, i)) continue;
         if (!position_contains(w->cluster->flavour, choose_received(w, i), position)) having &= ~FSM_BIT(i);

@@ -26,8 +26,11 @@ fsm_set ackers_attached(const struct work *w);
 fsm_set ackers_working(const struct work *w);
 /* The working ones that `ackers_in` does not allow, but for the backup: that is replaced, not taken out. */
 fsm_set ackers_misplaced(const struct work *w);
-/* Those of the attached ones that have received 'position'. */
+/* Those that would acknowledge if 'server' stopped. Of two quarantined ones, one may so leave for its rebuild. */
+fsm_set ackers_left_without(const struct work *w, uint8_t server);
+/* Those of the attached ones, or of 'among', that have received 'position'. */
 fsm_set ackers_having(const struct work *w, const char *position);
+fsm_set ackers_select_having(const struct work *w, fsm_set among, const char *position);
 /* The members of A that were last seen in the incarnation of the proof. */
 fsm_set ackers_intact(const struct work *w);
 /* True when 'server' was restarted, and the others that were not are too few to end the reign (A3, A4). */
