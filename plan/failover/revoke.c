@@ -234,6 +234,11 @@ static bool is_given_up(const struct work *w, uint8_t server)
         MARK(revoke_leaves_forked_acker);
         return true;
     }
+    /* One that waits for a rebuild gets no fork, but has missed the undo all the same. */
+    if (fsm_site_is_standby(w->cluster) && w->cluster->last_forked != 0) {
+        MARK(revoke_leaves_unchecked_acker);
+        return true;
+    }
     for (uint8_t i = 0; i < w->cluster->reigns_n; i++) {
         const struct fsm_reign *reign = &w->cluster->reigns[i];
         if (!reign->loss_accepted && fsm_set_has(reign->ackers, server)) return false;
