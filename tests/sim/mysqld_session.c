@@ -297,6 +297,7 @@ static void login_event(void *arg)
 static void take_login(struct session *s, const struct wire_login *login)
 {
     unsigned code = login_error(s, login);
+    sim_cancel(s->m->sim, &s->idle_event);
     (void)TEXT_COPY(s->user, login->user);
     s->account = account_of(login->user);
     s->reply = wire_reply_new();
@@ -383,6 +384,14 @@ static void on_closed(void *arg, enum sim_closed why)
 
 static const struct sim_stream_ops session_ops = {.received = on_received, .closed = on_closed};
 
+/* connect_timeout. Without it, a client that lost power before its login would take a connection for ever. */
+static void login_is_late(void *arg)
+{
+    struct session *s = arg;
+    s->idle_event = 0;
+    session_end(s);
+}
+
 static bool on_accept(void *arg, struct sim_stream *stream, sim_node from)
 {
     struct mysqld *m = arg;
@@ -400,6 +409,7 @@ static bool on_accept(void *arg, struct sim_stream *stream, sim_node from)
     if (m->sessions) m->sessions->prev = s;
     m->sessions = s;
     m->sessions_n++;
+    s->idle_event = sim_after(m->sim, m->node, 10 * SIM_S, login_is_late, s);
     sim_stream_take(stream, &session_ops, s);
     return true;
 }
