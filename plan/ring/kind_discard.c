@@ -350,6 +350,18 @@ static void walk(struct work *w, enum fsm_step next)
     if (late == 0 || work_is_overdue(w, GIVE_UP_MS)) advance(w, next, late | lost);
 }
 
+/* The undo would be refused, and from APPLY on there is no way back. */
+static void catch_up(struct work *w)
+{
+    char why[FSM_TEXT_SIZE];
+    if (work_is_read_after(w, w->plan->from, work_step_ms(w)) && !is_saved(w, saved_of(w))) {
+        TEXT_FORMAT(why, "%s was written to after its transactions were saved", work_name(w, w->plan->from));
+        give_up(w, why);
+    } else {
+        walk(w, STEP_APPLY);
+    }
+}
+
 /* True when it has ended the plan. A head that is only closed may wait for this very latecomer, as its acker. */
 static bool ends_early(struct work *w)
 {
@@ -370,7 +382,7 @@ static void step(struct work *w)
     switch ((int)w->plan->step) {
     case STEP_SHUT: shut(w); return;
     case STEP_PREPARE: prepare(w); return;
-    case STEP_CATCH_UP: walk(w, STEP_APPLY); return;
+    case STEP_CATCH_UP: catch_up(w); return;
     case STEP_APPLY: walk(w, STEP_REPOINT); return;
     default: walk(w, STEP_DONE);
     }

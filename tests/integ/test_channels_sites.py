@@ -4,7 +4,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from jepsen.stage.ring import TABLE, Ring
-from jepsen.stage.scene import Scene, wait_for
+from jepsen.stage.scene import Failure, Scene, wait_for
 from jepsen.stage.servers import Server
 from jepsen.stage.sites import Sites
 
@@ -178,6 +178,29 @@ def test_a_discard_waits_for_a_replica_that_boots(scene: Scene) -> None:
         ring.restart("east")
         returned.result()
     assert not unsent & ring.wait_equal()
+
+
+@pytest.mark.only_in_full
+def test_a_write_after_the_saving_ends_a_discard_before_it_undoes(scene: Scene) -> None:
+    ring = linked(scene, ONE_WAY + BACK, "4s")
+    master = ring.master("east")
+    ring.master("west").sql("STOP SLAVE 'regent-east-west' IO_THREAD")
+    unsent = ring.burst("east", 1)
+    ring.kill("east")
+    ring.wait_states({"east": "lost", "east-west": "cut"})
+    master.start()
+    master.wait_ready()
+    with ThreadPoolExecutor() as pool:
+        begun = pool.submit(ring.begin, "channel", "return", "east", "--policy", "discard")
+        wait_event(ring, "salvage.saved")
+        master.force(f"INSERT INTO {TABLE} VALUES ('late', 0, 0)")
+        ring.restart("east")
+        ring.wait_states({"east": "lost"}, 20)
+        with pytest.raises(Failure, match="east1 was written to"):
+            begun.result()
+    assert ring.has("east", unsent)
+    ring.take_back("east", "discard")
+    assert not (unsent | {("late", 0, 0)}) & ring.wait_equal()
 
 
 @pytest.mark.only_in_full
