@@ -68,6 +68,13 @@ const struct host_report *jobs_agent(const struct work *w, uint8_t server)
     return jobs_agent_problem(w, server) == NULL ? &host->report : NULL;
 }
 
+bool jobs_agent_is_ahead(const struct work *w, uint8_t server)
+{
+    const struct host_view *host = w->in->hosts[server];
+    if (host == NULL || host->report.token <= w->cluster->servers[server].job.token) return false;
+    return host->report.token < fsm_token_at(w->in->state, 0); /* Else it is from a newer leader of this group (S3). */
+}
+
 const struct host_view *jobs_donor_host(const struct plan_input *input, const char *peer_site, const char *peer)
 {
     const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
@@ -196,6 +203,9 @@ static void carry_on(struct work *w, uint8_t server)
     bool is_overtaken = fsm_job_is_outdated(w->cluster, job) && (is_done || !fsm_job_holds(job));
     if (job->kind == JOB_DONATE && !is_still_donor(w, job)) {
         end(w, server, PLAN_STATE_FINISHED, "");
+    } else if (jobs_agent_is_ahead(w, server)) { /* To repeat a stop or a swap could hit a server in service. */
+        end(w, server, PLAN_STATE_FAILED, "the lost managers have gone on with it: see regent status");
+        w->update->command.u.job.flags = JOB_IS_FINAL;
     } else if (state == PLAN_STATE_FAILED) {
         MARK(job_fails);
         end(w, server, state, r->text);
@@ -275,7 +285,8 @@ static bool is_start_due(const struct work *w, uint8_t server)
     if (returning_is_being_rebuilt(s) || is_left_to_failover(w, server)) return false;
     if (s->job.kind != JOB_START) return true;
     uint32_t doublings = s->job.tries_n <= DOUBLINGS_MAX ? s->job.tries_n - 1 : DOUBLINGS_MAX;
-    return r->token == s->job.token && jobs_since_ms(w, s->job.changed) >= (int64_t)FIRST_PAUSE_MS << doublings;
+    bool knows_its_end = r->token == s->job.token || jobs_agent_is_ahead(w, server);
+    return knows_its_end && jobs_since_ms(w, s->job.changed) >= (int64_t)FIRST_PAUSE_MS << doublings;
 }
 
 static void begin_start(struct work *w, uint8_t server)

@@ -90,6 +90,7 @@ void jobs_order(const struct plan_input *input, uint8_t server, struct host_orde
     (void)TEXT_COPY(order->address, s->address);
     order->history_id = w.cluster->history.id;
     add_options(w.cluster, server, &order->options);
+    if (jobs_agent_is_ahead(&w, server)) return; /* With an older token it would refuse its role too. */
     order->token = s->job.token;
     order->id = s->job.id;
     if (!fsm_job_runs(&s->job)) return;

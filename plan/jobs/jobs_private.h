@@ -15,6 +15,9 @@ const struct host_report *jobs_agent(const struct work *w, uint8_t server);
 /* Why a connected agent gets no jobs: a static text, or NULL. */
 const char *jobs_agent_problem(const struct work *w, uint8_t server);
 
+/* True when its agent has had a later order from managers that were then lost, and `regent recover` lacks that. */
+bool jobs_agent_is_ahead(const struct work *w, uint8_t server);
+
 /* True when its agent has been missing for longer than a restart takes. */
 bool jobs_is_away(const struct work *w, uint8_t server);
 

@@ -121,6 +121,52 @@ static enum fsm_code ask(uint8_t server, struct fsm_cmd_job job)
     return code;
 }
 
+/* The survivor of a lost majority lacks the last job that the agent has done. */
+static void recover_behind(uint8_t server)
+{
+    hosts[server].report.token = job_of(server)->token + 5;
+    hosts[server].report.state = PLAN_STATE_FINISHED;
+    w->state->generation = 1;
+}
+
+static uint64_t ordered_token(uint8_t server)
+{
+    static struct host_order order;
+    struct plan_input in;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    world_input(w, &in, outcomes);
+    in.hosts[server] = &hosts[server];
+    jobs_order(&in, server, &order);
+    assert_int_equal(order.flavour, FLAVOUR_MARIADB);
+    return order.token;
+}
+
+static void an_agent_that_is_ahead_of_a_recovered_group_is_still_used(void **state)
+{
+    (void)state;
+    kill_server(DB4);
+    (void)await_job(DB4, JOB_START);
+    report(DB4, PLAN_STATE_FINISHED);
+    recover_behind(DB4);
+    assert_int_equal(ordered_token(DB4), 0); /* It would refuse the whole order for the old token. */
+    (void)await_job(DB4, JOB_START);
+    assert_true(ordered_token(DB4) > hosts[DB4].report.token);
+
+    hosts[DB4].report.token = job_of(DB4)->token + 1; /* From a newer leader: this one is to be refused. */
+    run(1000);
+    assert_int_equal(ordered_token(DB4), job_of(DB4)->token);
+}
+
+static void a_job_that_lost_managers_have_taken_further_is_not_repeated(void **state)
+{
+    (void)state;
+    assert_int_equal(ask(DB4, (struct fsm_cmd_job){.act = JOB_ACT_BEGIN, .kind = JOB_REBUILD, .peer = "db3"}), FSM_OK);
+    recover_behind(DB4);
+    run(60000);
+    assert_int_equal(job_of(DB4)->state, PLAN_STATE_FAILED);
+    assert_non_null(strstr(job_of(DB4)->text, "the lost managers"));
+}
+
 static void pauses_between_starts_double_and_a_rebuild_follows(void **state)
 {
     (void)state;
@@ -811,6 +857,8 @@ int main(void)
         TEST(the_third_interruption_of_a_proof_is_a_failure),
         TEST(a_scheduled_proof_gives_way),
         TEST(a_proof_needs_a_store_and_a_replica),
+        TEST(an_agent_that_is_ahead_of_a_recovered_group_is_still_used),
+        TEST(a_job_that_lost_managers_have_taken_further_is_not_repeated),
         TEST(the_virtual_ip_is_recorded_for_the_next_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
