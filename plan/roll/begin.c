@@ -60,6 +60,11 @@ enum fsm_code roll_judge(const struct plan_input *input, const struct fsm_cmd_ro
     if (fsm_roll_runs(w.cluster)) return FSM_OK; /* The state tells a repeated command from another one. */
     enum fsm_code code = operator_check_cluster(&w, why);
     if (code != FSM_OK) return code;
+    /* That change would take the stop of a server for a crash. */
+    if (fsm_options_change_runs(&w.cluster->options_change) && w.cluster->options_change.step == OPTIONS_SET) {
+        text_addf(why, "the options of %s are being changed: wait for the end of that", w.cluster->name);
+        return FSM_UNSAFE;
+    }
     if (!maintenance_can_judge(input)) {
         text_addf(why, "the servers of %s were not read since its last plan: try again", w.cluster->name);
         return FSM_BUSY;

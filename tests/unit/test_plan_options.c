@@ -126,6 +126,15 @@ static void assert_end(const char *tried, const char *stopped, const char *why)
     for (uint8_t i = 0; i < SERVERS_N; i++) assert_int_equal(shop->servers[i].window.phase, fsm_window_phase_none);
 }
 
+static void operator_cannot_restart_while_values_are_set(void **state)
+{
+    char why[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(why);
+    (void)state;
+    assert_int_equal(roll_judge(&in, &(struct fsm_cmd_roll){.act = ROLL_ACT_BEGIN}, &text), FSM_UNSAFE);
+    assert_non_null(strstr(why, "options of shop are being changed"));
+}
+
 static void master_comes_last(void **state)
 {
     (void)state;
@@ -226,7 +235,7 @@ int main(void)
         TEST(master_comes_last), TEST(only_those_restart_that_need_it), TEST(refused_value_does_not_reach_the_master),
         TEST(crash_stops_the_change), TEST(lost_agent_stops_the_change), TEST(failed_start_ends_the_restart),
         TEST(restart_without_effect_is_not_repeated), TEST(impossible_restart_takes_it_back),
-        TEST(cancelled_restart_takes_it_back), TEST(refusals),
+        TEST(cancelled_restart_takes_it_back), TEST(refusals), TEST(operator_cannot_restart_while_values_are_set),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
