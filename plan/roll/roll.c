@@ -117,18 +117,27 @@ static enum readiness check(const struct work *w, uint8_t server, struct text *w
 
 /* --- switchovers --- */
 
-/* A cluster that reads this one, and has a server of an older series than 'successor'; or NULL. */
-static const struct fsm_cluster *find_older_reader(const struct work *w, uint8_t successor)
+/* False when a cluster that reads this one has, or may have, a server of an older series than 'successor'. */
+static bool are_readers_upgraded(struct work *w, uint8_t successor)
 {
     ring_set readers = ring_readers(w->in->state, w->in->cluster);
+    char unread[WHY_SIZE] = "";
     RING_EACH(c, readers) {
         const struct fsm_cluster *reader = &w->in->state->clusters[c];
-        for (uint8_t i = 0; w->in->others[c] != NULL && i < reader->servers_n; i++) {
-            unsigned series = series_of(w->in->others[c], i);
-            if (series != 0 && series < series_of(w->in->view, successor)) return reader;
+        for (uint8_t i = 0; i < reader->servers_n; i++) {
+            unsigned series = w->in->others[c] != NULL ? series_of(w->in->others[c], i) : 0;
+            if (series == 0 && reader->servers[i].state == SERVER_MEMBER) {
+                TEXT_FORMAT(unread, "%s replicates from this cluster, and the version of its server %s is not known: "
+                            "bring that back, or add --anyway", reader->name, reader->servers[i].name);
+            } else if (series != 0 && series < series_of(w->in->view, successor)) {
+                HALT(w, "%s replicates from this cluster, and would have an older release series than its source: "
+                        "upgrade it first, or add --anyway", reader->name);
+                return false;
+            }
         }
     }
-    return NULL;
+    if (unread[0] != '\0') wait_or_halt(w, unread);
+    return unread[0] == '\0';
 }
 
 /* 'to' may be FSM_SERVER_NONE. */
@@ -148,12 +157,8 @@ static void switch_over(struct work *w, uint8_t to)
         wait_or_halt(w, buffer);
         return;
     }
-    const struct fsm_cluster *reader = find_older_reader(w, begin->to);
-    if (reader != NULL && series_is_older(w->in->view, begin->from, begin->to) && !roll->options.anyway) {
-        HALT(w, "%s replicates from this cluster, and would have an older release series than its source: upgrade it "
-                "first, or add --anyway", reader->name);
-        return;
-    }
+    bool is_upgrade = series_is_older(w->in->view, begin->from, begin->to);
+    if (is_upgrade && !roll->options.anyway && !are_readers_upgraded(w, begin->to)) return;
     (void)TEXT_COPY(begin->verdict, FSM_ROLL_VERDICT);
     begin->removals = w->cluster->removals;
     w->update->propose = true;
