@@ -46,12 +46,39 @@ static bool read_file(struct run *run, const char *from)
     return true;
 }
 
+/* A table that is gone may have been renamed, and any other may have its rows now. */
+static bool check_names(struct run *run, const struct touched_file *file, json_t *seen)
+{
+    struct tail_reader r;
+    struct row_table table;
+    char id[sizeof table + FSM_NAME_SIZE];
+    if (file->size == 0 || !run->is_partial) return true;
+    for (tail_begin(&r, file->bytes, file->size); run->is_partial && tail_next(&r);) {
+        if (r.map.bytes == NULL) continue;
+        row_image_table(&r.map, &table);
+        if (text_equal(table.schema, "regent") || text_equal(table.schema, "mysql")) continue; /* Never compared. */
+        TEXT_FORMAT(id, "%zu %s%s", strlen(table.schema), table.schema, table.name);
+        if (json_object_get(seen, id) != NULL) continue;
+        MUST(json_object_set_new_nocheck(seen, id, json_true()) == 0);
+        struct table *t = table_read(&run->servers[1].session, table.schema, table.name);
+        if (t == NULL) return false;
+        run->is_partial = table_exists(t);
+        table_free(t);
+    }
+    return true;
+}
+
 bool touched_read(struct run *run, bool has_undo, uint64_t cut_job)
 {
     char cut[FSM_NAME_SIZE];
     TEXT_FORMAT(cut, "regent.cut WHERE job = %llu", (unsigned long long)cut_job);
     if (has_undo && !read_file(run, "regent.undone ORDER BY id DESC LIMIT 1")) return false;
-    return cut_job == 0 || read_file(run, cut);
+    if (cut_job != 0 && !read_file(run, cut)) return false;
+    json_t *seen = json_object();
+    bool is_read = true;
+    for (unsigned i = 0; is_read && i < run->touched_n; i++) is_read = check_names(run, &run->touched[i], seen);
+    json_decref(seen);
+    return is_read;
 }
 
 /* Moves 'r' to the next event with rows of that table. */

@@ -115,6 +115,17 @@ def test_tables_that_cannot_roll_back_are_compared_after_an_undo(scene):
     assert wait_doubt(stage, old, "differs", "quarantined")["doubt"]["text"] == "shop.carts: an extra row, id = 7"
 
 
+@pytest.mark.only_in_full
+def test_a_table_that_was_renamed_since_the_tail_is_compared(scene):
+    stage = set_up(scene, GRANT, "CREATE TABLE shop.orders (id INT PRIMARY KEY)")
+    old = stage.cluster.master
+    stage.cluster.backup.force("INSERT INTO shop.orders VALUES (1)", logged=False)
+    commit_unanswered(stage, ["INSERT INTO shop.orders VALUES (1)"])
+    stage.cluster.backup.sql("RENAME TABLE shop.orders TO shop.sales")
+    old.start()
+    assert wait_doubt(stage, old, "differs", "quarantined")["doubt"]["text"] == "shop.sales: a missing row, id = 1"
+
+
 @pytest.mark.parametrize("grants", [pytest.param([GRANT], id="readable"), variant([], id="default-grants")])
 def test_an_old_master_that_is_the_same_is_the_backup_again(scene, grants):
     stage = set_up(scene, *grants, "CREATE TABLE shop.orders (id INT PRIMARY KEY)")
