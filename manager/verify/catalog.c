@@ -160,7 +160,7 @@ static void compare_table(struct run *run, const char *schema, const char *name)
         t = table_read(&run->servers[0].session, schema, name);
         is_done = t != NULL ? compare_once(run, t) : run_blame(run, run->servers);
         if (is_done) break;
-        result_forget_table(run);
+        if (result_forget_table(run)) t = NULL;
         if (!result_may_retry(run, label, tries_n < TRIES_MAX)) tries_n = 0;
     }
     FOR_REPLICAS(r, run) is_named |= r->table_found_n > 0;

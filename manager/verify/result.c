@@ -83,14 +83,17 @@ void result_begin_table(struct run *run, const char *label)
     }
 }
 
-void result_forget_table(struct run *run)
+bool result_forget_table(struct run *run)
 {
+    bool keeps_some = false;
     run->rows_n -= run->servers[0].passed_n;
     for (struct server *s = run->servers; s < run->servers + run->servers_n; s++) {
-        for (; s->table_found_n > 0; s->table_found_n--) free(s->differences[--s->differences_n].text);
+        for (; s->has_table && s->table_found_n > 0; s->table_found_n--) free(s->differences[--s->differences_n].text);
+        keeps_some |= s->table_found_n > 0;
         s->is_in_table = s->has_table;
         s->passed_n = 0;
     }
+    return keeps_some;
 }
 
 /* A chunk that is tried again finds its rows again. */

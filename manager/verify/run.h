@@ -203,8 +203,9 @@ void result_begin_table(struct run *run, const char *label);
 void result_describe(const struct server *s, struct text *text);
 /* Copies 'text' into the difference. */
 void result_add(struct run *run, struct server *replica, struct difference difference, const char *text);
-/* Forgets the differences in the table that is being compared. */
-void result_forget_table(struct run *run);
+/* Before a table is compared again: forgets its differences, but not those of a server that has been left out of it.
+ * True when some stay, which refer to its definition. */
+bool result_forget_table(struct run *run);
 /* Takes a replica out of the table; the master: all of them. 'is_always': no run could compare that table. */
 void result_leave_table(struct run *run, struct server *server, const char *label, const char *why, bool is_always);
 /* Names one row that could not be compared; the rest of its table is. */

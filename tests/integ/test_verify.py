@@ -487,6 +487,23 @@ def test_many_rows_differ(lab):
     assert rows_of(lab.db3, "t") == rows_of(lab.master, "t") and len(rows_of(lab.db3, "u")) == 3000
 
 
+def test_many_rows_that_differ_stay_reported_when_the_table_is_altered(lab):
+    """db3 is left out of the table after 1,000 rows, so the second attempt would not find them again."""
+    lab.fill()
+    lab.damage(lab.db3, "DELETE FROM t WHERE id < 3000")
+    lab.damage(lab.db2, "UPDATE t SET v = 'other' WHERE id = 6000")
+    waits_n = lab.master.status("Innodb_row_lock_waits")
+    with lab.master.connect(timeout=30) as session:
+        session.begin()
+        session.query("SELECT 1 FROM lab.t WHERE id = 6000 FOR UPDATE")
+        finish = lab.begin("--table", "t")
+        wait_for("it waits for the last row", 30, lambda: lab.master.status("Innodb_row_lock_waits") != waits_n)
+        lab.db2.force("ALTER TABLE lab.t DROP v", logged=False)
+    code, result = finish()
+    assert (code, [row[:3] for row in found(result)]) == (1, [("db2", "lab.t", "definition"),
+                                                              ("db3", "lab.t", "missing")])
+
+
 def test_a_repair_neither_cascades_nor_runs_triggers(lab):
     lab.run("CREATE TABLE parent (id INT PRIMARY KEY, v INT)", "INSERT INTO parent VALUES (1, 1)",
             "CREATE TABLE child (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE)",
