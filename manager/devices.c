@@ -34,7 +34,7 @@ struct devices {
     const struct config *config;
     const struct ports *ports;
     struct device_checks *checks;
-    struct job *jobs[FSM_CLUSTERS_MAX];
+    struct job *jobs[FSM_CLUSTERS_MAX]; /* Each NULL, or one for each server. */
     struct fsm_command command; /* Scratch. */
 };
 
@@ -51,7 +51,7 @@ struct devices *devices_new(const struct config *config, const struct ports *por
 void devices_free(struct devices *d)
 {
     for (uint8_t c = 0; d && c < FSM_CLUSTERS_MAX; c++) {
-        devices_cancel(d, c);
+        for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) devices_cancel(d, c, i);
         free(d->jobs[c]);
     }
     free(d);
@@ -93,27 +93,27 @@ static void fail(struct job *j, enum verb_state state, const char *what, const c
     end(j, state, buffer);
 }
 
-void devices_cancel(struct devices *d, uint8_t cluster)
+void devices_cancel(struct devices *d, uint8_t cluster, uint8_t server)
 {
-    struct job *j = d->jobs[cluster];
-    if (!j) return;
+    if (!d->jobs[cluster]) return;
+    struct job *j = &d->jobs[cluster][server];
     device_forget(&j->run);
     j->phase = PHASE_OVER;
 }
 
-enum verb_state devices_state(const struct devices *d, uint8_t cluster, struct text *result)
+enum verb_state devices_state(const struct devices *d, uint8_t cluster, uint8_t server, struct text *result)
 {
-    text_add(result, d->jobs[cluster]->result);
-    return d->jobs[cluster]->state;
+    text_add(result, d->jobs[cluster][server].result);
+    return d->jobs[cluster][server].state;
 }
 
 /* --- its phases --- */
 
 void devices_begin(struct devices *d, const struct verb *verb)
 {
-    if (!d->jobs[verb->cluster]) d->jobs[verb->cluster] = calloc(1, sizeof(struct job));
-    struct job *j = d->jobs[verb->cluster];
-    MUST(j);
+    if (!d->jobs[verb->cluster]) d->jobs[verb->cluster] = calloc(FSM_SERVERS_MAX, sizeof(struct job));
+    MUST(d->jobs[verb->cluster] && verb->server < FSM_SERVERS_MAX);
+    struct job *j = &d->jobs[verb->cluster][verb->server];
     device_forget(&j->run);
     j->owner = d;
     j->cluster = verb->cluster;
@@ -219,13 +219,16 @@ static void advance(struct job *j)
     }
 }
 
+static void run_job(struct job *j)
+{
+    if (j->phase != PHASE_OVER && !is_wanted(j)) end(j, VERB_STATE_UNKNOWN, "its plan no longer needs it");
+    if (device_poll(&j->run) && !j->is_proposing) advance(j);
+    if (j->phase != PHASE_OVER) wake_in(j, DEVICE_POLL_MS);
+}
+
 void devices_run(struct devices *d)
 {
     for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) {
-        struct job *j = d->jobs[c];
-        if (!j) continue;
-        if (j->phase != PHASE_OVER && !is_wanted(j)) end(j, VERB_STATE_UNKNOWN, "its plan no longer needs it");
-        if (device_poll(&j->run) && !j->is_proposing) advance(j);
-        if (j->phase != PHASE_OVER) wake_in(j, DEVICE_POLL_MS);
+        for (uint8_t i = 0; d->jobs[c] && i < FSM_SERVERS_MAX; i++) run_job(&d->jobs[c][i]);
     }
 }

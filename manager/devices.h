@@ -21,8 +21,8 @@ struct devices *devices_new(const struct config *config, const struct ports *por
 void devices_run(struct devices *devices);
 /* As in struct ports_devices. */
 void devices_begin(struct devices *devices, const struct verb *verb);
-enum verb_state devices_state(const struct devices *devices, uint8_t cluster, struct text *result);
-void devices_cancel(struct devices *devices, uint8_t cluster);
+enum verb_state devices_state(const struct devices *devices, uint8_t cluster, uint8_t server, struct text *result);
+void devices_cancel(struct devices *devices, uint8_t cluster, uint8_t server);
 /* To be called after the Raft node has ended. */
 void devices_free(struct devices *devices);
 

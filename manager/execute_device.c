@@ -18,14 +18,14 @@ void party_device_begin(const struct party_task *task)
 
 void party_device_cancel(const struct party_task *task)
 {
-    task->ports->devices.cancel(task->ports->ctx, task->cluster);
+    task->ports->devices.cancel(task->ports->ctx, task->cluster, task->server);
 }
 
 void party_device_run(const struct party_task *task, struct mono now)
 {
     char buffer[FSM_TEXT_SIZE];
     struct text result = TEXT_ON(buffer);
-    enum verb_state state = task->ports->devices.state(task->ports->ctx, task->cluster, &result);
+    enum verb_state state = task->ports->devices.state(task->ports->ctx, task->cluster, task->server, &result);
     if (state != VERB_STATE_RUNNING) {
         end(task, state, buffer);
     } else if (party_left_ms(task, now) <= 0) {

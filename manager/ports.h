@@ -78,13 +78,13 @@ struct ports_agents {
     void (*hosts)(void *ctx, uint8_t cluster, const struct host_view **hosts);
 };
 
-/* One power-off at a time in each cluster. All NULL: this manager has no devices. */
+/* One power-off at a time for each server. All NULL: this manager has no devices. */
 struct ports_devices {
     void (*begin)(void *ctx, const struct verb *verb);
     /* RUNNING, DONE, FAILED or UNKNOWN. After the end 'result' says what the device has answered. */
-    enum verb_state (*state)(void *ctx, uint8_t cluster, struct text *result);
+    enum verb_state (*state)(void *ctx, uint8_t cluster, uint8_t server, struct text *result);
     /* Kills the device's program. What that has sent may still act. */
-    void (*cancel)(void *ctx, uint8_t cluster);
+    void (*cancel)(void *ctx, uint8_t cluster, uint8_t server);
 };
 
 struct ports {

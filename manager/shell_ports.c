@@ -215,14 +215,14 @@ static void begin_power_off(void *ctx, const struct verb *verb)
     devices_begin(((struct shell *)ctx)->devices, verb);
 }
 
-static enum verb_state power_off_state(void *ctx, uint8_t cluster, struct text *result)
+static enum verb_state power_off_state(void *ctx, uint8_t cluster, uint8_t server, struct text *result)
 {
-    return devices_state(((struct shell *)ctx)->devices, cluster, result);
+    return devices_state(((struct shell *)ctx)->devices, cluster, server, result);
 }
 
-static void cancel_power_off(void *ctx, uint8_t cluster)
+static void cancel_power_off(void *ctx, uint8_t cluster, uint8_t server)
 {
-    devices_cancel(((struct shell *)ctx)->devices, cluster);
+    devices_cancel(((struct shell *)ctx)->devices, cluster, server);
 }
 
 void shell_fill_ports(struct shell *s)

@@ -20,9 +20,9 @@ struct stop_layer {
 
 extern const struct stop_layer stop_by_lease, stop_by_device;
 
-/* The functions of stop_by_device, for any server. */
+/* The functions of stop_by_device, for any server. The plan powers off the hosts of 'others' too. */
 bool stop_can_power_off(const struct work *w, uint8_t server);
-enum stop_state stop_power_off(struct work *w, uint8_t from, struct text *said);
+enum stop_state stop_power_off(struct work *w, uint8_t from, fsm_set others, struct text *said);
 
 struct stop {
     enum stop_state state;

@@ -35,15 +35,23 @@ static bool add_error(const struct fsm_cluster *c, const struct view_manager *ma
     return true;
 }
 
-/* Without a majority the failover would end with the power-off. */
-static bool add_needed_manager(const struct view *view, uint8_t server, struct text *t)
+static bool shares_host(const struct view_manager *manager, fsm_set servers)
+{
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
+        if (fsm_set_has(servers, i) && manager->servers[i].device.shares_host) return true;
+    }
+    return false;
+}
+
+/* Without a majority the failover would end with the power-off. 'others' lose their power too. */
+static bool add_needed_manager(const struct view *view, uint8_t server, fsm_set others, struct text *t)
 {
     const char *name = NULL;
     unsigned others_n = 0;
     for (uint8_t m = 0; m < view->managers_n; m++) {
         if (!evidence_heard(view, m)) continue;
         if (view->managers[m].servers[server].device.shares_host) name = view->managers[m].name;
-        else others_n++;
+        else others_n += !shares_host(&view->managers[m], others);
     }
     if (name == NULL || others_n >= evidence_majority(view)) return false;
     text_addf(t, "its device would power off manager %s too, which would leave too few managers: start another one",
@@ -53,7 +61,7 @@ static bool add_needed_manager(const struct view *view, uint8_t server, struct t
 
 static bool add_obstacle(const struct fsm_cluster *c, const struct view *view, uint8_t server, struct text *t)
 {
-    return add_error(c, &view->managers[view->self], server, t) || add_needed_manager(view, server, t);
+    return add_error(c, &view->managers[view->self], server, t) || add_needed_manager(view, server, 0, t);
 }
 
 bool device_add_obstacle(const struct fsm_cluster *c, const struct view *view, struct text *t)
@@ -67,7 +75,7 @@ bool device_add_trouble(const struct fsm_cluster *c, const struct view *view, ui
     for (uint8_t m = 0; m < view->managers_n; m++) {
         if (evidence_heard(view, m) && add_error(c, &view->managers[m], server, t)) return true;
     }
-    return add_needed_manager(view, server, t);
+    return add_needed_manager(view, server, 0, t);
 }
 
 /* --- the layer --- */
@@ -116,7 +124,7 @@ static enum stop_state confirm(const struct work *w, uint8_t from, const struct 
     return STOP_CONFIRMED;
 }
 
-enum stop_state stop_power_off(struct work *w, uint8_t from, struct text *said)
+enum stop_state stop_power_off(struct work *w, uint8_t from, fsm_set others, struct text *said)
 {
     const struct verb_outcome *o = work_outcome(w, from, VERB_POWER_OFF);
     if (is_being_closed(w, from)) return wait_for_close(w, from, said);
@@ -128,9 +136,8 @@ enum stop_state stop_power_off(struct work *w, uint8_t from, struct text *said)
         }
         /* The first try has made its failure the device's error. */
         const struct view *view = w->in->view;
-        if (o == NULL ? add_obstacle(w->cluster, view, from, said) : add_needed_manager(view, from, said)) {
-            return STOP_FAILED;
-        }
+        if (o == NULL && add_error(w->cluster, &view->managers[view->self], from, said)) return STOP_FAILED;
+        if (add_needed_manager(view, from, others, said)) return STOP_FAILED;
         (void)work_ask(w, from, VERB_POWER_OFF);
     }
     text_addf(said, "its device %s powers it off", device_of(w->cluster, from));
@@ -144,7 +151,7 @@ static bool is_possible(const struct work *w)
 
 static enum stop_state step(struct work *w, struct text *said)
 {
-    return stop_power_off(w, w->plan->from, said);
+    return stop_power_off(w, w->plan->from, 0, said);
 }
 
 const struct stop_layer stop_by_device = {FENCE_F4_DEVICE, is_possible, step};

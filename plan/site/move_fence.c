@@ -67,6 +67,11 @@ static enum stop_state wait_for(const struct work *w, const char *what, struct t
     return work_step_ms(w) < WORK_GIVE_UP_MS ? STOP_PENDING : STOP_FAILED;
 }
 
+static bool needs_device(const struct work *w, uint8_t server)
+{
+    return move_choose_fence(w, server, w->plan->accept_loss) == FENCE_F4_DEVICE;
+}
+
 static enum stop_state fence_server(struct work *w, uint8_t server, enum fsm_fence *fence, struct text *said)
 {
     bool is_closed = work_is_done(w, server, VERB_CLOSE) || (MUTANT(site_unfenced) && !work_reads(w, server));
@@ -77,7 +82,7 @@ static enum stop_state fence_server(struct work *w, uint8_t server, enum fsm_fen
     }
     if (*fence == FENCE_F2_CLOSED) return wait_for(w, work_error(w, server, VERB_CLOSE), said);
     if (*fence == FENCE_F4_DEVICE) {
-        enum stop_state state = stop_power_off(w, server, said);
+        enum stop_state state = stop_power_off(w, server, work_select(w, move_to_fence(w), needs_device), said);
         if (state != STOP_FAILED || !has_lease(w, server)) return state;
         text_add(said, "; ");
         *fence = FENCE_F3_LEASE;

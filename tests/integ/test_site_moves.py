@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -9,6 +10,7 @@ from typing import Any
 
 import pytest
 from checked_api import Api
+from test_devices import Device
 from test_hooks import Hooks
 from test_recover import group_id, recover
 
@@ -324,3 +326,20 @@ def test_the_survivor_has_missed_a_site_switchover(scene: Scene) -> None:
     sites.regent("cluster", "resume", "east")
     sites.wait_flowing()
     sites.check()
+
+
+def test_failover_powers_off_each_server_of_the_primary_site(scene: Scene) -> None:
+    sites = Sites(scene)
+    for manager in sites.group.managers:
+        manager.write_config(devices_dir=scene.path("devices"))
+    east = run(sites)["east"].servers
+    devices = [Device(scene, f"bmc-{server.name}", server.pid) for server in east]
+    file = Path(sites.cluster_file("east"))
+    file.write_text(re.sub(r"name: (east\d),", r"name: \1, device: bmc-\1,", file.read_text()))
+    sites.regent("cluster", "apply", str(file))
+    for server in east:
+        server.freeze()
+    wait_unseen(sites, "east")
+    sites.regent(*FAIL_OVER, "west")
+    assert [len(device.calls("off")) for device in devices] == [1, 1]
+    assert sites["east"].running() == [] and sites.writable() == [sites["west"].master.name]

@@ -305,6 +305,19 @@ static void each_server_needs_its_fence(void **arg)
     assert_true(plan->revoked == ALL && plan->fence == FENCE_F4_DEVICE);
 }
 
+static void the_hosts_together_must_not_carry_the_majority(void **arg)
+{
+    (void)arg;
+    observe(EAST, ALL, VIEW_TIMED_OUT);
+    for (uint8_t i = 0; i < SERVERS_N; i++) (void)TEXT_COPY(east->servers[i].device, "pdu");
+    views[EAST].managers[1].servers[MASTER].device.shares_host = true;
+    views[EAST].managers[2].servers[ACKER].device.shares_host = true;
+    assert_int_equal(fail_over(false), FSM_OK);
+    decide();
+    assert_has_failed(PHRASE_site_not_fenced);
+    assert_non_null(strstr(plan->reason, "too few managers"));
+}
+
 static void a_lease_counts_once_a_confirmer_has_stored_its_end(void **arg)
 {
     static struct host_view confirmer = {.ended_ms = LATE_MS, .report.lease_ended = 1};
@@ -942,6 +955,7 @@ int main(void)
         TEST(a_standby_that_was_written_to_takes_over_only_by_a_failover),
         TEST(a_newer_series_takes_over_with_a_warning),
         TEST(each_server_needs_its_fence),
+        TEST(the_hosts_together_must_not_carry_the_majority),
         TEST(a_lease_counts_once_a_confirmer_has_stored_its_end),
         TEST(the_word_does_not_count_against_what_a_manager_sees),
         TEST(a_site_that_could_not_open_does_not_become_primary),
