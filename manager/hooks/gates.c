@@ -153,10 +153,11 @@ static void take_end(struct gates *g, struct gate *gate)
 }
 
 /* A move that is half done is finished whatever a hook says: else the cluster would stay between two masters. */
-static bool is_gated(const struct fsm_cmd_plan_begin *b)
+static bool is_gated(const struct fsm_cluster *c, const struct fsm_cmd_plan_begin *b)
 {
     if (b->site[0] != '\0') return !text_equal(b->verdict, FSM_SITE_STOPS_WAITING);
     if (b->kind == PLAN_SWITCHOVER) return !text_equal(b->verdict, FSM_SWITCH_BACK);
+    if (fsm_reign_is_superseded(c)) return false; /* Also while the verdict is still that the old master is gone. */
     return b->kind == PLAN_FAILOVER && b->from != b->to && !text_equal(b->verdict, GATE_OPEN_SUCCESSOR);
 }
 
@@ -171,7 +172,7 @@ enum gate_answer gates_ask(struct gates *g, const struct fsm_command *command, s
     const struct fsm_state *state = consensus_state(g->consensus);
     const struct fsm_cmd_plan_begin *b = &command->u.plan_begin;
     const struct fsm_cluster *c = command->kind == CMD_PLAN_BEGIN ? fsm_cluster_find(state, b->cluster) : NULL;
-    if (c == NULL || !is_gated(b)) return GATE_OPEN;
+    if (c == NULL || !is_gated(c, b)) return GATE_OPEN;
     const struct fsm_cluster *site = fsm_cluster_find(state, b->site);
     if (site == NULL && fsm_site_stays_closed(c)) return GATE_OPEN; /* These hooks move writers, and a head has none. */
     bool is_failover = b->kind == PLAN_FAILOVER || b->kind == PLAN_SITE_FAILOVER;
