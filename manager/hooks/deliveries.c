@@ -106,8 +106,10 @@ static bool is_recorded(const struct fsm_state *state, const struct delivery *ca
         if (strncmp(e->kind, "hook.", strlen("hook.")) != 0 || text_equal(e->kind, "hook.retry")) continue;
         if (!text_equal(EVENT_FIELD(e, "hook"), cause->hook->name)) continue;
         if (!text_equal(EVENT_FIELD(e, "point"), config_point_name(cause->hook->point))) continue;
-        if (!text_equal(EVENT_FIELD(e, "cluster"), cause->cluster)) continue;
-        if (strtoull(EVENT_FIELD(e, "cause"), NULL, 10) >= cause->cause) return true;
+        uint64_t recorded = strtoull(EVENT_FIELD(e, "cause"), NULL, 10);
+        /* The move of a site is recorded for the site that was primary then. */
+        if (recorded == cause->cause && cause->hook->point != POINT_ALARM) return true;
+        if (recorded >= cause->cause && text_equal(EVENT_FIELD(e, "cluster"), cause->cluster)) return true;
     }
     return false;
 }
@@ -223,13 +225,14 @@ static void find_plans(struct deliveries *d, const struct fsm_state *state)
         struct wall time = plan->step_at[STEP_REPOINT].us != 0 ? plan->step_at[STEP_REPOINT] : plan->ended;
         if (plan->token == d->plans[i] || plan->token == 0 || time.us == 0) continue;
         bool is_restore = fsm_restore_has_moved_master(&state->clusters[plan->cluster], plan);
-        if (!fsm_plan_moves_writes(plan) && !is_restore) continue;
+        /* Not fsm_plan_moves_master(): the old master may have been removed since. */
+        if (!fsm_plan_is_promotion(plan) && !fsm_plan_moves_site(plan) && !is_restore) continue;
         if (fsm_plan_moves_site(plan) && fsm_site_has_moved(plan)) time = site_opened_at(state, plan);
         if (time.us == 0) continue;
         d->plans[i] = plan->token;
         /* These hooks point writers at the master of the cluster, which must not be a head. */
         bool is_of_head = plan->fence == FENCE_NOT_NEEDED || fsm_site_stays_closed(&state->clusters[plan->cluster]);
-        if (is_of_head && fsm_plan_moves_master(plan)) continue;
+        if (is_of_head && fsm_plan_is_promotion(plan)) continue;
         offer(d, fsm_plan_switches_over(plan) ? POINT_POST_SWITCHOVER : POINT_POST_FAILOVER, plan->token, time,
               message_after(state, plan, view_of(d, plan->cluster)));
     }
@@ -326,10 +329,18 @@ static const struct fsm_cluster *cluster_of(const struct deliveries *d, const st
     return c;
 }
 
+/* A retry would send the clients back to the site that they have left. */
+static bool is_of_standby(const struct deliveries *d, const struct delivery *one)
+{
+    const struct fsm_cluster *c = fsm_cluster_find(consensus_state(d->consensus), one->cluster);
+    return one->hook->point != POINT_ALARM && c != NULL && fsm_site_is_standby(c);
+}
+
 /* The news of a failed failover must not wait for one that succeeds. */
 static enum yield judge(const struct deliveries *d, const struct delivery *one)
 {
     const struct view *view;
+    if (!one->runs && is_of_standby(d, one)) return YIELD_FOR_GOOD;
     if (!one->hook->yields) return YIELD_NOT;
     bool has_failed = text_equal(text_at(one->message, "result"), "failed");
     if (has_failed && one->hook->point == POINT_POST_FAILOVER) return YIELD_NOT;

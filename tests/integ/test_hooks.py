@@ -325,6 +325,22 @@ def test_a_hook_that_is_still_retried_shows_in_status(scene):
     stage.group.wait_cluster(lambda c: not any("hook" in p["what"] for p in c["problems"]), "the warning ends")
 
 
+@pytest.mark.only_in_full
+def test_a_retried_hook_outlasts_the_removal_of_the_old_master(scene):
+    stage = Stage(scene, servers_n=3)
+    hooks = Hooks(stage.group)
+    hooks.add("dns", "post-failover")
+    hooks.let("dns", "exit 75")
+    set_up_with(stage, hooks)
+    stage.fault("kill")
+    stage.wait_replaced()
+    stage.group.regent("server", "remove", "shop", "db1", "--gone", "--yes", seconds=60)
+    stage.group.wait_leader().kill()
+    hooks.let("dns", "true")
+    hooks.wait_event("hook.done", "dns")
+    assert hooks.runs("dns")[-1]["master"] == "db2"
+
+
 @pytest.mark.parametrize("script", ["#!/usr/bin/env bash\r\ntrue\r\n", "true\n", "#!/no/python\n", ""])
 def test_check_finds_a_script_that_cannot_run(scene, script):
     manager = Group(scene, managers_n=1).managers[0]

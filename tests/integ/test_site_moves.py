@@ -343,3 +343,30 @@ def test_failover_powers_off_each_server_of_the_primary_site(scene: Scene) -> No
     sites.regent(*FAIL_OVER, "west")
     assert [len(device.calls("off")) for device in devices] == [1, 1]
     assert sites["east"].running() == [] and sites.writable() == [sites["west"].master.name]
+
+
+@pytest.mark.only_in_full
+def test_no_hook_leads_back_to_a_former_primary_site(scene: Scene) -> None:
+    sites = Sites(scene)
+    hooks = Hooks(sites.group)
+    hooks.add("dns", "post-switchover")
+    hooks.add("mail", "post-failover")
+    hooks.configure()
+    hooks.let("dns", '[ "$REGENT_CLUSTER" != east ] || exit 75')
+    run(sites).regent("switchover", "east", "--yes")
+    sites.wait_whole()
+    sites.wait_flowing()
+    sites.regent(*FAIL_OVER, "west")
+    hooks.wait_event("hook.done", "not run: the cluster is a standby by now")
+    hooks.let("dns", "true")
+    sites.wait_whole()
+    sites.wait_flowing()
+    switch_over(sites, "east")
+    hooks.wait("dns", lambda message: message["kind"] == "site_switchover")
+
+    sites.group.wait_leader().kill()
+    sites.group.wait_leader()
+    sites.wait_flowing()
+    sites.regent("switchover", "east", "--yes")
+    hooks.wait("dns", lambda message: message["kind"] == "switchover" and message["master"] == "east1")
+    assert [message["site"] for message in hooks.runs("mail")] == ["west"]
