@@ -12,6 +12,7 @@
 
 #include "agent/agent_private.h"
 #include "agent/confined.h"
+#include "agent/lookup.h"
 #include "lib/base/text.h"
 #include "lib/file.h"
 #include "lib/log.h"
@@ -156,6 +157,7 @@ int agent_run(const struct agent_config *config, struct err *e)
         log_info("agent.start", "cluster=%s mysqld=%s data=%s", config->cluster, a.site.version, a.site.datadir);
         if (supervisor[0] != '\0' && setenv("NOTIFY_SOCKET", supervisor, 1) == 0) (void)notify_send("READY=1");
         (void)unsetenv("NOTIFY_SOCKET");
+        lookup_managers(config);
     }
     while (rv == 0 && !is_stopping) {
         reap(&a);

@@ -44,7 +44,9 @@ struct holder {
     struct err unconfirmed; /* Of the last check. */
     struct line line;
     char leader[FSM_ADDRESS_SIZE]; /* To try next; empty: the next manager. */
+    char dialled[FSM_ADDRESS_SIZE];
     unsigned next_manager;
+    bool has_met_silence; /* In the last round, of a manager and of a confirmer. */
     uint64_t number; /* Of the last request. */
 };
 
@@ -69,11 +71,11 @@ static int64_t patience_ms(const struct holder *h)
 static int dial(struct holder *h, struct err *e)
 {
     const struct agent_config *c = h->a->config;
-    char address[FSM_ADDRESS_SIZE];
     if (tls_files_changed(h->a->tls)) (void)!tls_reload(h->a->tls, NULL); /* The agent's loop reports a failure. */
-    (void)TEXT_COPY(address, h->leader[0] != '\0' ? h->leader : c->group[h->next_manager++ % c->group_n].address);
+    if (text_equal(h->dialled, c->group[h->next_manager % c->group_n].address)) h->next_manager++; /* It has failed. */
+    (void)TEXT_COPY(h->dialled, h->leader[0] != '\0' ? h->leader : c->group[h->next_manager++ % c->group_n].address);
     h->leader[0] = '\0';
-    return lookup_dial(&h->line, h->a->tls, address, FRAME_LEASE, e);
+    return lookup_dial(&h->line, h->a->tls, h->dialled, FRAME_LEASE, e);
 }
 
 static int exchange(struct holder *h, struct host_lease *answer, struct err *e)
@@ -245,6 +247,8 @@ static bool renew(struct holder *h)
         return false;
     }
     ask_leader(h, &answer, &e);
+    /* They may be lost with one zone, and the lease lasts for only a few such waits. */
+    if (answer.verdict == HOST_LEASE_UNKNOWN && h->has_met_silence) ask_leader(h, &answer, &e);
     if (answer.verdict == HOST_LEASE_GRANTED && answer.length_ms != h->length_ms) {
         h->length_ms = answer.length_ms; /* The timer has another length, so the next round follows at once. */
         h->due_at = began;
@@ -258,6 +262,7 @@ static bool renew(struct holder *h)
     else if (!has_run_out(h)) (void)lift(h, "the leader has lifted it");
     if (answer.verdict == HOST_LEASE_UNKNOWN && h->lease.token != 0) h->length_ms = h->lease.length_ms;
     if (answer.verdict <= HOST_LEASE_GRANTED) set_problem(h, is_well ? h->unconfirmed.text : e.text);
+    h->has_met_silence = !is_well && mono_since_ms(clock_mono(), began) >= 2 * patience_ms(h);
     if (!is_well) h->due_at = mono_add_ms(clock_mono(), is_guarded(h) ? RETRY_MS : UNGUARDED_RETRY_MS);
     return is_well;
 }
@@ -303,6 +308,7 @@ _Noreturn void lease_hold(struct agent *a)
     static struct holder h;
     h.a = a;
     line_init(&h.line, PATIENCE_MS);
+    lookup_managers(a->config);
     take_over(&h);
     for (;; (void)usleep(AGENT_TICK_MS * 1000)) {
         uint64_t wanted = a->shared->lease.wanted;

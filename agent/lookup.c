@@ -110,9 +110,20 @@ static struct name *find_name(const char *address)
     return name;
 }
 
+void lookup_managers(const struct agent_config *config)
+{
+    for (struct name *name = names; name < names + NAMES_MAX; name++) { /* These answers are for the parent. */
+        if (name->is_asked) close(name->answer);
+        name->is_asked = false;
+    }
+    for (unsigned i = 0; i < config->group_n; i++) look_up(find_name(config->group[i].address), 0);
+}
+
 void lookup_refresh(const char *address)
 {
-    look_up(find_name(address), LOOKUP_S * 1000);
+    enum { KNOWN_MS = 200 }; /* The name server may be lost with the leader, whose successor must be found soon. */
+    struct name *name = find_name(address);
+    look_up(name, name->numbers.n > 0 ? KNOWN_MS : LOOKUP_S * 1000);
 }
 
 int lookup_dial(struct line *line, struct tls *tls, const char *address, enum frame_protocol protocol, struct err *e)

@@ -435,6 +435,27 @@ def test_next_agent_knows_the_lease_whose_rules_were_flushed(scene):
         wait_for("its agent ends mysqld", 30, lambda: site.mysqld("db1") != process)
 
 
+@FULL
+@pytest.mark.skipif(ON_HOSTS, reason="it writes the agent's file")
+def test_the_next_leader_is_found_behind_silent_managers(scene):
+    """The leader, the confirmer and two more entries of the agent's list are lost with one zone."""
+    lease_s = 8
+    site = Site(scene, "lossless", lease_s)
+    site.wait_held()
+    agent = site.hosts["db1"].agent
+    leader = agent.group.wait_leader()
+    first, last = ({"name": m.name, "address": m.address} for m in agent.group.managers if m is not leader)
+    lost = [{"name": f"m{port}", "address": f"{site.hosts[leader.name].address}:{port}"} for port in (8, 9)]
+    agent.write_config(group=json.dumps([first, {"name": leader.name, "address": leader.address}, *lost, last]))
+    site.service("db1", "stop")
+    site.service("db1", "start")
+    site.watch_master(lease_s / 2)
+    process = site.mysqld("db1")
+    with site.dropping(leader.name, site.hosts), site.dropping("db2", site.hosts):
+        time.sleep(lease_s + 2)
+        assert site.mysqld("db1") == process
+
+
 @pytest.mark.mariadb_in_full
 @pytest.mark.skipif(ON_HOSTS, reason="the CA is that of the scene")
 def test_new_certificates_leave_the_lease_alone(scene):

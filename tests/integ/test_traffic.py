@@ -239,10 +239,12 @@ def test_dropped_packets_show_although_all_probes_are_answered(lan):
 
 
 @pytest.mark.only_in_full
-def test_virtual_ip_outlasts_a_silent_name_server(lan, scene):
+@pytest.mark.parametrize("name", ["db1", "db2"])
+def test_agents_outlast_a_silent_name_server(lan, scene, name):
+    """The master keeps the virtual IP, and a replica, which may need it next, finds the new leader."""
     group, db1, vip = lan.group, lan.cluster.master, json.dumps({"address": VIP})
     lan.set_up(durability="lossless", timeout="3s")
-    agent = lan.add_agents(vip=vip)["db1"]
+    agent = lan.add_agents(vip=vip)[name]
     silent = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     scene.at_close(silent.close)
     silent.bind((NETWORK + "254", 53))
@@ -256,16 +258,17 @@ exec {binary('regent-agent')} "$@"' sh "$@"
 """, mode=0o755)
     agent.write_config(vip=vip, group=json.dumps([
         {"name": m.name, "address": "managers.example:" + m.address.split(":")[1]} for m in group.managers]))
+    connected_n = agent.log(1000).count("agent.connected") + 1
     agent.start()
 
     def has_address():
         return inside(db1, "ip", "address", "show", "to", VIP).stdout
 
-    wait_for("it holds the address", 30,
-             lambda: "agent.connected" in agent.log(1000).rpartition("agent.start")[2] and has_address())
+    wait_for("it has a leader", 30, lambda: agent.log(1000).count("agent.connected") >= connected_n and has_address())
     with open(hosts, "w") as f:
         f.write(own)
     group.wait_leader().kill()
     for _ in range(40):  # Twice the lifetime of the address.
         assert has_address()
         time.sleep(0.25)
+    assert agent.log(1000).count("agent.connected") > connected_n

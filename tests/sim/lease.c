@@ -50,7 +50,8 @@ struct memory {
     struct mono until, due_at, began, wait_until;
     enum stage stage;
     struct letter *letter;
-    unsigned leader, next_manager, tries_n;
+    unsigned leader, next_manager, last_asked, tries_n;
+    bool has_met_silence, asks_another; /* In the last round; so this one does not end with the first manager. */
 };
 
 struct holder {
@@ -186,6 +187,11 @@ static void confirmer_is_asked(void *arg)
 
 /* --- asking --- */
 
+static int64_t patience_ms(const struct holder *h)
+{
+    return is_guarded(h) && h->m.lease.token != 0 ? h->m.lease.length_ms / PATIENCE_SHARE : PATIENCE_MS;
+}
+
 static void ask(struct holder *h, struct manager *manager, sim_node to, uint64_t token)
 {
     struct letter *l = calloc(1, sizeof *l);
@@ -194,15 +200,16 @@ static void ask(struct holder *h, struct manager *manager, sim_node to, uint64_t
     (void)TEXT_COPY(l->request.cluster, h->site->name);
     (void)TEXT_COPY(l->request.server, sim_node_name(h->sim, h->node));
     h->letters = h->m.letter = l;
-    bool knows_length = is_guarded(h) && h->m.lease.token != 0;
-    h->m.wait_until = mono_add_ms(now_of(h), knows_length ? h->m.lease.length_ms / PATIENCE_SHARE : PATIENCE_MS);
+    h->m.wait_until = mono_add_ms(now_of(h), patience_ms(h));
     carry(l, h->node, to, manager ? manager_is_asked : confirmer_is_asked);
 }
 
 static void ask_manager(struct holder *h)
 {
     struct world *w = h->site->world;
+    if (h->m.leader == NO_MANAGER && h->m.last_asked == h->m.next_manager % w->managers_n) h->m.next_manager++;
     if (h->m.leader == NO_MANAGER) h->m.leader = h->m.next_manager++ % w->managers_n;
+    h->m.last_asked = h->m.leader;
     struct manager *m = &w->managers[h->m.leader];
     h->m.stage = STAGE_ASKS;
     h->m.tries_n++;
@@ -214,12 +221,15 @@ static void renew(struct holder *h)
     h->m.began = now_of(h);
     h->spare = mono_add_ms(h->m.began, h->m.length_ms);
     h->m.tries_n = 0;
+    h->m.asks_another = h->m.has_met_silence;
+    h->m.has_met_silence = false;
     ask_manager(h);
 }
 
 static void retry_later(struct holder *h)
 {
     h->m.stage = STAGE_IDLE;
+    h->m.has_met_silence = mono_since_ms(now_of(h), h->m.began) >= 2 * patience_ms(h);
     h->m.due_at = mono_add_ms(now_of(h), is_guarded(h) ? RETRY_MS : UNGUARDED_RETRY_MS);
 }
 
@@ -301,6 +311,12 @@ static void take_silence(struct holder *h, unsigned leader)
     bool has_its_timer = h->m.lease.token == h->token && h->m.length_ms == h->m.lease.length_ms;
     h->m.leader = leader;
     if (leader != NO_MANAGER && h->m.tries_n < 2) {
+        ask_manager(h);
+        return;
+    }
+    if (h->m.asks_another) {
+        h->m.asks_another = false;
+        h->m.tries_n = 0;
         ask_manager(h);
         return;
     }
