@@ -27,6 +27,7 @@ struct peers {
     char zone[HELLO_ZONE_SIZE], users_error[HELLO_ERROR_SIZE]; /* For our hello. */
     uint64_t leader_id;  /* The manager to which we connect; 0: none. */
     char leader_address[FSM_ADDRESS_SIZE];
+    char first_address[FSM_ADDRESS_SIZE]; /* Of the leader, as libraft has it: a move does not change that. */
     struct stream *out;  /* NULL: none. */
     struct conn *dialling; /* A connection under way; NULL: none. */
     unsigned failures_n; /* In a row. */
@@ -189,7 +190,9 @@ static struct conn *dial_address(struct peers *p, const char *address)
 static void dial(struct peers *p)
 {
     if (p->stopping || p->leader_id == 0 || p->out || p->dialling) return;
-    p->dialling = dial_address(p, p->leader_address);
+    /* The leader may not have moved yet, or its new address is mistyped. Raft's connections do the same. */
+    bool tries_first = p->failures_n % 4 == 3 && p->first_address[0] != '\0';
+    p->dialling = dial_address(p, tries_first ? p->first_address : p->leader_address);
     if (!p->dialling) retry_later(p);
 }
 
@@ -251,10 +254,15 @@ void peers_run(struct peers *peers, const struct raft_node_status *status)
     uint64_t wanted = status->leader_id == status->id ? 0 : status->leader_id;
     bool is_same = text_equal(peers->leader_address, status->leader_address);
     if (wanted == peers->leader_id && (wanted == 0 || is_same)) return;
+    TEXT_COPY(peers->leader_address, status->leader_address);
+    if (wanted == peers->leader_id && peers->out) return; /* Only its address is new. */
     hang_up(peers);
     peers->failures_n = 0;
     peers->leader_id = wanted;
-    TEXT_COPY(peers->leader_address, status->leader_address);
+    peers->first_address[0] = '\0';
+    for (unsigned i = 0; i < status->members_n; i++) {
+        if (status->members[i].id == wanted) TEXT_COPY(peers->first_address, status->members[i].address);
+    }
     take_spare(peers);
     dial(peers);
 }

@@ -239,6 +239,20 @@ def witnesses(group):
 
 
 @pytest.mark.only_in_full
+def test_a_leader_that_has_not_moved_yet_gets_reports(stage):
+    group = stage.group
+    leader = group.wait_leader()
+    group.regent("member", "set-address", leader.name, f"127.0.0.1:{group.scene.ports.take()}", manager=leader)
+    for manager in group.managers:
+        if manager is not leader:
+            manager.stop()
+            manager.start()
+            wait_for("it has the leader again", 30, lambda m=manager: "peers.unreachable" in m.log())
+    stage.fault("kill")
+    wait_for("the master is replaced", 30, lambda: stage.cluster.backup.is_writable())
+
+
+@pytest.mark.only_in_full
 def test_verdicts_and_plans_while_the_group_changes(stage):
     """A standby's sight does not count, a new voter's does. Then leaders hand over again and again while one of them
     replaces a master: the plan is carried on from its step, and no write is lost."""
