@@ -10,6 +10,7 @@
 #include <libgen.h>
 #include <signal.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "lib/log.h"
 #include "manager/shell_private.h"
@@ -64,8 +65,10 @@ static int offer_to_operator(const struct shell *s, const char *renewal, struct 
 {
     struct tls_files files, own = s->config->tls;
     tls_files_of_operator(dirname(own.cert), &files);
-    if (renewal_read_owner(&files, used, e) != 0 || renewal[0] == '\0') return 0;
-    int rv = renewal_install(&files, renewal, e);
+    if (access(files.cert, F_OK) != 0) return 0;
+    int rv = renewal_read_owner(&files, used, e);
+    if (rv != 0 || renewal[0] == '\0') return rv;
+    rv = renewal_install(&files, renewal, e);
     return rv != 0 ? rv : renewal_read_owner(&files, used, e);
 }
 

@@ -126,6 +126,19 @@ def test_the_end_of_the_ca_is_a_failure_and_no_reason_to_renew(scene: Scene) -> 
     assert "the CA ends in" in group.regent("pki", "refresh", "--dir", pki.dir, "--within", "30")[2]
 
 
+@pytest.mark.only_in_full
+def test_an_operator_certificate_that_cannot_be_read_is_named(scene: Scene) -> None:
+    group = Group(scene, tls=True)
+    set_apart(group)
+    group.start()
+    group.wait_leader()
+    Path(scene.path("tls-m2", "operator.key")).write_text("no key")
+    for file in "operator.crt", "operator.key":
+        Path(scene.path("tls-m3", file)).unlink()
+    said = refresh(group, 1, *ALL_DUE)
+    assert "operator.key" in said["operator on m2"] and "operator on m3" not in said
+
+
 def test_an_agent_of_the_last_release_is_named_and_left_alone(scene: Scene) -> None:
     try:
         program = released.SECOND.program("regent-agent")
