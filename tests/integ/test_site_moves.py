@@ -370,3 +370,13 @@ def test_no_hook_leads_back_to_a_former_primary_site(scene: Scene) -> None:
     sites.regent("switchover", "east", "--yes")
     hooks.wait("dns", lambda message: message["kind"] == "switchover" and message["master"] == "east1")
     assert [message["site"] for message in hooks.runs("mail")] == ["west"]
+
+
+@pytest.mark.only_in_full
+def test_a_site_that_is_left_alone_is_exported_as_no_standby(scene: Scene) -> None:
+    sites = run(Sites(scene))
+    switch_over(sites, "west")
+    sites.wait_whole()
+    sites.regent("cluster", "remove", "east")
+    (west,) = json.loads(sites.regent("state", "export")[1])["clusters"]
+    assert "standby_of" not in west
