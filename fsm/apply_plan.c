@@ -104,6 +104,7 @@ static void fill_kind(struct fsm_plan *plan, struct fsm_cluster *cluster, const 
     /* Epochs of failed plans are never used again: their verbs may have stored them on servers. */
     bool is_used = cluster->epoch_used > cluster->epoch && !MUTANT(epoch_again);
     uint64_t highest = is_used ? cluster->epoch_used : cluster->epoch;
+    if (plan->kind == PLAN_ENROL && c->former_epoch > highest) highest = c->former_epoch;
     plan->epoch = highest + 1;
     cluster->epoch_used = plan->epoch;
 }

@@ -353,6 +353,7 @@ struct fsm_cmd_plan_begin {
     bool by_operator;
     bool is_early;         /* As in struct fsm_plan. Since version 3. */
     uint32_t kill_after_s; /* SWITCHOVER. Since version 2. */
+    uint32_t former_epoch; /* ENROL: the highest that its servers remember. Since version 3. */
     struct fsm_link link;  /* LINK, ROUTE. Since version 2. */
     char site[FSM_NAME_SIZE]; /* As in struct fsm_plan. Since version 3. */
     char verdict[FSM_NAME_SIZE];

@@ -131,6 +131,18 @@ static void list_ackers(const struct work *w, struct fsm_cmd_plan_begin *b, uint
     if (b->partners != 0) b->k = (uint8_t)(k < w->cluster->acks_n ? k : w->cluster->acks_n);
 }
 
+/* Servers that were managed before remember those epochs, in regent.fence and in regent.reign. */
+static uint32_t find_former_epoch(const struct work *w)
+{
+    uint64_t highest = 0;
+    for (uint8_t i = 0; i < w->cluster->servers_n && w->in->state->version >= 3; i++) {
+        uint64_t row = fsm_site_is_standby(w->cluster) ? 0 : filter_last_reign(facts_of(w, i)); /* G2: not its own. */
+        if (facts_of(w, i)->fence_epoch > highest) highest = facts_of(w, i)->fence_epoch;
+        if (row > highest) highest = row;
+    }
+    return highest < UINT32_MAX ? (uint32_t)highest : UINT32_MAX;
+}
+
 void enrol_begin(struct work *w)
 {
     uint8_t master = admit_with_role(w->cluster, ROLE_MASTER), backup = admit_with_role(w->cluster, ROLE_BACKUP);
@@ -161,6 +173,7 @@ void enrol_begin(struct work *w)
     const char *verdict = diagnosis_name(w->update->diagnosis.row);
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ENROL, FSM_SERVER_NONE, master, verdict);
     list_ackers(w, b, acker);
+    b->former_epoch = find_former_epoch(w);
     diagnose_describe(w->cluster, w->in->view, &w->update->diagnosis);
     (void)TEXT_COPY(b->evidence, w->update->diagnosis.evidence);
     WORK_WHY(w, "%s is as declared: the cluster is adopted", work_name(w, master));

@@ -70,6 +70,16 @@ const char *filter_problem(const struct work *w, uint8_t server)
     return "it leaves data out by a replication filter or a skip setting";
 }
 
+uint64_t filter_last_reign(const struct view_facts *f)
+{
+    uint64_t highest = 0, epoch = 0;
+    for (const char *p = f->reigns; *p != '\0'; p++) {
+        epoch = *p >= '0' && *p <= '9' ? 10 * epoch + (uint64_t)(*p - '0') : 0;
+        if (epoch > highest) highest = epoch;
+    }
+    return highest;
+}
+
 bool filter_has_reign(const struct view_facts *f, uint64_t epoch)
 {
     const char *epochs = f->reigns;

@@ -27,6 +27,8 @@ bool filter_set_aside(struct work *w);
 
 /* True when the server with these facts has the reign row of that epoch. */
 bool filter_has_reign(const struct view_facts *f, uint64_t epoch);
+/* The highest epoch of which it has that row; 0: none. */
+uint64_t filter_last_reign(const struct view_facts *f);
 /* True when the master has the reign row of that epoch, and the server with these facts has not. */
 bool filter_lacks_reign(const struct work *w, const struct view_facts *f, uint64_t epoch);
 /* True when 'server' has not executed the reign row of an ended plan, and another server has. */

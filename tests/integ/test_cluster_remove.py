@@ -33,6 +33,25 @@ def test_remove_and_add_again(scene):
 
 
 @pytest.mark.only_in_full
+@pytest.mark.both_in_full
+@pytest.mark.parametrize("keeps_fence", [True, False])
+def test_epochs_continue_after_the_next_add(scene, keeps_fence):
+    """The servers remember them: an old row of regent.reign would count for a new master, and a higher epoch in
+    regent.fence hides a promotion by hand."""
+    stage = Stage(scene, servers_n=3)
+    stage.set_up()
+    old, new, third = stage.cluster.servers
+    stage.group.regent("switchover", "shop", "--yes", seconds=60)
+    stage.wait_whole(new, old, 60)
+    stage.group.regent("cluster", "remove", "shop")
+    for server in () if keeps_fence else stage.cluster.servers:
+        server.force("DROP TABLE regent.fence", logged=False)
+    roles = ((new, "master"), (old, "backup"), (third, "replica"))
+    stage.group.add_cluster(stage.cluster.file(servers=[(s.name, s.address, role) for s, role in roles]))
+    assert stage.group.wait_ok("db2", seconds=30)["epoch"] == 3
+
+
+@pytest.mark.only_in_full
 def test_former_acker_is_no_acker_after_the_next_add(scene):
     """It still has its semi-sync flag, and another backup is declared: Regent makes it a plain replica."""
     stage = Stage(scene, servers_n=3)
