@@ -63,14 +63,20 @@ static bool is_listed(const struct host_backup *backups, uint32_t backups_n, con
     return false;
 }
 
-bool backups_is_on_its_way(const struct plan_input *input)
+/* The age of the last backup if the summary of the store lacks it; else INT64_MAX. */
+static int64_t unlisted_ms(const struct plan_input *input)
 {
     const struct fsm_server *last = backups_last_taker(&input->state->clusters[input->cluster]);
     const struct host_archive *a = backups_archive(input);
-    if (last == NULL) return false;
-    if (last->job.state != PLAN_STATE_FINISHED) return fsm_job_runs(&last->job);
-    if (a != NULL && is_listed(a->backups, a->backups_n, last->job.backup)) return false;
-    return jobs_since_ms(&(struct work){.in = input}, last->job.changed) < LISTED_MS;
+    if (last == NULL || last->job.state != PLAN_STATE_FINISHED) return INT64_MAX;
+    if (a != NULL && is_listed(a->backups, a->backups_n, last->job.backup)) return INT64_MAX;
+    return jobs_since_ms(&(struct work){.in = input}, last->job.changed);
+}
+
+bool backups_is_on_its_way(const struct plan_input *input)
+{
+    const struct fsm_server *last = backups_last_taker(&input->state->clusters[input->cluster]);
+    return (last != NULL && fsm_job_runs(&last->job)) || unlisted_ms(input) < LISTED_MS;
 }
 
 /* --- where --- */
@@ -180,6 +186,8 @@ static const char *find_cause(const struct work *w)
     /* Otherwise a server that is not upgraded yet would take one after another. */
     struct wall last = a->backups_n > 0 && is_outdated(w, backup_choose(w)) ? a->backups[0].time : a->backed_up;
     if (last.us == 0) return "the store has no backup of this data";
+    /* The next summary waits for retention, which takes minutes on a remote. */
+    if (unlisted_ms(w->in) / 1000 < w->cluster->backup_every_s) return NULL;
     /* Not jobs_since_ms(): an agent's clock may be ahead. */
     return (w->in->wall.us - last.us) / 1000000 >= w->cluster->backup_every_s ? "by its schedule" : NULL;
 }

@@ -139,6 +139,16 @@ static void the_first_is_taken_at_once_and_the_next_when_due(void **state)
     assert_int_equal(after(1), DB3);
 }
 
+static void a_summary_that_is_late_makes_no_further_one_due(void **state)
+{
+    (void)state;
+    store("monday");
+    assert_int_equal(after(INT64_C(24) * HOUR_MS), DB3);
+    report(DB3, PLAN_STATE_FINISHED);
+    assert_int_equal(after(HOUR_MS), FSM_SERVER_NONE);
+    assert_int_equal(after(INT64_C(23) * HOUR_MS), DB3);
+}
+
 static void a_gap_asks_for_one_even_without_a_schedule(void **state)
 {
     (void)state;
@@ -383,6 +393,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(the_first_is_taken_at_once_and_the_next_when_due),
+        TEST(a_summary_that_is_late_makes_no_further_one_due),
         TEST(a_gap_asks_for_one_even_without_a_schedule),
         TEST(the_backup_master_steps_in_after_two_failures),
         TEST(after_an_upgrade_only_an_upgraded_server_takes_one_at_once),
