@@ -21,6 +21,19 @@ static int find_anchor(const struct chain *c, struct archive_backup *backup, uin
     return 0;
 }
 
+/* MariaDB: an operator has deleted a domain from its server. A restore would execute those transactions again. */
+static int check_domains(const struct chain *c, const struct archive_backup *backup, struct err *e)
+{
+    const int64_t lag_max_us = INT64_C(3600) * 1000000; /* Within this, the domain may just be new. */
+    struct archive_point point;
+    if (backup->first_segment > c->end.place.segment) return 0;
+    int rv = chain_point(c, backup->first_segment, &point, e);
+    if (rv != 0 || backup->time.us - point.until.us < lag_max_us) return rv;
+    if (!position_lacks_domain(c->archive->flavour, backup->at_most, point.position)) return 0;
+    return err_set(e, -ERANGE, "the backup (%s) lacks a GTID domain that the archive has (%s): delete that domain on "
+                   "all servers, or on none", POSITION_PAIR(backup->at_most, point.position));
+}
+
 int archive_anchor_backup(struct archive *a, struct archive_backup *backup, uint64_t epoch, struct err *e)
 {
     struct chain c;
@@ -36,7 +49,19 @@ int archive_anchor_backup(struct archive *a, struct archive_backup *backup, uint
     rv = chain_search(&c, (struct chain_goal){.exceeds = backup->at_least}, &backup->first_segment, e);
     if (rv != 0) return rv;
     if (backup->first_segment <= c.start) return err_set(e, -ERANGE, "the backup is older than the archive's start");
-    return find_anchor(&c, backup, epoch, e);
+    rv = check_domains(&c, backup, e);
+    return rv != 0 ? rv : find_anchor(&c, backup, epoch, e);
+}
+
+bool archive_has_left_backup(const struct archive *a, const struct archive_backup *backup)
+{
+    const struct timeline *own = catalogue_timeline(a, backup->anchor.timeline);
+    for (const struct timeline *t = catalogue_newest(a); own != NULL && t != NULL && t > own; t = t->parent) {
+        if (t->reason != ARCHIVE_RESTORE && t->reason != ARCHIVE_BRANCH) continue;
+        if (text_equal(t->origin, own->origin) && !position_contains(a->flavour, t->position, backup->at_least))
+            return true;
+    }
+    return false;
 }
 
 /* A server takes one backup at a time, so its earlier uploads have ended. */

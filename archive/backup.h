@@ -38,6 +38,12 @@ struct archive_backup {
     bool may_have_wrong_rows;    /* A later backup of its server has wrong rows, and no proof clears this one. */
 };
 
+/* A name can be used again. */
+static inline bool archive_is_proof_of(const struct archive_proof *proof, const struct archive_backup *backup)
+{
+    return text_equal(proof->backup, backup->name) && proof->time.us >= backup->time.us;
+}
+
 static inline bool archive_has_failed_proof(const struct archive_backup *backup)
 {
     return backup->proof.time.us != 0 && !backup->proof.has_passed;
@@ -56,6 +62,9 @@ const struct archive_backup *archive_backup_at(const struct archive *a, size_t i
 /* -ENOENT: there is none of that name. */
 int archive_find_backup(const struct archive *a, const char *name, const struct archive_backup **backup,
                         struct err *e) MUST_CHECK;
+
+/* True when a restore or a failover has since gone back before a transaction of the backup. */
+bool archive_has_left_backup(const struct archive *a, const struct archive_backup *backup);
 
 /* Checks that the store has all its files with their sizes. It reads no data. */
 int archive_check_backup(const struct archive *a, const struct archive_backup *backup, struct err *e) MUST_CHECK;

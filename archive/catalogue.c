@@ -298,7 +298,7 @@ static void link_records(struct archive *a)
     }
     for (struct archive_backup *b = c->backups; b < c->backups + c->backups_n; b++) {
         for (size_t i = 0; i < c->proofs_n && b->proof.time.us == 0; i++) {
-            if (text_equal(c->proofs[i].backup, b->name)) b->proof = c->proofs[i];
+            if (archive_is_proof_of(&c->proofs[i], b)) b->proof = c->proofs[i];
         }
         b->may_have_wrong_rows = may_have_wrong_rows(c, b);
     }

@@ -38,10 +38,10 @@ static bool is_ours(const struct retention *r, const struct archive_backup *b)
     return t != NULL && text_equal(t->origin, r->chain.tip->origin);
 }
 
-static const struct archive_proof *last_passed(const struct catalogue *c, const char *backup)
+static const struct archive_proof *last_passed(const struct catalogue *c, const struct archive_backup *backup)
 {
     for (size_t i = 0; i < c->proofs_n; i++) {
-        if (c->proofs[i].has_passed && text_equal(c->proofs[i].backup, backup)) return &c->proofs[i];
+        if (c->proofs[i].has_passed && archive_is_proof_of(&c->proofs[i], backup)) return &c->proofs[i];
     }
     return NULL;
 }
@@ -55,7 +55,7 @@ static void pin_backups(struct retention *r)
         const struct archive_backup *b = &c->backups[i];
         bool is_base = b->time.us <= r->since.us && !archive_has_failed_proof(b);
         if (!is_ours(r, b)) continue;
-        if (last_passed(c, b->name) != NULL) r->pins[PIN_PROVEN_EVER] = b;
+        if (last_passed(c, b) != NULL) r->pins[PIN_PROVEN_EVER] = b;
         if (is_base) r->pins[PIN_BASE_THEN] = b;
         if (!chain_has_backup(&r->chain, b)) continue;
         r->pins[PIN_NEWEST] = b;
@@ -140,7 +140,7 @@ static int expire_proof(const struct retention *r, const struct archive_proof *p
     const struct catalogue *c = &r->archive->catalogue;
     const struct archive_backup *b;
     bool has_backup = archive_find_backup(r->archive, proof->backup, &b, e) == 0 && stays(r, b);
-    if (has_backup && (proof->time.us == b->proof.time.us || proof == last_passed(c, b->name))) return 0;
+    if (has_backup && (proof->time.us == b->proof.time.us || proof == last_passed(c, b))) return 0;
     return proof == c->proofs ? 0 : catalogue_remove_proof(r->archive, proof, e);
 }
 

@@ -39,6 +39,16 @@ bool position_conflicts(enum fsm_flavour flavour, const char *a, const char *b)
     return false;
 }
 
+bool position_lacks_domain(enum fsm_flavour flavour, const char *a, const char *b)
+{
+    struct gtid_pos pa, pb;
+    if (has_sets(flavour) || gtid_pos_parse(&pa, a) != 0 || gtid_pos_parse(&pb, b) != 0) return false;
+    for (unsigned i = 0; i < pb.n; i++) {
+        if (gtid_pos_last(&pa, pb.d[i].domain) == NULL) return true;
+    }
+    return false;
+}
+
 static bool is_author(const struct position_authors *authors, uint32_t server_id)
 {
     for (unsigned i = 0; i < authors->n; i++) {

@@ -11,6 +11,8 @@ bool position_contains(enum fsm_flavour flavour, const char *a, const char *b);
 /* True when both end, in some domain, with the same number by different servers. Always false for sets. */
 bool position_conflicts(enum fsm_flavour flavour, const char *a, const char *b);
 
+/* True when 'b' has a domain of which 'a' has no transaction. Always false for sets. */
+bool position_lacks_domain(enum fsm_flavour flavour, const char *a, const char *b);
 /* Server ids of the possible writers. */
 struct position_authors {
     unsigned n;

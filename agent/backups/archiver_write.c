@@ -178,6 +178,14 @@ static bool awaits_server(struct writer *w)
     return mono_is_set(w->behind_since) && mono_since_ms(clock_mono(), w->behind_since) < BEHIND_MS;
 }
 
+/* MariaDB: an operator has deleted it. New backups lack it too, so they do not fit this history. A replica that has yet
+ * to begin a timeline may only lag. */
+static bool has_lost_domain(struct writer *w)
+{
+    if (!position_lacks_domain(w->order.flavour, w->order.limit, w->start.point.position)) return false;
+    return (has_timeline(w) || w->order.is_master) && !awaits_server(w);
+}
+
 static uint64_t hash_end(const struct writer *w)
 {
     const char *position = w->start.point.position;
@@ -197,8 +205,10 @@ static int run_round(struct writer *w, const char *store, struct err *e)
         if (w->is_timeline_refused && begin_timeline(w, e) != 0) return -EIO; /* This spares the server a read. */
     }
     w->round_at = mono_add_ms(clock_mono(), ROUND_MS);
-    int rv = archive_to_limit(w, e);
-    if (rv != -ENODATA || w->order.gap_after != hash_end(w)) return rv;
+    if (!is_server_behind(w)) w->behind_since = MONO_NEVER;
+    bool is_gap = has_lost_domain(w);
+    int rv = is_gap ? err_set(e, -ENODATA, "a GTID domain was deleted") : archive_to_limit(w, e);
+    if (!is_gap && (rv != -ENODATA || w->order.gap_after != hash_end(w))) return rv;
     log_err("agent.archive_gap", "text=\"no server can continue the archive: %s\"", e->text);
     give_up_timeline(w);
     archiver_start_at_limit(&w->order, ARCHIVE_GAP, &w->start);

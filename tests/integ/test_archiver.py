@@ -262,6 +262,25 @@ def test_a_gap_begins_only_when_no_member_has_the_log(scene: Scene) -> None:
     check(stage, "after", "gap")
 
 
+@pytest.mark.mariadb_in_full
+def test_a_deleted_domain_makes_a_gap(scene: Scene) -> None:
+    """A later backup lacks it, so a restore would execute its transactions again."""
+    stage = start(scene, every="1d")
+    master, replica = stage.cluster.servers
+    master.sql("SET gtid_domain_id = 7", insert("other"))
+    first = stage.wait_archived()["recoverable_from"]
+    stage.cluster.wait_caught_up(master, [replica])
+    with stage.group.paused():
+        for server in master, replica:
+            purge(server)
+            server.sql("FLUSH BINARY LOGS DELETE_DOMAIN_ID = (7)", logged=False)
+        replica.sql("STOP SLAVE", "SET GLOBAL gtid_slave_pos = SUBSTRING_INDEX(@@gtid_slave_pos, ',', 1)",
+                    "START SLAVE")
+    stage.group.wait_cluster(lambda c: (c["backups"]["recoverable_from"] or "") > first, "it begins anew", 60)
+    master.sql(insert("after"))
+    check(stage, "after", "gap")
+
+
 @pytest.mark.only_in_full
 def test_a_replica_that_lags_behind_the_archive_makes_no_gap(scene: Scene) -> None:
     stage = start(scene)

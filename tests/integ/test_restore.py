@@ -103,6 +103,19 @@ def test_a_restore_that_went_too_far_is_redone_while_leader_agent_and_donor_die(
     assert [len(agent.old_data()) for agent in stage.agents.values()] == [2, 2]
 
 
+def test_no_replica_gets_a_backup_from_the_history_that_was_given_up(scene: Scene) -> None:
+    """On MariaDB the restored master gives out the same GTIDs again."""
+    stage = set_up(BackupStage(scene, servers_n=3), "prefer-lossless")
+    early = order(stage, 2)
+    order(stage, 3)
+    stage.run("backup", "take", "shop", "--name", "late")
+    stage.run("restore", "shop", "--yes", "--to-time", early)
+    stage.master().type(*(f"INSERT INTO shop.orders VALUES ({row})" for row in range(10, 20)))
+    assert_all_have(stage, "1,2," + ",".join(map(str, range(10, 20))))
+    code, _, err = stage.group.regent("backup", "restore", "shop", "db3", "late", "--dry-run", check=False)
+    assert code == 5 and "has since given up" in err, err
+
+
 @pytest.mark.parametrize("zone", ["JST-9", "PST8"])
 def test_dropped_events_come_back_enabled_only_if_they_were(scene: Scene, monkeypatch: pytest.MonkeyPatch,
                                                             zone: str) -> None:

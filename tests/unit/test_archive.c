@@ -1,5 +1,6 @@
 /* archive/ on a directory, and through rclone. A transaction is a line with its GTID; each takes one second. */
 #include <errno.h>
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -215,6 +216,32 @@ TEST(what_is_stored_comes_back)
     RESTORES("b 0-1-1 0-1-2", .backup = "b");
     OK(fetch("b"));
     SH("cd ../..; diff -r data fetched; test -z \"$(find fetched -perm /077)\"");
+}
+
+TEST(a_backup_without_a_deleted_domain_is_refused)
+{
+    struct archive_segment s = {.epoch = cluster.epoch, .start = "0-1-0", .end = "0-1-0,7-1-1", .bytes = 1,
+                                .fd = open("/dev/zero", O_RDONLY), .until = AT(++cluster.now_s)};
+    OK(archive_append(a, &s, &e));
+    OK(back_up_at("lagging", "0-1-0", cluster.epoch));
+    s.start = s.end;
+    s.end = "0-1-1,7-1-1";
+    s.until = AT(cluster.now_s += 7200);
+    OK(archive_append(a, &s, &e));
+    close(s.fd);
+    FAILS(back_up_at("b", "0-1-1", cluster.epoch), -ERANGE, "lacks a GTID domain");
+}
+
+TEST(a_backup_has_no_proof_of_an_earlier_one_with_its_name)
+{
+    const struct archive_backup *b;
+    prove("a", true);
+    SH("rm -r backups/a catalogue/backup-a");
+    commit(1);
+    back_up("a");
+    OK(archive_refresh(a, &e));
+    OK(archive_find_backup(a, "a", &b, &e));
+    assert_false(b->proof.has_passed);
 }
 
 TEST(a_clock_that_was_ahead_hides_no_segment)
@@ -743,6 +770,8 @@ int main(void)
         CASE(the_newest_proven_backup_stays_with_its_segments),
         CASE(the_only_base_stays_when_its_proof_fails_for_the_host),
         CASE(nothing_expires_on_a_doubt),
+        CASE(a_backup_without_a_deleted_domain_is_refused),
+        CASE(a_backup_has_no_proof_of_an_earlier_one_with_its_name),
     };
     int failed_n = cmocka_run_group_tests(tests, NULL, NULL) + cmocka_run_group_tests(history, NULL, NULL);
     is_remote = true; /* Each start of rclone takes a tenth of a second. */
