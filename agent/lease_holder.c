@@ -247,8 +247,9 @@ static bool renew(struct holder *h)
         return false;
     }
     ask_leader(h, &answer, &e);
-    /* They may be lost with one zone, and the lease lasts for only a few such waits. */
-    if (answer.verdict == HOST_LEASE_UNKNOWN && h->has_met_silence) ask_leader(h, &answer, &e);
+    /* They may be lost with one zone, and the lease lasts for only a few such waits. The last is for the confirmers. */
+    bool has_time = mono_before(mono_add_ms(clock_mono(), 2 * patience_ms(h)), h->until);
+    if (answer.verdict == HOST_LEASE_UNKNOWN && h->has_met_silence && has_time) ask_leader(h, &answer, &e);
     if (answer.verdict == HOST_LEASE_GRANTED && answer.length_ms != h->length_ms) {
         h->length_ms = answer.length_ms; /* The timer has another length, so the next round follows at once. */
         h->due_at = began;

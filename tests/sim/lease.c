@@ -314,7 +314,7 @@ static void take_silence(struct holder *h, unsigned leader)
         ask_manager(h);
         return;
     }
-    if (h->m.asks_another) {
+    if (h->m.asks_another && mono_before(mono_add_ms(now_of(h), 2 * patience_ms(h)), h->m.until)) {
         h->m.asks_another = false;
         h->m.tries_n = 0;
         ask_manager(h);
