@@ -183,7 +183,8 @@ static bool awaits_server(struct writer *w)
 static bool has_lost_domain(struct writer *w)
 {
     if (!position_lacks_domain(w->order.flavour, w->order.limit, w->start.point.position)) return false;
-    return (has_timeline(w) || w->order.is_master) && !awaits_server(w);
+    if (!has_timeline(w) && !w->order.is_master) return false;
+    return !awaits_server(w) && w->order.has_all; /* Else a new acker may only lack it so far. */
 }
 
 static uint64_t hash_end(const struct writer *w)
