@@ -1,4 +1,4 @@
-/* ENROL: a running cluster is adopted as epoch 1. PURE.
+/* ENROL: a running cluster is adopted, and its first reign listed. PURE.
  *
  * PREPARE gives each server its identity and lists the reign of the running master; VERIFY proves that its acker
  * acknowledges (A7). */

@@ -11,7 +11,7 @@ struct revoke {
     fsm_set done;    /* Followers that are revoked and reported what they received. */
     fsm_set errant;  /* Those of them that received foreign transactions; on MariaDB no ackers. */
     fsm_set suspect; /* Those whose next probe shows whether they are fit. */
-    fsm_set given_up; /* Those of them that are quarantined, and ackers only of reigns whose loss was accepted. */
+    fsm_set given_up; /* Those of them that are quarantined, and whose own transactions are not needed any more. */
     fsm_set stuck;   /* Those of them whose applier has stopped, so that what they received is executed nowhere. */
     fsm_set quiet;   /* The old master, when it was seen to receive nothing after it was closed. */
     fsm_set partial; /* Others, whose received position is lost, and that reported what they executed. */

@@ -1,4 +1,4 @@
-/* ENROL: adopt a running cluster, configured by an operator, as epoch 1. PURE.
+/* ENROL: adopt a running cluster, configured by an operator. PURE.
  *
  * Happy path: the declared master can be read and is configured as required; PREPARE gives it and each replica that
  * follows it an identity; VERIFY proves that the backup acknowledges for it (A7): it reads a position of the master,
