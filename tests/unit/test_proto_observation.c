@@ -157,7 +157,7 @@ static void no_field_was_added_without_its_bytes(void **arg)
     assert_int_equal(sizeof(struct fsm_event), 2128);
     assert_int_equal(sizeof(struct fsm_dedup), 40);
     assert_int_equal(sizeof(struct fsm_cmd_plan_step), 20336);
-    assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 2072);
+    assert_int_equal(sizeof(struct fsm_cmd_plan_begin), 2080);
     assert_int_equal(sizeof(struct fsm_cluster_spec), 25144);
 }
 
