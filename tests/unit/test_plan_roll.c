@@ -341,8 +341,8 @@ static void warns_of_an_upgrade_and_never_goes_back(void **state)
     assert_ends(PLAN_STATE_FAILED, "db1 has an older release series", "321");
 }
 
-/* The next step, if a cluster "far" replicated from this one, and its server 'unread' had never answered. */
-static const struct fsm_command *step_with_reader(const char *version, uint8_t unread)
+/* The next step, if a cluster "far" replicated from this one, and its servers 'unread' had never answered. */
+static const struct fsm_command *step_with_reader(const char *version, fsm_set unread)
 {
     static struct fsm_state state;
     static struct view view;
@@ -353,7 +353,7 @@ static const struct fsm_command *step_with_reader(const char *version, uint8_t u
     state.graph.readers[0] = ring_one(1);
     view = *w->view;
     for (uint8_t i = 0; i < shop->servers_n; i++)
-        (void)TEXT_COPY(view.managers[view.self].servers[i].facts.version, i == unread ? "" : version);
+        (void)TEXT_COPY(view.managers[view.self].servers[i].facts.version, fsm_set_has(unread, i) ? "" : version);
     in.state = &state;
     in.others[1] = &view;
     w->update->propose = false;
@@ -369,11 +369,11 @@ static void an_upgrade_waits_for_the_clusters_that_read_this_one(void **state)
     (void)ASK(.program = "update");
     RUN_UNTIL(fsm_window_runs(&shop->servers[DB1].window));
     for (int64_t end = w->now + 2000; w->now < end;) world_tick(w);
-    assert_int_equal(step_with_reader(scene.installs, FSM_SERVER_NONE)->kind, CMD_PLAN_BEGIN);
-    assert_has(step_with_reader("10.11.19-MariaDB", DB2)->u.roll.text, "would have an older release series");
-    assert_null(step_with_reader(scene.installs, DB2));
+    assert_int_equal(step_with_reader(scene.installs, 0)->kind, CMD_PLAN_BEGIN);
+    assert_has(step_with_reader("10.11.19-MariaDB", FSM_BIT(DB2))->u.roll.text, "would have an older release series");
+    assert_null(step_with_reader(scene.installs, FSM_BIT(DB2)));
     for (int64_t end = w->now + LONG_MS; w->now < end;) world_tick(w);
-    assert_has(step_with_reader(scene.installs, DB2)->u.roll.text, "the version of its server db2 is not known");
+    assert_has(step_with_reader(scene.installs, FSM_BIT(DB2))->u.roll.text, "version of its server db2 is not known");
 }
 
 static void names_the_version_of_a_replica_that_stops_under_a_newer_master(void **state)
