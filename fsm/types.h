@@ -70,7 +70,7 @@ enum {
  * 'reason' says why and what to do. */
 #define FSM_SERVER_STATES(X) X(NEW, new) X(MEMBER, member) X(QUARANTINED, quarantined)
 
-/* ENROL: adopt a running cluster as epoch 1. FAILOVER: replace the master. CLOSE: make a server that another reign has
+/* ENROL: adopt a running cluster. FAILOVER: replace the master. CLOSE: make a server that another reign has
  * replaced read-only (it came back open). FOLLOW: make a member receive from the master again. DEGRADE: let the master
  * continue without an acker. PROTECT: let commits wait for an acker again. ADMIT: make a new server a member. REJOIN:
  * make a former master a replica. ATTACH: make another replica the backup. DETACH: take a former acker out of A.

@@ -178,8 +178,8 @@ static bool awaits_server(struct writer *w)
     return mono_is_set(w->behind_since) && mono_since_ms(clock_mono(), w->behind_since) < BEHIND_MS;
 }
 
-/* MariaDB: an operator has deleted it. New backups lack it too, so they do not fit this history. A replica that has yet
- * to begin a timeline may only lag. */
+/* MariaDB: an operator has deleted a GTID domain. New backups lack it too, so they do not fit this history. A replica
+ * that has yet to begin a timeline may just be behind. */
 static bool has_lost_domain(struct writer *w)
 {
     if (!position_lacks_domain(w->order.flavour, w->order.limit, w->start.point.position)) return false;

@@ -205,7 +205,7 @@ static void carry_on(struct work *w, uint8_t server)
         end(w, server, PLAN_STATE_FINISHED, "");
     } else if (jobs_agent_is_ahead(w, server)) { /* To repeat a stop or a swap could hit a server in service. */
         end(w, server, PLAN_STATE_FAILED, "the lost managers have gone on with it: see regent status");
-        w->update->command.u.job.flags = job->kind == JOB_PROVE ? 0 : JOB_IS_FINAL; /* That would blame the backup. */
+        w->update->command.u.job.flags = job->kind == JOB_PROVE ? 0 : JOB_IS_FINAL; /* A final one blames its backup. */
     } else if (state == PLAN_STATE_FAILED) {
         MARK(job_fails);
         end(w, server, state, r->text);

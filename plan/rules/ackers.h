@@ -26,7 +26,7 @@ fsm_set ackers_attached(const struct work *w);
 fsm_set ackers_working(const struct work *w);
 /* The working ones that `ackers_in` does not allow, but for the backup: that is replaced, not taken out. */
 fsm_set ackers_misplaced(const struct work *w);
-/* Those that would acknowledge if 'server' stopped. Of two quarantined ones, one may so leave for its rebuild. */
+/* Those that would acknowledge if 'server' stopped. Quarantined ones count while the reign is unproven. */
 fsm_set ackers_left_without(const struct work *w, uint8_t server);
 /* Those of the attached ones, or of 'among', that have received 'position'. */
 fsm_set ackers_having(const struct work *w, const char *position);

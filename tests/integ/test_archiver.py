@@ -276,7 +276,7 @@ def test_a_deleted_domain_makes_a_gap(scene: Scene) -> None:
             server.sql("FLUSH BINARY LOGS DELETE_DOMAIN_ID = (7)", logged=False)
         replica.sql("STOP SLAVE", "SET GLOBAL gtid_slave_pos = SUBSTRING_INDEX(@@gtid_slave_pos, ',', 1)",
                     "START SLAVE")
-    stage.group.wait_cluster(lambda c: (c["backups"]["recoverable_from"] or "") > first, "it begins anew", 60)
+    stage.group.wait_cluster(lambda c: (c["backups"]["recoverable_from"] or "") > first, "a new range begins", 60)
     master.sql(insert("after"))
     check(stage, "after", "gap")
 
