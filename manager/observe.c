@@ -474,15 +474,17 @@ static const char *probe_sql(struct observe *o, enum fsm_flavour flavour)
     return o->sql;
 }
 
-static const char *with_name(struct observe *o, uint8_t c, const char *sql)
+static const char *with_prefix(struct observe *o, uint8_t c, const char *sql)
 {
     const struct fsm_state *state = o->ports->consensus.state(o->ports->ctx);
-    if (!fsm_cluster_is_linked(state, &state->clusters[c])) return sql;
-    struct text named = TEXT_ON(o->named_sql);
-    probe_write_name(state->clusters[c].name, &named);
-    text_add(&named, sql);
-    MUST(!named.cut);
-    return o->named_sql;
+    const struct fsm_cluster *cluster = &state->clusters[c];
+    struct text whole = TEXT_ON(o->prefixed_sql);
+    if (fsm_cluster_is_linked(state, cluster)) probe_write_name(cluster->name, &whole);
+    if (cluster->epoch == 0) probe_write_reigns(cluster->flavour, &whole);
+    if (whole.len == 0) return sql;
+    text_add(&whole, sql);
+    MUST(!whole.cut);
+    return o->prefixed_sql;
 }
 
 /* Never true while something is wrong: the answer could hang behind stalled commits. */
@@ -561,7 +563,7 @@ static void probe_start(struct observe *o, struct observe_server *s, struct mono
     MUST(!special.cut);
     s->started_at = now;
     uint32_t deadline_ms = view_deadline_ms(cl->timeout_ms);
-    const char *sql = with_name(o, s->cluster, special.len > 0 ? special.base : probe_sql(o, cl->flavour));
+    const char *sql = with_prefix(o, s->cluster, special.len > 0 ? special.base : probe_sql(o, cl->flavour));
     char error[VIEW_ERROR_SIZE] = "";
     struct port_request request = {
         s->cluster, s->server, PORT_PROBE, sql, deadline_ms, observe_probe_answered, s, error};

@@ -121,7 +121,7 @@ struct observe {
     struct view_facts scratch;
     char sql[PROBE_SQL_SIZE]; /* Empty, or the probe of 'sql_flavour'. */
     char special_sql[PROBE_SQL_SIZE]; /* A probe with more questions, or fewer, until it is sent. */
-    char named_sql[PROBE_SQL_SIZE]; /* One of them behind probe_write_name(), until it is sent. */
+    char prefixed_sql[PROBE_SQL_SIZE]; /* One of them behind the questions about its cluster, until it is sent. */
     enum fsm_flavour sql_flavour;
 };
 

@@ -28,6 +28,7 @@ struct flavour {
     /* As probe_write() and probe_write_binlog(); the question that probe_write_commits() appends. */
     void (*write_probe)(struct text *sql), (*write_binlog_probe)(struct text *sql);
     const char *commits_question;
+    const char *reigns_question;  /* Of probe_write_reigns(). NULL: its probe reads them in any case. */
     const char *readers_question; /* NULL: it has no master. */
     /* True when the error of a request concerns only a last part of the probe, which a server may lack. May be NULL. */
     bool (*is_answered)(const struct db_result *result);

@@ -33,6 +33,13 @@ void probe_write_name(const char *cluster, struct text *sql)
     text_add(sql, ";\n");
 }
 
+void probe_write_reigns(enum fsm_flavour flavour, struct text *sql)
+{
+    const char *question = flavour_find(flavour)->reigns_question;
+
+    if (question != NULL) text_add(sql, question);
+}
+
 void probe_write_binlog(enum fsm_flavour flavour, struct text *sql)
 {
     flavour_find(flavour)->write_binlog_probe(sql);

@@ -18,6 +18,9 @@ enum { PROBE_SQL_SIZE = 8192 };
 
 /* Writes the statement that precedes the probe in a cluster with channels. */
 void probe_write_name(const char *cluster, struct text *sql);
+/* Writes the statements that precede it until the cluster is adopted: they read the last epoch in regent.reign where
+ * regent.fence was dropped. */
+void probe_write_reigns(enum fsm_flavour flavour, struct text *sql);
 
 /* Writes the probe for 'flavour' (several statements, one request). Needs no privilege but SLAVE MONITOR /
  * REPLICA MONITOR and SELECT on regent.*, and writes nothing. Works on a server on which regent's schema is absent. */

@@ -2,6 +2,7 @@
 #include "model/words.h"
 #include "mysql/commits.h"
 #include "mysql/mysql/module.h"
+#include "mysql/mysql/reigns.h"
 #include "mysql/readers.h"
 
 enum { OLDEST = 80019, FIRST_UNTESTED = 100000 };
@@ -42,6 +43,7 @@ const struct flavour flavour_mysql = {
     .write_binlog_probe = probe_mysql_write_binlog,
     .commits_question = ";\nSELECT SUM(trx_rows_modified) AS open_rows FROM information_schema.INNODB_TRX"
                         COMMITS_SYNC_QUESTION("performance_schema.global_status") ";\nSHOW PROCESSLIST",
+    .reigns_question = MY_REIGNS_QUESTION,
     .readers_question = ";\n" READERS_QUESTION,
     .is_answered = probe_mysql_is_answered,
     .read_probe = probe_mysql_read,

@@ -345,11 +345,11 @@ static bool read_own_schema(const struct db_result *result, struct view_facts *f
 {
     struct db_reader fence = db_reader_of(result, "fence_identity"), in = db_reader_of(result, "procedures_missing");
 
+    facts_read_reigns(result, facts);
     if (fence.set == NULL || fence.set->rows_n == 0) return has_set(result, "fence_asked");
     struct db_reader version = db_reader_of(result, "procedures_version");
     bool is_older = in.set != NULL && db_read_u32(&version, 0, "procedures_version") < MY_PROCEDURES_VERSION;
     facts->mysql.lacks_guards = lacks_procedure(result) || is_older || db_read_u32(&in, 0, "procedures_missing") > 0;
-    facts_read_reigns(result, facts);
     return facts_read_fence(result, facts) && facts_read_events(result, &facts->events);
 }
 

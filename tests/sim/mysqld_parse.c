@@ -5,6 +5,7 @@
 
 #include "mysql/mariadb/events.h"
 #include "mysql/mariadb/reigns.h"
+#include "mysql/mysql/reigns.h"
 #include "tests/sim/mysqld_parse.h"
 
 void parse_skip(struct parser *x)
@@ -441,6 +442,7 @@ static bool parse_replaced(struct parser *x)
         /* No numbers: a literal here would stand for one of the statement that runs. */
         {events_probe, "SELECT NULL AS events_unknown", NULL, NULL},
         {reigns_probe, "SELECT REIGN_EPOCHS(@regent_cluster) AS reign_epochs", NULL, NULL},
+        {MY_REIGNS_QUESTION, "", NULL, NULL}, /* No simulated operator drops regent.fence before the adoption. */
     };
     for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
         if (!parts[i].asked) parts[i].asked = tokens_of(parts[i].asked_text);
@@ -449,7 +451,7 @@ static bool parse_replaced(struct parser *x)
         while (a->kind != TOKEN_END && a->kind == t->kind && strcmp(a->text, t->text) == 0) a++, t++;
         if (a->kind != TOKEN_END) continue;
         x->t = parts[i].answer + 1; /* Behind SELECT. */
-        parse_select(x);
+        if (parts[i].answer->kind != TOKEN_END) parse_select(x);
         x->t = t - 1; /* At ';'. */
         return true;
     }
