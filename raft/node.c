@@ -246,6 +246,13 @@ static void fill_members(const struct raft_node *node, struct raft_node_status *
     }
 }
 
+/* A voter forgets a silent leader when it calls an election, within two election timeouts. A non-voter calls none. */
+static bool has_lost_leader(struct raft_node *node, raft_id leader)
+{
+    if (role_of(node) != RAFT_NODE_FOLLOWER) return false;
+    return guard_contact_ms(&node->guard, leader) > 2 * (int64_t)node->raft.election_timeout + GUARD_TICK_MS;
+}
+
 void raft_node_status(const struct raft_node *node, struct raft_node_status *out)
 {
     struct raft *r = (struct raft *)&node->raft; /* libraft's getters are not const; they change nothing. */
@@ -265,6 +272,7 @@ void raft_node_status(const struct raft_node *node, struct raft_node_status *out
     out->established = out->role == RAFT_NODE_LEADER && node->established_term == out->term;
     out->was_handed = out->role == RAFT_NODE_LEADER && node->guard.handed_term == out->term;
     raft_leader(r, &leader, &address);
+    if (has_lost_leader((struct raft_node *)node, leader)) leader = 0;
     out->leader_id = leader;
     if (leader != 0 && address != NULL) (void)TEXT_COPY(out->leader_address, address);
     fill_members(node, out);

@@ -9,6 +9,7 @@ from jepsen.nemesis.faults import Stage
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
 from jepsen.nemesis.namespaces import CELL_ADDRESS, WORLD_ADDRESS
+from jepsen.stage.outside import Api
 from jepsen.stage.scene import wait_for
 
 
@@ -351,3 +352,24 @@ def test_status_names_the_agents_that_lack_a_new_manager(scene):
         agent.write_config()
         agent.start()
     group.wait_cluster(lambda c: warning(c) == "", "the warning ends", 20)
+
+
+@pytest.mark.only_in_full
+def test_non_voter_that_hears_no_leader_says_so(scene):
+    """It calls no election, so libraft never forgets its leader. A proxy would go on trusting its checks."""
+    group = Group(scene, managers_n=5)
+    api = Api(group)
+    group.start()
+    leader = group.wait_leader()
+    listener = next(m for m in group.managers if m is not leader)
+    group.regent("member", "demote", listener.name, seconds=70)
+    assert api.plain(listener, "/readiness")[0] == 200
+    voters = [m for m in group.managers if m is not listener]
+    for manager in voters:
+        manager.kill()
+    wait_for("it is not ready", 15, lambda: api.plain(listener, "/readiness")[0] == 503)
+    assert "regent_raft_has_leader 0" in api.plain(listener, "/metrics")[1]
+    for manager in voters:
+        manager.process.wait()
+        manager.start()
+    wait_for("it is ready again", 30, lambda: api.plain(listener, "/readiness")[0] == 200)
