@@ -1,4 +1,5 @@
 /* Where clients may be sent: traffic.h. PURE. */
+#include "fsm/restore.h"
 #include "plan/traffic.h"
 
 #include "fsm/kind.h"
@@ -230,14 +231,19 @@ static struct traffic_verdict judge_sql_node(const struct traffic_question *q)
     return judge_health(q);
 }
 
+static struct traffic_verdict judge_unregistered(const struct traffic_question *q)
+{
+    if (fsm_is_restoring(q->cluster)) return verdict(TRAFFIC_NO, "its cluster is being restored");
+    if (q->cluster->servers[q->server].fork.stage == FORK_DIVERGED) return verdict(TRAFFIC_NO, "its site is rebuilt");
+    if (q->cluster->watch_only) return verdict(TRAFFIC_UNSURE, "its cluster is only watched");
+    return verdict(TRAFFIC_UNSURE, "its cluster is not registered yet");
+}
+
 struct traffic_verdict traffic_judge(const struct traffic_question *q)
 {
     MUST(q->server < q->cluster->servers_n);
     if (traits_of(q->cluster)->has_sql_nodes) return judge_sql_node(q);
-    if (q->cluster->epoch == 0 && q->kind != TRAFFIC_HEALTH) {
-        return verdict(TRAFFIC_UNSURE,
-                       q->cluster->watch_only ? "its cluster is only watched" : "its cluster is not registered yet");
-    }
+    if (q->cluster->epoch == 0 && q->kind != TRAFFIC_HEALTH) return judge_unregistered(q);
     fsm_set ackers = fsm_reign_awaited(q->cluster, fsm_reign_current(q->cluster));
     switch (q->kind) {
     case TRAFFIC_PRIMARY: return judge_primary(q);

@@ -154,6 +154,22 @@ static void head_gets_readers_and_never_writers(void **state)
     memset(site, 0, sizeof(*site));
 }
 
+/* "Unsure" would leave a proxy with the servers that it had. */
+static void data_that_is_given_up_gets_no_clients(void **state)
+{
+    (void)state;
+    struct fsm_cluster *cluster = &w->state->clusters[0], before = *cluster;
+    cluster->epoch = 0;
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, -1), TRAFFIC_UNSURE);
+    cluster->servers[DB3].fork.stage = FORK_DIVERGED; /* Its site is copied anew. */
+    assert_int_equal(judge(DB3, TRAFFIC_REPLICA, -1), TRAFFIC_NO);
+    cluster->restore.stage = RESTORE_COPYING;
+    assert_int_equal(judge(DB1, TRAFFIC_PRIMARY, -1), TRAFFIC_NO);
+    assert_int_equal(judge(DB2, TRAFFIC_READ_ONLY, -1), TRAFFIC_NO);
+    assert_int_equal(judge(DB2, TRAFFIC_HEALTH, -1), TRAFFIC_YES);
+    *cluster = before;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -162,6 +178,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(manager_that_missed_a_failover_names_no_master, setup, teardown),
         cmocka_unit_test_setup_teardown(replica_is_judged_by_lag_and_delay, setup, teardown),
         cmocka_unit_test_setup_teardown(head_gets_readers_and_never_writers, setup, teardown),
+        cmocka_unit_test_setup_teardown(data_that_is_given_up_gets_no_clients, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
