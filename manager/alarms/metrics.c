@@ -4,6 +4,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "fsm/restore.h"
 #include "manager/alarms/causes.h"
 #include "manager/alarms/metric_table.h"
 #include "manager/ops/seen.h"
@@ -284,7 +285,8 @@ static double takes_writes(const struct report_cluster *c)
     char unused[REPORT_TEXT_SIZE];
     struct text t = TEXT_ON(unused);
     if (fsm_site_is_standby(c->cluster)) return NAN;
-    if (c->cluster->epoch == 0 && !c->cluster->watch_only) return NAN;
+    if (fsm_is_restoring(c->cluster) && c->cluster->epoch == 0) return 0;
+    if (!fsm_cluster_is_managed(c->cluster) && !c->cluster->watch_only) return NAN;
     return (double)!causes_stop_writes(report_cluster_state(c, &t));
 }
 

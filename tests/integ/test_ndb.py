@@ -708,6 +708,7 @@ def test_other_programs_see_the_clusters_and_a_stale_leader_changes_nothing(scen
     metrics = api.plain(leader, "/metrics")[1]
     assert 'regent_instance_role{cluster="east",server="east1",role="sql"} 1' in metrics
     assert 'regent_channel_healthy{cluster="west",channel="east-west"} 1' in metrics
+    assert 'regent_cluster_writable{cluster="east"} 1' in metrics
     assert "east-data" in ring.regent("topology")[1] and '"east-data"' in ring.regent("state", "export")[1]
     shown = scene.write("shown.yaml", ring.regent("cluster", "show", "east")[1])
     assert "nothing is new" in ring.regent("cluster", "apply", shown)[1]
