@@ -711,3 +711,30 @@ def test_wizard_and_new_host(scene):
     page.log_in(page.url(), "admin")
     host_is_added_by_the_service(service, page)
     group.stop()
+
+
+@needs_browser
+@pytest.mark.mariadb_in_full
+def test_warning_is_shown_and_an_error_is_no_data(scene):
+    """The answers are changed in the page: these two come only at rare moments."""
+    stage, api, page = set_up(scene)
+    page.log_in(api.url(follower_of(stage.group)), "admin")
+    page.visit("/clusters/shop")
+    page.button("Pause").waitFor()
+    page.evaluate("""(() => {
+        const real = window.fetch;
+        window.refusedN = 0;
+        window.fetch = async (url, init) => {
+            if (url.startsWith("v1/actions")) {
+                window.refusedN++;
+                return Response.json({ error: "no leader", code: "no_leader" }, { status: 503 });
+            }
+            const answer = await real(url, init);
+            return init?.method === "POST" ? Response.json({ ...(await answer.json()), warning: "mind this" }) : answer;
+        };
+    })()""")
+    wait_for("the page has read the error", 30, lambda: page.evaluate("window.refusedN") > 1)
+    assert page.problems() == []
+    begin(page, "Pause")
+    assert "Done" in confirm(page, "Pause")
+    page.see("Mind this", "dialog .note.warn")

@@ -8,6 +8,7 @@ const RETRY_MS = 1000;
 
 export interface Receipt {
     token: number;
+    warning?: string;
 }
 
 export type Change =

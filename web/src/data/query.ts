@@ -38,7 +38,8 @@ export interface Query<T> {
 
 /** Without a leader, a manager answers with an error and its last state. */
 function hasData(answer: Answer<unknown>): boolean {
-    return answer.isOk || (answer.status === 503 && Object.keys(answer.body).length > 1);
+    const hasState = Object.keys(answer.body).some((key) => key !== "error" && key !== "code");
+    return answer.isOk || (answer.status === 503 && hasState);
 }
 
 export function useQuery<T>(url: string, periodMs: number): Query<T> {

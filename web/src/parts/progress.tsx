@@ -118,11 +118,13 @@ function Outcome({ request, change }: { request: Request; change: Change }) {
 /** 'since': the index of the log when it was sent. */
 export function Progress({ request, change, since }: { request: Request; change: Change; since: number }) {
     const { events, outage } = useLive();
+    const warning = "answer" in change ? change.answer.body.warning : undefined;
     return (
         <>
             <div role="status">
                 <Outcome request={request} change={change} />
             </div>
+            {warning !== undefined && <Note tone="warn">{sentence(warning)}</Note>}
             {outage !== "" && (
                 <Note tone="warn">{outage} A change that has begun continues under the next leader.</Note>
             )}
