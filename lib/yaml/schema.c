@@ -251,6 +251,15 @@ static const struct yaml_node *parse_choices(const struct schema_key *key, const
     return NULL;
 }
 
+/* In {a: b,c} the comma ends the value, and c is such a key. */
+static const char *find_key_without_value(const struct yaml_node *map)
+{
+    for (const struct yaml_node *item = map->first; item != NULL; item = item->next) {
+        if (item->kind == YAML_KIND_TEXT && item->text[0] == '\0' && !item->is_quoted) return item->key;
+    }
+    return NULL;
+}
+
 static bool parse_pairs(const struct schema_key *key, const struct yaml_node *map, void *to)
 {
     char lines[SCHEMA_PAIRS_SIZE];
@@ -285,7 +294,12 @@ static int read_value(struct reader *r, const struct level *level, const struct 
         node = parse_choices(key, node, level->base + key->offset);
         if (node == NULL) return 0;
     }
-    if (key->type->kind == SCHEMA_PAIRS && node->kind == YAML_KIND_MAP) {
+    bool are_pairs = key->type->kind == SCHEMA_PAIRS && node->kind == YAML_KIND_MAP;
+    if (are_pairs && find_key_without_value(node) != NULL) {
+        text_add(&t, " has no value for ");
+        add_shown(&t, find_key_without_value(node));
+        text_add(&t, " (a value that is empty or has a comma needs quotes)");
+    } else if (are_pairs) {
         if (parse_pairs(key, node, level->base + key->offset)) return 0;
         text_add(&t, " has a wrong entry");
     } else if (node->kind != YAML_KIND_TEXT) {

@@ -141,6 +141,7 @@ static int add_scalar(struct builder *b, const yaml_event_t *event, unsigned lin
         return -EINVAL;
     }
     node->text = copy;
+    node->is_quoted = !is_plain;
     return 0;
 }
 

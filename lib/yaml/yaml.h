@@ -23,6 +23,7 @@ struct yaml_node {
     unsigned key_line; /* Of 'key'. */
     char *key;         /* In a map: its key. Else NULL. */
     char *text;        /* YAML_KIND_TEXT: never NULL, no NUL inside. Else NULL. */
+    bool is_quoted;    /* Of 'text': '' is an empty text, and nothing at all is a missing one. */
     struct yaml_node *first, *last; /* Children of a map or list, in the order of the file. */
     struct yaml_node *next;         /* Sibling. */
     unsigned children_n;

@@ -103,6 +103,8 @@ static void cluster_file_has_them(void **state)
     (void)state;
     assert_string_equal(parse("{sql-mode: '', back_log: 9}"), "back_log=9\nsql_mode=\n");
     assert_has(parse("{a: \"1\\nb=2\"}"), "file:4: server_options has a wrong entry");
+    assert_has(parse("{sql_mode: ANSI_QUOTES,NO_ZERO_DATE}"), "has no value for \"NO_ZERO_DATE\" (a value that");
+    assert_string_equal(parse("{sql_mode: 'ANSI_QUOTES,NO_ZERO_DATE'}"), "sql_mode=ANSI_QUOTES,NO_ZERO_DATE\n");
     assert_has(parse("{a: [1]}"), "wrong entry");
     assert_has(parse("{a-b: 1, a_b: 2}"), "wrong entry");
     assert_has(parse("a=1"), "expected a map");
