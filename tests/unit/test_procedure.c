@@ -170,6 +170,23 @@ static void next_leader_does_not_try_a_withdrawn_switchover(void **unused)
     assert_ended(CLIENT_REFUSED, "was not switched over");
 }
 
+/* CLIENT_REFUSED would tell a script that mysqld runs as before. */
+static void refused_start_fails_a_restart(void **unused)
+{
+    (void)unused;
+    lead_anew(END_OF_RESTART, CLIENT_JOB, JOB_STOP);
+    show(STATUS(REPLICA, PHASE("on")));
+    answer(CLIENT_JOB, CLIENT_REFUSED, NULL);
+    assert_ended(CLIENT_REFUSED, "said");
+
+    lead_anew(END_OF_RESTART, CLIENT_JOB, JOB_STOP);
+    show(STATUS(REPLICA, PHASE("on")));
+    commit(CLIENT_JOB, CLIENT_OK, "{'token': 8}");
+    show(STATUS(REPLICA, JOB(8, "stop", "finished")));
+    answer(CLIENT_JOB, CLIENT_REFUSED, NULL);
+    assert_ended(CLIENT_FAILED, "db1 stays in maintenance");
+}
+
 static void next_leader_continues_a_restart(void **unused)
 {
     const char *started = STATUS(REPLICA, JOB(9, "start", "finished") ", 'maintenance': {'phase': 'on', 'reason': '"
@@ -357,6 +374,7 @@ int main(void)
         cmocka_unit_test(old_leader_gets_each_request),
         cmocka_unit_test(master_that_stays_loses_its_maintenance),
         cmocka_unit_test(next_leader_does_not_try_a_withdrawn_switchover),
+        cmocka_unit_test(refused_start_fails_a_restart),
         cmocka_unit_test(next_leader_continues_a_restart),
         cmocka_unit_test(client_takes_no_step_of_a_procedure_that_a_leader_has),
         cmocka_unit_test(job_is_followed_while_it_works),

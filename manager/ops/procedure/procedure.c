@@ -137,12 +137,17 @@ static void fail(struct procedure *p, enum client_code code, const char *why)
     bool is_switching = stage_of(p) == STAGE_SWITCHOVER || (stage_of(p) == STAGE_PLAN && p->end != END_OF_PLAN);
     /* These two codes would say that nothing has changed. Of a verification, CLIENT_UNKNOWN says "nothing differs". */
     if (code == CLIENT_NO_LEADER && p->has_changed && stage_of(p) != STAGE_VERIFICATION) code = CLIENT_UNKNOWN;
-    if (code == CLIENT_REFUSED && stage_of(p) == STAGE_COPY) code = CLIENT_FAILED;
+    bool is_halfway = code == CLIENT_REFUSED && p->has_changed && is_change(stage_of(p)) && !is_switching;
+    if (is_halfway || (code == CLIENT_REFUSED && stage_of(p) == STAGE_COPY)) code = CLIENT_FAILED;
     if (code == CLIENT_UNKNOWN) p->refusal = REFUSAL_none;
     if (is_switching) text_addf(&t, "%s may still be the master, so do not stop it: ", p->order.server);
     text_add(&t, why);
     if (p->end == END_OF_ADDITION && p->has_changed && (code == CLIENT_FAILED || stage_of(p) == STAGE_COPY)) {
         text_addf(&t, "; %s stays declared: repeat this command, or regent server remove %s %s", p->order.server,
+                  p->order.cluster, p->order.server);
+    }
+    if (is_halfway && (stage_of(p) == STAGE_REQUEST || stage_of(p) == STAGE_START)) {
+        text_addf(&t, "; %s stays in maintenance: regent server start %s %s brings it back", p->order.server,
                   p->order.cluster, p->order.server);
     }
     if (is_switching && code != CLIENT_UNKNOWN) { /* A master that stays must not keep its maintenance. */
