@@ -363,7 +363,7 @@ enum answer_kind answer_failover(const struct answer_world *w, const struct clie
     }
     buffer[strcspn(buffer, "\n")] = '\0'; /* The first line of a refusal has its cause. */
     if (code != FSM_OK) answer_refuse(a, code, buffer);
-    if (r->dry_run && r->op != CLIENT_ADOPT) answer_add_preview(&input, r, command, a);
+    if (r->dry_run) answer_add_preview(&input, r, command, a);
     /* A script adopts before the next probe has shown its promotion. */
     bool is_early = r->op == CLIENT_ADOPT && code == FSM_UNSAFE && !adopt_is_seen(cluster, input.view);
     if (code == FSM_BUSY || is_early) answer_offer_retry(w, r, a);

@@ -51,8 +51,10 @@ void answer_add_preview(const struct plan_input *input, const struct client_requ
     json_t *json = json_loads(a->json, 0, NULL);
     json_int_t epoch = (json_int_t)input->state->clusters[input->cluster].epoch;
     MUST(json_object_set_new(json, "epoch", json_integer(epoch)) == 0);
-    MUST(json_object_set_new(json, "candidates", list_candidates(input, r)) == 0);
-    MUST(json_object_set_new(json, "sql", list_statements(input, command)) == 0);
+    if (r->op != CLIENT_ADOPT) { /* There the operator has chosen the server, and promoted it. */
+        MUST(json_object_set_new(json, "candidates", list_candidates(input, r)) == 0);
+        MUST(json_object_set_new(json, "sql", list_statements(input, command)) == 0);
+    }
     free(a->json);
     attach(a, json);
 }

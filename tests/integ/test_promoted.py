@@ -53,6 +53,7 @@ def test_promoted_while_the_managers_were_down(scene):
     assert stage.group.regent("adopt", "shop", check=False)[0] == 2
     assert 'no server "db9"' in stage.group.regent("adopt", "shop", "db9", "--yes", check=False)[2]
     assert "db3 has all that db1 acknowledged" in stage.group.regent("adopt", "shop", "--dry-run")[1]
+    assert json.loads(stage.group.regent("--json", "adopt", "shop", "--dry-run")[1])["epoch"] == 1  # Binds a "yes".
     assert stage.group.status_now()["epoch"] == 1 and stage.cluster.follows(backup, new)
     adopt(stage, new)
     wait_whole(stage, new)
