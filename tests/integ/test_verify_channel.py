@@ -296,7 +296,8 @@ def test_an_import_without_a_channel_leaves_the_events_of_its_source_alone(scene
         shutil.rmtree(manager.data_dir)
     ring.kill("east")
     ring.group.start()
-    assert "repeat the import" in ring.group.regent("state", "import", path, check=False, seconds=120)[2]
+    code, _, err = ring.group.regent("state", "import", path, check=False, seconds=120)
+    assert code == 1 and "repeat the import" in err  # 5 would say that no cluster was declared.
     ring.group.wait_cluster(lambda c: "not declared" in c["servers"][0]["reason"], "the link is named", 20, "west")
     ring.regent("failover", "west", "--yes")
     assert ring.master("west").value("STATUS FROM information_schema.EVENTS").endswith("SIDE_DISABLED")

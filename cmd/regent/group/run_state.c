@@ -131,7 +131,7 @@ struct import {
     uint64_t version;     /* Of this group. */
     struct mono deadline; /* Of what is waited for now. */
     enum client_code worst;
-    bool has_lost_leader;
+    bool has_lost_leader, has_changed;
 };
 
 static bool is_export(const char *path, json_t *root)
@@ -198,13 +198,19 @@ static void warn_of_holds(json_t *cluster)
 
 static void note(struct import *x, enum client_code code)
 {
-    if (code > x->worst) x->worst = code;
-    x->has_lost_leader |= code == CLIENT_NO_LEADER || code == CLIENT_UNKNOWN;
+    bool is_leaderless = code == CLIENT_NO_LEADER || code == CLIENT_UNKNOWN;
+    if (is_leaderless || code > x->worst) x->worst = code;
+    x->has_lost_leader |= is_leaderless;
 }
 
-static void change(struct import *x, const struct client_request *r)
+/* True when the change is made. */
+static bool change(struct import *x, const struct client_request *r)
 {
-    if (!x->has_lost_leader) note(x, ask_change(x->cli, r));
+    if (x->has_lost_leader) return false;
+    enum client_code code = ask_change(x->cli, r);
+    note(x, code);
+    x->has_changed |= code == CLIENT_OK;
+    return code == CLIENT_OK;
 }
 
 /* Pauses. False: the time is over. */
@@ -242,7 +248,7 @@ static void import_limits(struct import *x)
         has_any |= r.limits.values[limit] != 0;
     }
     json_decref(present);
-    if (has_any) change(x, &r);
+    if (has_any) (void)change(x, &r);
 }
 
 static void import_clusters(struct import *x, bool are_standbys)
@@ -259,10 +265,9 @@ static void import_clusters(struct import *x, bool are_standbys)
             r.spec.former_epoch = (uint32_t)number_at(cluster, "epoch");
         }
         if (are_standbys) (void)await_number(x, CLIENT_CLUSTER_SHOW, r.spec.standby_of, "epoch", 1);
-        enum client_code code = ask_change(x->cli, &r);
-        note(x, code);
-        if (code == CLIENT_OK) warn_of_holds(cluster);
-        if (code != CLIENT_OK || !has_other_roles) continue;
+        if (!change(x, &r)) continue;
+        warn_of_holds(cluster);
+        if (!has_other_roles) continue;
         fprintf(stderr, "regent: %s is declared with the roles that its servers have now. To restore those of its "
                         "file: regent cluster apply FILE\n", r.spec.name);
     }
@@ -277,10 +282,10 @@ static void add_channels(struct import *x, const struct client_request *all)
     do {
         json_decref(ask_dry_run(x->cli, END_AT_ONCE, all, &a));
     } while (a.code != CLIENT_OK && a.refusal != REFUSAL_EXISTS && waits_on(x));
-    if (a.code == CLIENT_OK) change(x, all);
+    if (a.code == CLIENT_OK) (void)change(x, all);
     for (uint8_t i = 0; a.code != CLIENT_OK && i < all->channels.specs_n; i++) {
         one.channels.specs[0] = all->channels.specs[i];
-        change(x, &one);
+        (void)change(x, &one);
     }
     if (a.code != CLIENT_OK && a.refusal != REFUSAL_EXISTS) {
         complain("a refused channel does not survive a failover: repeat the import when all its clusters run");
@@ -312,5 +317,6 @@ enum client_code run_state_import(const struct cli *cli)
     import_clusters(&x, true);
     import_channels(&x);
     json_decref(x.root);
-    return x.worst;
+    bool says_unchanged = x.worst == CLIENT_REFUSED || x.worst == CLIENT_NO_LEADER;
+    return says_unchanged && x.has_changed ? CLIENT_FAILED : x.worst;
 }
