@@ -8,6 +8,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -427,6 +428,12 @@ def test_a_seeded_ring_closes_and_a_cluster_is_replaced(scene):
     code, out, err = replace()
     assert code == 5 and f"east1 has logged {len(unsent)} row changes that north lacks" in out, err
     assert replace("--accept-loss", "--dry-run")[0] == 0 and ring.has("east", unsent)
+    with ThreadPoolExecutor() as pool:  # An application comes back during the backups.
+        late = pool.submit(replace, "--accept-loss")
+        while not late.done():
+            unsent |= ring.epochs("east", 1)
+    code, _, err = late.result()
+    assert code == 5 and "more row changes since they were counted" in err and ring.has("east", unsent), err
     ring.start_writers(SURVIVORS)
     code, out, err = replace("--accept-loss")
     assert code in (0, 4), err

@@ -198,6 +198,16 @@ static int save(struct replacing *r)
     return rv;
 }
 
+/* The accepted loss is that of the first count. What was written since may not even be in the backup. */
+static int check_new_writes(struct replacing *r)
+{
+    uint64_t counted_n = r->unsent.rows_n;
+    int rv = count_unsent(r);
+    if (rv != 0 || r->unsent.rows_n <= counted_n) return rv;
+    return err_set(&r->s.e, -EBUSY, "it has logged %" PRIu64 " more row changes since they were counted: keep its "
+                   "applications away, and repeat this command", r->unsent.rows_n - counted_n);
+}
+
 static int empty(struct replacing *r)
 {
     struct sql_nodes *target = &r->s.target;
@@ -205,6 +215,7 @@ static int empty(struct replacing *r)
     /* The question and the backups may have taken hours, and another operator may have returned the cluster. */
     if (rv == 0) rv = read_ring(r);
     if (rv == 0) rv = check_states(r);
+    if (rv == 0) rv = check_new_writes(r);
     if (rv == 0) rv = tell_all(r, target, replace_forget_positions);
     while (rv == 0) {
         struct text drop = TEXT_ON(r->sql);
@@ -275,7 +286,9 @@ static enum client_code take_back(const struct replacing *r)
     await_leader(r, &request);
     enum client_code code = follow(r->s.cli, END_OF_RING, &request, r->s.cli->json ? NULL : stdout, &result);
     json_decref(result);
-    return code;
+    if (code != CLIENT_REFUSED && code != CLIENT_NO_LEADER) return code; /* These two say that nothing has changed. */
+    return refuse(CLIENT_FAILED, "%s has its new data, but is not back in its ring: repeat only regent channel return "
+                                 "%s --policy merge", r->name, r->name);
 }
 
 static enum client_code run(struct replacing *r)
