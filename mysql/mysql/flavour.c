@@ -15,8 +15,8 @@ const char my_session_settings[] =
     MY_SET_NAMES
     "SET SESSION autocommit = 1, sql_mode = '', time_zone = '+00:00', sql_select_limit = 18446744073709551615,"
     " sql_big_selects = 1, sql_safe_updates = 0, group_concat_max_len = 16777216, lock_wait_timeout = 2,"
-    " innodb_lock_wait_timeout = 2, wait_timeout = 600, net_read_timeout = 30, net_write_timeout = 60"
-    " /*!80000 , max_execution_time = 0 */";
+    " innodb_lock_wait_timeout = 2, wait_timeout = 600, net_read_timeout = 30, net_write_timeout = 60,"
+    " completion_type = 0 /*!80000 , max_execution_time = 0 */";
 
 bool my_is_untested(const char *version)
 {

@@ -251,3 +251,20 @@ def test_a_stopped_replica_follows_the_new_master_after_its_cure(scene):
     stage.cluster.wait_followers(db2, [db1, db3], 40)
     stage.write(20)
     assert stage.finish_under(db2) == []
+
+
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("completion", ["CHAIN", "RELEASE"])
+def test_empty_transactions_are_committed_whatever_the_default(scene, completion):
+    """By the master's default, COMMIT would begin the next transaction, or end the session."""
+    stage = start(scene)
+    db1, _, db3 = stage.cluster.servers
+    db1.sql(f"SET GLOBAL completion_type = '{completion}'")
+    for manager in stage.group.managers:
+        manager.stop()
+    db3.sql(*["FLUSH PRIVILEGES"] * 8)
+    for manager in stage.group.managers:
+        manager.start()
+    wait_neutralised(stage, db3, "FLUSH PRIVILEGES")
+    assert events(stage, "plan.failed") == []
+    finish(stage)
