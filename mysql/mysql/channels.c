@@ -116,7 +116,8 @@ void my_start_applier(struct script *s, const char *channel)
 }
 
 /* The diagnosis judges by missing heartbeats, so they are frequent. Since 8.1 a receiver gives up after ten tries by
- * default; these last a year. Without TLS, caching_sha2_password needs the source's public key. */
+ * default; these last a year. Without TLS, caching_sha2_password needs the source's public key. A file with
+ * the key of the last source would count more than the key that the new one sends. */
 void my_end_change(struct script *s, const char *channel, bool keeps_positioning)
 {
     const char *source = words_for(s->facts, WORD_SOURCE);
@@ -124,6 +125,7 @@ void my_end_change(struct script *s, const char *channel, bool keeps_positioning
     if (!keeps_positioning) text_addf(&s->sql, " %s_AUTO_POSITION=1,", source);
     text_addf(&s->sql, " %s_HEARTBEAT_PERIOD=0.25, %s_CONNECT_RETRY=1, %s_RETRY_COUNT=31536000, GET_%s_PUBLIC_KEY=1",
               source, source, source, source);
+    text_addf(&s->sql, ", %s_PUBLIC_KEY_PATH=''", source);
     end_statement(&s->sql, channel);
 }
 

@@ -6,6 +6,7 @@ import concurrent.futures
 import contextlib
 import ctypes
 import os
+import subprocess
 import time
 
 import pymysql
@@ -355,6 +356,23 @@ def test_caching_sha2_password_with_an_empty_cache(trio, has_tls):
     cluster.wait_followers(new, [old], 60)
     assert {s.slave()["Master_SSL_Allowed"] for s in (old, replica)} == {"Yes" if has_tls else "No"}
     end_failover(trio)
+
+
+@pytest.mark.mysql_in_full
+def test_public_key_of_another_server_is_not_used_for_the_new_master(trio):
+    """Each server makes a pair of its own, and with the wrong key every password is wrong."""
+    key = trio.scene.path("key.pem")
+    private = subprocess.check_output(["openssl", "genrsa", "2048"])
+    subprocess.run(["openssl", "rsa", "-pubout", "-out", key], input=private, check=True)
+    _, new, replica = set_up(trio, "loose_ssl=0\ntls_version=", durability="lossless")
+    with trio.group.paused():
+        replica.sql("STOP SLAVE IO_THREAD", f"CHANGE MASTER TO master_public_key_path='{key}'", "START SLAVE")
+        trio.write(20)
+        new.sql("FLUSH LOCAL PRIVILEGES")
+        trio.fault("kill")
+    end_failover(trio)
+    with open(trio.scene.log_path(replica.name), encoding="utf-8") as log:
+        assert "Access denied" not in log.read()
 
 
 @pytest.mark.mysql_in_full

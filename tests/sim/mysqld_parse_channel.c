@@ -40,7 +40,7 @@ static enum change parse_option(struct parser *x)
         {"RELAY_LOG_FILE", NULL, CHANGE_RELAY_FILE}, {"RELAY_LOG_POS", NULL, CHANGE_RELAY_POS},
         {"MASTER_LOG_FILE", NULL, CHANGE_IGNORED}, {"MASTER_LOG_POS", NULL, CHANGE_IGNORED},
         {NULL, "SOURCE_AUTO_POSITION", CHANGE_AUTO_POSITION}, {NULL, "SOURCE_RETRY_COUNT", CHANGE_TRIES},
-        {NULL, "GET_SOURCE_PUBLIC_KEY", CHANGE_IGNORED}};
+        {NULL, "GET_SOURCE_PUBLIC_KEY", CHANGE_IGNORED}, {NULL, "SOURCE_PUBLIC_KEY_PATH", CHANGE_IGNORED}};
     for (size_t i = 0; i < ARRAY_LEN(options); i++) {
         if (options[i].mariadb && parse_accept_of(x, OF_MARIADB, options[i].mariadb)) return options[i].change;
         if (options[i].mysql && parse_accept_of(x, OF_MYSQL, options[i].mysql)) return options[i].change;
