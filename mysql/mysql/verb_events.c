@@ -30,6 +30,7 @@ static enum verb_next ask_next(struct script *s, enum my_request request)
 {
     struct mysql_run *run = &s->run->mysql;
 
+    text_add(&s->sql, "SET @regent_alter = NULL, @regent_charset = 'utf8mb4';\n");
     text_add(&s->sql, alter_head);
     if (run->parking != NULL) {
         text_add_sql(&s->sql, run->parking);
@@ -38,10 +39,14 @@ static enum verb_next ask_next(struct script *s, enum my_request request)
         text_add_sql(&s->sql, s->run->verb.events_off);
         text_add(&s->sql, ") > 0, 'DISABLE', 'ENABLE')");
     }
-    text_add(&s->sql, ") AS alter_event FROM information_schema.EVENTS WHERE ");
+    text_add(&s->sql, "), CHARACTER_SET_CLIENT INTO @regent_alter, @regent_charset FROM information_schema.EVENTS"
+                      " WHERE ");
     if (run->parking != NULL) text_add(&s->sql, "STATUS = 'ENABLED'");
     else add_is_own_and_parked(s);
-    text_addf(&s->sql, " ORDER BY EVENT_SCHEMA, EVENT_NAME LIMIT %u, 1", run->unchanged_n);
+    text_addf(&s->sql, " ORDER BY EVENT_SCHEMA, EVENT_NAME LIMIT %u, 1;\n", run->unchanged_n);
+    /* The names are fetched in the character set in which the server will read them. */
+    text_add(&s->sql, "SET character_set_results = @regent_charset;\nSELECT @regent_alter AS alter_event;\n"
+                      "SET character_set_results = 'utf8mb4'");
     if (s->sql.cut) return script_fail(s, "the name of a scheduled event is too long");
     run->awaited = request;
     return VERB_SEND;

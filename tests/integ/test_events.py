@@ -80,6 +80,22 @@ def test_events_move_with_the_master(busy):
 
 
 @pytest.mark.only_in_full
+def test_name_of_an_event_need_not_be_ascii(busy):
+    """The event keeps the character set of its client, in which the server reads the statement that moves it."""
+    old, new = busy.cluster.master, busy.cluster.backup
+    with old.connect() as session:
+        session.query("SET NAMES latin1 COLLATE latin1_bin")
+        session.query("CREATE DEFINER=events@'%' EVENT shop.aufräumen ON SCHEDULE EVERY 1 SECOND DO"
+                      " INSERT INTO shop.ticks (run_by, server) VALUES ('später', @@server_id)".encode("latin1"))
+    busy.group.switch_over("shop")
+    wait_for("the event runs on the new master", 10,
+             lambda: new.value("(SELECT COUNT(*) FROM shop.ticks WHERE run_by = 'später' AND server = @@server_id)"))
+    assert statuses(new)["aufräumen"] == ("ENABLED", "events@%")
+    assert statuses(old)["aufräumen"] == ("SLAVESIDE_DISABLED", "events@%")
+    assert character_sets(new) == "latin1 latin1_bin"
+
+
+@pytest.mark.only_in_full
 def test_an_event_keeps_a_role_as_its_definer(busy):
     old, new = busy.cluster.master, busy.cluster.backup
     old.sql("CREATE ROLE jobs", "GRANT ALL ON shop.* TO jobs", "ALTER DEFINER=jobs EVENT shop.`od``d` ENABLE")
