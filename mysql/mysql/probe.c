@@ -326,7 +326,8 @@ static bool read_channels(const struct db_result *result, struct view_facts *fac
     for (uint32_t r = 0; r < facts->channels_n && r < VIEW_CHANNELS_MAX; r++) {
         struct view_channel *channel = &facts->channels[r];
         if (!facts_read_channel(&in, r, channel) || !TEXT_COPY(channel->received, facts->executed)) return false;
-        (void)TEXT_COPY(channel->source_uuid, db_text(&in, r, "Source_UUID"));
+        const char *uuid = db_read(&in, r, "Source_UUID");
+        (void)TEXT_COPY(channel->source_uuid, uuid != NULL ? uuid : db_text(&in, r, "Master_UUID"));
         if (!position_add(FLAVOUR_MYSQL, channel->retrieved, db_text(&in, r, "Retrieved_Gtid_Set"))) return false;
         if (!position_add(FLAVOUR_MYSQL, channel->received, channel->retrieved)) return false;
         channel->gtid = facts_is_on(db_text(&in, r, "Auto_Position"));

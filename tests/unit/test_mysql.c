@@ -71,9 +71,9 @@ static struct db_result *answer(void)
     add_set(9, "server_now|server_uuid|is_read_only|is_super_read_only|gtid_executed|gtid_mode|binlog_on|"
                "log_replica_updates|net_timeout|1100.5|" B "|%d|1|" A ":1-9,\n" B ":1-2|ON|1|1|60", !server.is_open);
     add_semi_sync();
-    add_set(8, "%s|Retrieved_Gtid_Set|Auto_Position|Channel_Name|Last_SQL_Errno|db1|%d|%s|%s|%s|1|it's|%d",
-            server.has_old_columns ? "Master_Host|Master_Server_Id|Slave_IO_Running|Slave_SQL_Running"
-                                   : "Source_Host|Source_Server_Id|Replica_IO_Running|Replica_SQL_Running",
+    add_set(9, "%s|Retrieved_Gtid_Set|Auto_Position|Channel_Name|Last_SQL_Errno|db1|" A "|%d|%s|%s|%s|1|it's|%d",
+            server.has_old_columns ? "Master_Host|Master_UUID|Master_Server_Id|Slave_IO_Running|Slave_SQL_Running"
+                                   : "Source_Host|Source_UUID|Source_Server_Id|Replica_IO_Running|Replica_SQL_Running",
             !server.is_restarted, server.receiver, server.applier, server.retrieved, server.applier_errno);
     if (server.is_master) result.sets[result.sets_n - 1].rows_n = 0;
     add_set(1, "fence_asked|1");
@@ -110,6 +110,10 @@ static enum view_outcome probe(const struct db_result *r)
 static void test_positions(void **state)
 {
     (void)state;
+    server.has_old_columns = true;
+    assert_int_equal(probe(answer()), VIEW_OK);
+    assert_string_equal(facts.channels[0].source_uuid, A);
+    server.has_old_columns = false;
     server.owned = A ":10#7" B ":6#12:3#911:4#10" B ":t1:1#13" A ":t:99#8";
     server.retrieved = A ":5-12";
     assert_int_equal(probe(answer()), VIEW_OK);
