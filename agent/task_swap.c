@@ -120,9 +120,10 @@ static int complete_options(const struct task *task, const struct manifest *m, s
     if (site->is_mariadb && site_option(site, "binlog_format") == NULL) text_add(&t, "binlog_format = ROW\n");
     if (site_option(site, "relay_log") == NULL) text_add(&t, "relay_log = relay\n");
     if (address_split(task->order->address, host, sizeof host, &port) == 0) {
-        if (bound != NULL && is_loopback(bound) && !is_loopback(host)) {
-            text_addf(&t, "bind_address = %s,%s\n", bound, host);
-        }
+        bool is_hidden = bound != NULL && is_loopback(bound) && !is_loopback(host);
+        bool has_vip = site->config->vip_address[0] != '\0'; /* It is not there when mysqld starts. */
+        if (is_hidden && has_vip) text_add(&t, "bind_address = *\n");
+        if (is_hidden && !has_vip) text_addf(&t, "bind_address = %s,%s\n", bound, host);
         if (site_option(site, "report_host") == NULL) text_addf(&t, "report_host = %s\n", host);
     }
     if (m->option_plugins[0] != '\0' && !site_mentions(site, "semisync_")) {

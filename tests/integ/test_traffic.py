@@ -107,6 +107,19 @@ def inside(server, *argv):
                           text=True)
 
 
+@pytest.mark.only_in_full
+def test_rebuilt_server_listens_on_the_virtual_ip(lan):
+    """Debian's package binds mysqld to the loopback address."""
+    db3 = lan.cluster.servers[2]
+    lan.set_up()
+    db3.append_option("bind_address=127.0.0.1")
+    lan.add_agents(vip=json.dumps({"address": VIP}))
+    lan.group.regent("server", "rebuild", "shop", "db3", "--anyway", seconds=180)
+    lan.group.wait_ok("db1", 60)
+    lan.group.switch_over("shop", "--to", "db3")
+    write(Writer(lan.cluster, only=types.SimpleNamespace(address=f"{VIP}:{db3.port}")))
+
+
 @pytest.mark.both_in_full
 def test_virtual_ip_follows_the_master(lan):
     group, servers = lan.group, lan.cluster.servers
