@@ -9,7 +9,7 @@ from jepsen.stage.scene import binary, wait_for
 
 def init(scene, *arguments):
     return subprocess.run([binary("regent"), "init", *arguments], cwd=scene.dir, capture_output=True, text=True,
-                          stdin=subprocess.DEVNULL, timeout=60, check=False)
+                          stdin=subprocess.DEVNULL, timeout=60, check=False, umask=0o077)
 
 
 def test_several_hosts(scene):
@@ -25,6 +25,7 @@ def test_several_hosts(scene):
             text = f.read()
         assert f"listen: {address}" in text or f'listen: "{address}"' in text, text
         assert f"/etc/regent/tls/{name}.key" in text and "data_dir: /var/lib/regent\n" in text
+        assert stat.S_IMODE(os.stat(config).st_mode) == 0o644
         assert "http" not in text  # The manual lets users add that key.
         tls = os.path.join(top, name, "tls")
         assert sorted(os.listdir(tls)) == sorted(["ca.crt", "crl.pem", f"{name}.crt", f"{name}.key", "operator.crt",

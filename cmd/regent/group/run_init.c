@@ -179,7 +179,8 @@ static int write_config(struct group *g, unsigned i, struct err *e)
     FILE *out = fopen(path, "wxe");
     if (out == NULL) return err_errno(e, -errno, "%s", path);
     config_print(&g->config, out);
-    if (fclose(out) != 0) return err_errno(e, -errno, "%s", path);
+    /* Whatever the umask: it has no secret, root owns its copy, and the user regent reads that. */
+    if (fclose(out) != 0 || chmod(path, 0644) != 0) return err_errno(e, -errno, "%s", path);
     return config_read(&read_back, path, e);
 }
 
