@@ -5,6 +5,7 @@
 #include "fsm/fork.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
+#include "model/advice.h"
 #include "model/passing.h"
 #include "model/position.h"
 #include "plan/due/link_lag.h"
@@ -293,6 +294,11 @@ static bool can_point(struct choosing *c)
     if (would_skip_as_head(c)) {
         text_addf(&c->problem, "%s was written to, and would skip transactions of its primary site with the same "
                                "numbers: see regent status", c->w->cluster->name);
+        return false;
+    }
+    if (fsm_site_is_standby(c->w->cluster) && !c->master->log_replica_updates) { /* A master needed none. */
+        text_addf(&c->problem, "the replicas of %s would get nothing: %s", work_name(c->w, c->w->cluster->master),
+                  ADVICE(c->master, "restart it with ", ADVICE_LOG_UPDATES, " = 1"));
         return false;
     }
     bool may_get_twice = !fsm_site_is_in_set(c->w->cluster);

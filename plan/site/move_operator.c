@@ -3,6 +3,7 @@
 
 #include "fsm/doubt.h"
 #include "fsm/fork.h"
+#include "model/advice.h"
 #include "plan/binlog.h"
 #include "plan/channels.h"
 #include "plan/dry_run.h"
@@ -105,6 +106,17 @@ static enum fsm_code check_follows(const struct work *to, struct text *why)
     return FSM_BUSY;
 }
 
+/* A master needs this setting only as a head. */
+static bool can_become_head(const struct work *w, struct text *why)
+{
+    const struct view_facts *f = facts_of(w, w->cluster->master);
+    if (f->log_replica_updates) return true;
+    text_addf(why, "%s %s, so the replicas of %s would get nothing from the new primary site: regent switchover %s "
+                   "first", work_name(w, w->cluster->master), ADVICE(f, "lacks ", ADVICE_LOG_UPDATES, ""),
+              w->cluster->name, w->cluster->name);
+    return false;
+}
+
 static void describe_switchover(const struct work *w, const struct work *to, uint32_t kill_after_s, struct text *dry)
 {
     const char *master = work_name(w, w->cluster->master), *site = to->cluster->name;
@@ -138,9 +150,8 @@ enum fsm_code plan_operator_site_switchover(const struct plan_input *in, uint8_t
     }
     code = operator_check_cluster(&w, dry);
     if (code != FSM_OK) return code;
-    if (promoted_refuses(&w, false, dry) || !switchover_is_ready(&w, dry) || !can_open(to, site, dry)) {
-        return FSM_UNSAFE;
-    }
+    if (promoted_refuses(&w, false, dry) || !switchover_is_ready(&w, dry)) return FSM_UNSAFE;
+    if (!can_become_head(&w, dry) || !can_open(to, site, dry)) return FSM_UNSAFE;
     code = check_follows(to, dry);
     if (code != FSM_OK) return code;
     describe_switchover(&w, to, kill_after_s, dry);
