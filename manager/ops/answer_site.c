@@ -7,6 +7,7 @@
 #include "manager/ops/report_private.h"
 #include "plan/channels.h"
 #include "plan/evidence.h"
+#include "plan/host_times.h"
 #include "plan/site_move.h"
 #include "plan/traffic.h"
 
@@ -115,7 +116,7 @@ static enum fsm_code judge(const struct answer_world *w, const struct client_req
     if (to->epoch != 0 && lacks_vip(w, to)) {
         text_addf(dry, "the agent of %s is away, so it would not get the virtual IP of %s: start it",
                   to->servers[to->master].name, to->name);
-        return FSM_UNSAFE;
+        return in->led_ms > HOST_SEARCH_MS ? FSM_UNSAFE : FSM_BUSY; /* It may still look for this leader. */
     }
     return plan_operator_site_switchover(in, place, r->kill_after_s, command, dry);
 }

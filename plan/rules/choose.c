@@ -28,7 +28,7 @@
 
 enum { BEHIND_MAX = 10000 }; /* Transactions that a better candidate may have to catch up with. */
 
-static const char *settings_problem(const struct work *w, const struct view_facts *f)
+const char *choose_settings_problem(const struct work *w, const struct view_facts *f)
 {
     if (!f->supported) return "its version is not supported";
     if (f->mysql.is_offline) return VIEW_OFFLINE;
@@ -118,7 +118,7 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
     if (problem == NULL) problem = overrun_problem(w, server);
     if (problem == NULL) problem = sick_replica_problem(w, server);
     if (problem == NULL) problem = delay_problem(w, ch, f, is_named);
-    return problem != NULL ? problem : settings_problem(w, f);
+    return problem != NULL ? problem : choose_settings_problem(w, f);
 }
 
 /* S9. A server that an earlier failover has promoted was accepted then. */

@@ -87,6 +87,9 @@ bool choose_passes_over(const struct work *w, const struct fsm_reign *reign, uin
  * moment ago. If not, says in 't' which server to bring back. */
 bool choose_is_provable(const struct work *w, uint8_t to, bool may_close, struct text *t);
 
+/* Which of its settings keeps the server with these facts from being a master. NULL: none. */
+const char *choose_settings_problem(const struct work *w, const struct view_facts *f);
+
 /* Why a running server refuses the leader's probe, with advice. NULL: it does not, or for another cause. */
 const char *choose_refusal(const struct work *w, uint8_t server);
 

@@ -311,8 +311,10 @@ bool traffic_lacks_vip(const struct plan_input *input, uint8_t server)
 
 bool traffic_head_would_lack_vip(const struct plan_input *input)
 {
-    const struct host_view *host = input->hosts[input->state->clusters[input->cluster].master];
-    return host != NULL && host->report.has_vip && host->age_ms > HOST_VIP_LIFETIME_S * INT64_C(1000);
+    const struct fsm_cluster *c = &input->state->clusters[input->cluster];
+    const struct host_view *host = input->hosts[c->master];
+    if (host == NULL) return c->has_vip || traffic_is_vip_reported(input); /* It left before this leader came. */
+    return host->report.has_vip && host->age_ms > HOST_VIP_LIFETIME_S * INT64_C(1000);
 }
 
 /* The agent may lack its interface or a capability, or not find its mysqld. */

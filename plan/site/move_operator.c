@@ -10,7 +10,9 @@
 #include "plan/due/repair.h"
 #include "plan/privileged.h"
 #include "plan/promoted.h"
+#include "plan/rules/choose.h"
 #include "plan/rules/events.h"
+#include "plan/rules/filter.h"
 #include "plan/series.h"
 #include "plan/site/move.h"
 #include "plan/switchover/switchover.h"
@@ -53,6 +55,16 @@ static bool can_open(const struct work *to, const char *site, struct text *why)
     return false;
 }
 
+/* No verb reaches the head before its site is primary, and then there is no way back. NULL: nothing is known. */
+static const char *head_problem(const struct work *to)
+{
+    const struct view_facts *f = facts_of(to, to->cluster->master);
+    if (evidence_self(to->in->view, to->cluster->master)->accounts[0] != '\0') return "it refuses an account of Regent";
+    if (view_is_full(f)) return VIEW_FULL;
+    if (filter_is_unlogged(to->cluster, f)) return "it does not log all data (binlog_do_db, binlog_ignore_db)";
+    return choose_settings_problem(to, f);
+}
+
 static bool is_newer_than_primary(const struct work *to)
 {
     const struct fsm_cluster *primary = fsm_site_primary(to->in->state, to->cluster);
@@ -93,6 +105,11 @@ static enum fsm_code check_follows(const struct work *to, struct text *why)
     if (code != FSM_OK) return code;
     if (move_was_written_to(to, to->in->cluster)) {
         text_addf(why, "%s was written to, so its data may differ: see regent status", to->cluster->name);
+        return FSM_UNSAFE;
+    }
+    if (head_problem(to) != NULL) {
+        text_addf(why, "%s cannot be the master of %s: %s", work_name(to, to->cluster->master), to->cluster->name,
+                  head_problem(to));
         return FSM_UNSAFE;
     }
     channel_report(to->in, fsm_site_channel(to->cluster), &channel);
@@ -249,6 +266,10 @@ static void describe_failover(const struct work *w, const struct work *to, struc
     const char *site = to->cluster->name;
     uint8_t donor = move_find_donor(w, to->in->cluster);
     if (move_was_written_to(w, to->in->cluster)) text_addf(dry, DRY_WARNING "%s was written to as a standby\n", site);
+    if (head_problem(to) != NULL) {
+        text_addf(dry, DRY_WARNING "%s may fail as the master of %s: %s\n", work_name(to, to->cluster->master), site,
+                  head_problem(to));
+    }
     text_addf(dry, DRY_STEP(apply) "%s executes all that it has received", site);
     if (donor != RING_NONE) text_addf(dry, ", and fetches from %s, which has more", w->in->state->clusters[donor].name);
     text_add(dry, "\n");

@@ -61,6 +61,7 @@ static void add_site(uint8_t site, const char *name)
         c->servers[i].server_id = 10u * site + i + 1;
         *f = (struct view_facts){.set = true, .supported = true, .durable = true, .started_s = 1000u + i,
                                  .read_only = site == WEST || i != MASTER, .channels_n = i != MASTER,
+                                 .binlog_on = true, .log_replica_updates = true, .gtid_strict = true,
                                  .binlog = "0-1-10", .executed = "0-1-10"};
         (void)TEXT_COPY(f->identity, c->servers[i].identity);
     }
@@ -223,6 +224,7 @@ static bool give_input(void *ctx, uint8_t cluster, struct plan_input *out, const
     (void)ctx, (void)next;
     *out = in;
     if (cluster == WEST) *out = (struct plan_input){x->state, WEST, &views[WEST], .hosts[MASTER] = &west_agent};
+    if (!west_agent.report.has_vip) out->hosts[MASTER] = NULL;
     return true;
 }
 
@@ -240,6 +242,22 @@ static void no_switchover_to_a_head_that_would_not_get_the_virtual_ip(void **arg
     (void)answer_site_move(&world, &request, &x->command, &answer); /* The next obstacle: west has no link here. */
     assert_null(strstr(answer.text, "virtual IP"));
     client_answer_fini(&answer);
+    west_agent.report.has_vip = false; /* This leader has never heard it. */
+    west->has_vip = true;
+    (void)answer_site_move(&world, &request, &x->command, &answer);
+    assert_non_null(strstr(answer.text, "would not get the virtual IP"));
+    client_answer_fini(&answer);
+}
+
+static void a_head_that_refuses_an_account_takes_over_only_by_a_failover(void **arg)
+{
+    struct text dry = TEXT_ON(said);
+    (void)arg;
+    (void)TEXT_COPY(views[WEST].managers[0].servers[MASTER].accounts, "control account");
+    assert_int_equal(plan_operator_site_switchover(&in, WEST, 0, &x->command, &dry), FSM_UNSAFE);
+    assert_non_null(strstr(said, "cannot be the master of west: it refuses an account"));
+    assert_int_equal(plan_operator_site_failover(&in, WEST, false, &x->command, &dry), FSM_OK);
+    assert_non_null(strstr(said, "may fail as the master of west: it refuses an account"));
 }
 
 static void a_newer_series_takes_over_with_a_warning(void **arg)
@@ -964,6 +982,7 @@ int main(void)
         TEST(a_diverged_site_is_the_last_resort),
         TEST(a_diverged_site_is_behind_by_an_unknown_number),
         TEST(no_switchover_to_a_head_that_would_not_get_the_virtual_ip),
+        TEST(a_head_that_refuses_an_account_takes_over_only_by_a_failover),
         TEST(a_failover_records_what_was_not_sent),
         TEST(a_failover_to_a_diverged_site_records_no_number),
         TEST(a_write_on_the_standby_does_not_count_as_received),
