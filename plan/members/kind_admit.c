@@ -10,6 +10,7 @@
 #include "plan/due/admit.h"
 #include "plan/due/returning.h"
 #include "plan/members/enrolled.h"
+#include "plan/ring_graph.h"
 #include "plan/rules/filter.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/proof.h"
@@ -29,6 +30,12 @@ static const char *twin_problem(const struct work *w, uint8_t server, const stru
             return ADVICE(f, "it carries the identity of another server (a copy?): ", ADVICE_DROP_FENCE, " there");
         }
         if (other->server_id == f->server_id) return "it has the server_id of another server: give it one of its own";
+    }
+    ring_set linked = ring_others(w->in->state, w->in->cluster);
+    RING_EACH(place, linked) {
+        if (fsm_server_with_id(&w->in->state->clusters[place], f->server_id) == FSM_SERVER_NONE) continue;
+        return "it has the server_id of a server in a linked cluster or site, whose transactions it would drop: give "
+               "it one of its own, and a new copy";
     }
     return NULL;
 }

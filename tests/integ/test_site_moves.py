@@ -380,3 +380,43 @@ def test_a_site_that_is_left_alone_is_exported_as_no_standby(scene: Scene) -> No
     sites.regent("cluster", "remove", "east")
     (west,) = json.loads(sites.regent("state", "export")[1])["clusters"]
     assert "standby_of" not in west
+
+
+@pytest.mark.only_in_full
+def test_a_master_that_does_not_log_what_it_replicates_becomes_no_head(scene: Scene) -> None:
+    """That is MariaDB's default. Its replicas would stay connected, without lag, and get nothing."""
+    sites = Sites(scene, servers_n=3)
+    old = sites["east"].master
+    old.append_option("log_slave_updates=0")
+    run(sites)
+    code, _, err = try_switchover(sites, "west")
+    assert code == 5 and "regent switchover east first" in err, err
+    sites.writers["app"].stop()
+    sites.wait_whole()
+    sites.regent(*FAIL_OVER, "west")
+    rows = sites.burst("west", 5)
+    wait_for(lambda: f"the status names the setting: {sites.regent('status')[1]}", 30,
+             lambda: "would get nothing: restart it with log_" in sites.regent("status")[1], 0.5)
+    assert not rows & sites.rows(old)
+    old.stop()
+    old.append_option("log_slave_updates=1")
+    old.start()
+    old.wait_ready()
+    wait_for("all of east has the rows", 90, lambda: all(rows <= sites.rows(s) for s in sites["east"].servers), 0.5)
+
+
+@pytest.mark.only_in_full
+def test_a_new_server_with_the_id_of_another_site_is_not_registered(scene: Scene) -> None:
+    sites = Sites(scene, servers_n=3)
+    twin = sites["west"].servers[2]
+    sites.start_primary()
+    sites.copy("west")
+    twin.stop()
+    sites.group.add_cluster(sites.cluster_file("west"))
+    sites.group.wait_cluster(lambda c: c["epoch"] == 1 and not c["plan"], "west is registered", 60, "west")
+    twin.append_option(f"server_id={sites['east'].master.value('@@server_id')}")
+    twin.start()
+    twin.wait_ready()
+    twin.sql("START SLAVE")
+    sites.group.wait_cluster(lambda c: c["servers"][2]["state"] == "new" and "in a linked cluster or site" in
+                             c["servers"][2]["reason"], "it stays new", 30, "west")
