@@ -159,3 +159,24 @@ def test_the_login_is_asked_for(bare, terminal):
     with open(bare.defaults_file, encoding="utf-8") as f:
         text = f.read()
     assert "[regent-control]" in text and "adm1n" not in text
+
+
+@pytest.mark.mariadb_in_full
+def test_second_cluster_does_not_replace_the_passwords_of_the_first(scene, bare):
+    """On a host whose manager has only a copy of the file, a new file would hide that copy."""
+    admin = "--apply", "--credentials", scene.write("admin.cnf", "[client]\nuser=admin\npassword=adm1n\n", mode=0o600)
+    group, second = Group(scene), Bare(scene, name="billing", servers_n=2, number=1)
+    second.start()
+    group.start()
+    os.remove(bare.defaults_file)
+    group.regent("cluster", "accounts", bare.file(), *admin)
+    group.add_cluster(bare.file())
+    group.wait_ok(bare.master.name)
+    os.remove(bare.defaults_file)
+    path = second.file(defaults_file=bare.defaults_file)
+    code, _, err = group.regent("cluster", "accounts", path, *admin, check=False)
+    assert code == 5 and "the managers log in to shop with [regent]" in err and not os.path.exists(bare.defaults_file)
+
+    group.regent("cluster", "remove", "shop")  # The managers keep their copies.
+    code, out, _ = group.regent("cluster", "accounts", path, *admin, check=False)
+    assert code == 1 and "Do not copy" in out, out

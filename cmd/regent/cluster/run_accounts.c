@@ -290,7 +290,8 @@ static void explain_super(const struct job *job, const char *prefix)
 static enum client_code apply(struct job *job, const struct cli *cli, struct err *e)
 {
     static struct db_endpoint admin; /* Holds a secret. */
-    int rv = take_administrator(cli, &admin, e);
+    int rv = job->is_drawn[SURVEY_PROBE] ? share_check_unused(cli, &job->spec, e) : 0;
+    if (rv == 0) rv = take_administrator(cli, &admin, e);
     if (rv == 0) rv = create(job, &admin, e);
     explicit_bzero(&admin, sizeof admin);
     if (rv != 0) return rv == -EEXIST ? CLIENT_REFUSED : CLIENT_FAILED;

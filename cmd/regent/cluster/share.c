@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cmd/regent/cluster/declaration.h"
 #include "cmd/regent/render/render.h"
 #include "cmd/regent/run.h"
 #include "lib/base/text.h"
@@ -35,8 +36,50 @@ static int send_group(struct link *link, const struct fsm_cluster_spec *spec, co
     if (rv == 0) rv = link_send(link, &r, deadline, e);
     explicit_bzero(&r.account, sizeof r.account);
     if (rv == 0) rv = link_receive(link, &a, deadline, e);
-    if (rv == 0 && a.code != CLIENT_OK) rv = err_set(e, -EIO, "%s", a.text);
+    if (rv == 0 && a.code != CLIENT_OK) rv = err_set(e, a.code == CLIENT_REFUSED ? -EEXIST : -EIO, "%s", a.text);
     client_answer_fini(&a);
+    return rv;
+}
+
+static bool has_read_server(json_t *status)
+{
+    json_t *server;
+    size_t i;
+    json_array_foreach(field_array(status, "servers"), i, server)
+    {
+        if (text_equal(field(server, "health"), "ok")) return true;
+    }
+    return false;
+}
+
+static bool has_credentials_of(struct asker *k, const char *cluster, const struct fsm_cluster_spec *spec)
+{
+    struct client_answer a;
+    struct fsm_cluster_spec its = {0};
+    json_t *declaration = ask_about(k, CLIENT_CLUSTER_SHOW, cluster, &a);
+    bool is_read = declaration != NULL && declaration_read(declaration, &its);
+    json_decref(declaration);
+    return is_read && text_equal(its.defaults_file, spec->defaults_file) && text_equal(its.group, spec->group);
+}
+
+int share_check_unused(const struct cli *cli, const struct fsm_cluster_spec *spec, struct err *e)
+{
+    struct client_answer a;
+    struct asker k;
+    size_t i;
+    int rv = 0;
+    if (!start_asker(cli, &k)) return err_set(e, -EINVAL, "the managers cannot be asked");
+    json_t *status = ask_about(&k, CLIENT_STATUS, "", &a), *cluster;
+    json_array_foreach(field_array(status, "clusters"), i, cluster)
+    {
+        const char *name = field(cluster, "name");
+        if (rv != 0 || !has_read_server(cluster) || !has_credentials_of(&k, name, spec)) continue;
+        rv = err_set(e, -EEXIST, "the managers log in to %s with [%s] of %s, which this host lacks: run this command "
+                     "on the host that has that file, or choose another `credentials.group`", name, spec->group,
+                     spec->defaults_file);
+    }
+    json_decref(status);
+    asker_fini(&k);
     return rv;
 }
 
@@ -46,6 +89,7 @@ enum client_code share_accounts(const struct cli *cli, const struct fsm_cluster_
     struct client_answer a;
     struct asker k;
     enum client_code code = CLIENT_OK;
+    bool has_others = false;
     size_t i;
     if (!start_asker(cli, &k)) return CLIENT_USAGE;
     json_t *list = ask_about(&k, CLIENT_MEMBER_LIST, "", &a), *member;
@@ -59,8 +103,13 @@ enum client_code share_accounts(const struct cli *cli, const struct fsm_cluster_
         if (rv == 0) printf("manager %s has the passwords\n", field(member, "name"));
         else printf("manager %s did not get the passwords: %s\n", field(member, "name"), e.text);
         if (rv != 0) code = CLIENT_FAILED;
+        has_others |= rv == -EEXIST;
     }
-    if (list == NULL || code != CLIENT_OK) {
+    if (has_others) {
+        printf("Do not copy %s over a manager's file: other clusters may need its passwords. Run this command on the\n"
+               "host that has the newest file, or give this cluster another `credentials.group`.\n",
+               spec->defaults_file);
+    } else if (list == NULL || code != CLIENT_OK) {
         printf("A manager cannot watch the servers without them. Run this command again when that is corrected, or\n"
                "copy %s to its host (mode 0600, owned by the user of regentd).\n", spec->defaults_file);
     }
