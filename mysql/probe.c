@@ -100,6 +100,8 @@ static enum view_outcome outcome_of_error(unsigned code)
     case 1698: /* Access denied (no password allowed). */
     case 1130: /* Host is not allowed to connect. */
     case 1129: /* Host is blocked. */
+    case 1524: /* The account's plugin is not loaded, as mysql_native_password on MySQL 8.4. */
+    case 2059: /* The client library lacks that plugin. */
     case 1820: /* Password must be changed first. */
     case 1862: /* Password expired. */
     case 2026: /* TLS refused. */

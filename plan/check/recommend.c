@@ -135,13 +135,20 @@ static void refuse_password(const struct checked *c, const struct survey_login *
     c->each(c->arg, &f);
 }
 
-/* Accounts replicate, so privileges are judged, and granted, on the master. */
+/* Accounts replicate, so privileges are granted on the master, and a replica is named only if it differs from that. */
+static bool lacks_privilege(const struct checked *c, uint8_t server, enum survey_account account)
+{
+    const struct survey *master = findings_survey(c, c->master);
+    if (findings_survey(c, server)->logins[account].missing[0] == '\0') return false;
+    return server == c->master || (master != NULL && master->logins[account].missing[0] == '\0');
+}
+
 void recommend_accounts(const struct checked *c, uint8_t server)
 {
     const struct survey *survey = findings_survey(c, server);
     for (unsigned i = 0; survey != NULL && i < SURVEY_ACCOUNTS_N; i++) {
         const struct survey_login *login = &survey->logins[i];
-        bool lacks = server == c->master && login->missing[0] != '\0', is_refused = login->refusal[0] != '\0';
+        bool lacks = lacks_privilege(c, server, (enum survey_account)i), is_refused = login->refusal[0] != '\0';
         struct check_finding f = {.server = server, .level = lacks || is_refused ? CHECK_YOU : CHECK_OK,
                                   .hinders = true, .is_from_here = is_refused, .point = accounts[i].point,
                                   .why = accounts[i].why};
@@ -151,7 +158,9 @@ void recommend_accounts(const struct checked *c, uint8_t server)
         if (is_refused) text_addf(&is, "refused (%s)", login->refusal);
         else if (lacks) text_addf(&is, "lacks %s", login->missing);
         else text_add(&is, "let in");
-        if (lacks && !is_refused && takes_writes(c)) findings_grant(&f, login->missing, login->missing_on, login->name);
+        bool can_grant = server == c->master && !is_refused && takes_writes(c);
+        if (lacks && server != c->master) text_add(&is, ", unlike on the master");
+        if (lacks && can_grant) findings_grant(&f, login->missing, login->missing_on, login->name);
         c->each(c->arg, &f);
         if (i == SURVEY_CONTROL && server == c->master && login->lacks_replay) recommend_replay(c, login);
         if (server == c->master && login->password_len_max > 0) refuse_password(c, login);

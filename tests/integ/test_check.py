@@ -194,6 +194,22 @@ def test_accounts_that_lack_something(scene):
     assert any("a\x1b[31m\u0085b: c\u2028d" in f["sql"] for f in said["findings"])
 
 
+@pytest.mark.only_in_full
+def test_accounts_that_fail_only_on_the_backup(scene):
+    """The failover would be the first to notice."""
+    cluster = Cluster(scene, servers_n=2)
+    cluster.start()
+    cluster.backup.force("REVOKE RELOAD ON *.* FROM `regent-control`@'%'", logged=False)
+    cluster.backup.force("UPDATE mysql.user SET plugin = 'unloaded' WHERE User = 'regent-replication'"
+                         if scene.flavour == "mysql" else
+                         "UPDATE mysql.global_priv SET Priv = JSON_SET(Priv, '$.plugin', 'unloaded')"
+                         " WHERE User = 'regent-replication'", "FLUSH LOCAL PRIVILEGES", logged=False)
+    findings = json.loads(check("--json", "cluster", "check", cluster.file())[1])["findings"]
+    said = {f["point"]: f for f in findings if f["server"] == "db2" and f["point"].endswith(" account")}
+    assert said["control account"]["is"] == "lacks RELOAD, unlike on the master" and not said["control account"]["sql"]
+    assert said["replication account"]["is"].startswith("refused")
+
+
 @pytest.mark.both_in_full
 def test_chain(scene):
     """A replica of a replica is moved to the master by the statement of the list."""
