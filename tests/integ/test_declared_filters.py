@@ -5,6 +5,7 @@ import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.cluster import Writer
 from jepsen.stage.scene import wait_for
+from test_rotation import rotate
 
 
 def write(server, n):
@@ -183,3 +184,9 @@ def test_a_failover_without_the_grant_and_with_strict_mode_left_off(scene):
     wait_master(stage, db2)
     assert_all_have(stage, db2, 2)
     assert db3.value("@@gtid_strict_mode") == 1
+
+
+@pytest.mark.only_in_full
+def test_passwords_that_would_not_replicate_are_not_rotated(scene):
+    stage = set_up(scene, "replicate_wild_ignore_table=mysql.%")
+    assert "leave out mysql" in rotate(stage.group, "--dry-run", code=5)

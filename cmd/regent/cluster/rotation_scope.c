@@ -2,6 +2,7 @@
 #include "cmd/regent/cluster/declaration.h"
 #include "cmd/regent/cluster/rotation.h"
 #include "cmd/regent/render/render.h"
+#include "fsm/filters.h"
 
 #define REFUSE(a, ...) (TEXT_FORMAT((a)->text, __VA_ARGS__), (a)->code = CLIENT_REFUSED, false)
 
@@ -24,6 +25,8 @@ static bool add_cluster(struct asker *k, const char *name, json_t *scope, struct
     if (!text_equal(spec.group, text_at(scope, "group"))) return true;
     if (spec.flavour == FLAVOUR_NDB)
         return REFUSE(a, "%s is an NDB cluster, whose accounts do not replicate: see docs/reference/accounts.md", name);
+    if (fsm_filters_leave_out(spec.filters, "mysql", "user"))
+        return REFUSE(a, "the filters of %s leave out mysql, and so the accounts: see docs/reference/accounts.md", name);
     if (spec.watch_only) return REFUSE(a, FSM_ONLY_WATCHED, name, name);
     if (master[0] == '\0') return REFUSE(a, "%s has no master: see regent status %s", name, name);
 
