@@ -74,7 +74,8 @@ static const char *expected_json(const char *name, json_t *value)
 {
     if (json_is_null(value)) return NULL;
     if (is_among(name, foreign_script_keys(FOREIGN_ORCHESTRATOR)) ||
-        is_among(name, LIST("PromotionIgnoreHostnameFilters")))
+        is_among(name, LIST("PromotionIgnoreHostnameFilters", "DiscoveryIgnoreHostnameFilters",
+                            "DiscoveryIgnoreReplicaHostnameFilters")))
         return is_list_of_texts(value) ? NULL : "a list of strings";
     if (is_among(name, LIST("PreventCrossDataCenterMasterFailover", "PreventCrossRegionMasterFailover")))
         return json_is_boolean(value) ? NULL : "true or false, without quotes";

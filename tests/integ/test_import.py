@@ -453,3 +453,19 @@ def test_scripts_that_are_overtaken(scene, sshd):
     assert f"--port={db3.port}" in mha.take(1)[0]
     stage.write(10)
     group.stop()
+
+
+@pytest.mark.mariadb_in_full
+def test_servers_that_orchestrator_ignored_are_never_promoted(scene):
+    cluster = Stage(scene, servers_n=3).cluster
+    db1, db2, db3 = cluster.servers
+    cluster.start()
+    db1.sql("CREATE USER mover@'%' IDENTIFIED BY 's3cret'", "GRANT ALL ON *.* TO mover@'%'")
+    cluster.wait_caught_up(db1, [db2, db3])
+    login = "--credentials", scene.write("admin.cnf", "[client]\nuser=mover\npassword=s3cret\n", 0o600)
+    for key in "DiscoveryIgnoreHostnameFilters", "DiscoveryIgnoreReplicaHostnameFilters":
+        path = scene.write("orc.json", json.dumps({key: [f":{db2.port}$"]}))
+        report, left = imported(path, db1.address, *login)
+        assert [s["address"] for s in report["servers"] if s.get("promote") == "never"] == [db2.address] and not left
+    db3.force("ALTER USER mover@'%' ACCOUNT LOCK", logged=False)
+    assert f"may match {db3.address}" in imported(path, db1.address, *login)[1][key]

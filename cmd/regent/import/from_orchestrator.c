@@ -18,6 +18,7 @@ struct server {
     struct fsm_server_spec *spec;
     char host[FSM_ADDRESS_SIZE];                  /* Of its address. */
     char name[VALUE_SIZE], with_port[VALUE_SIZE]; /* As orchestrator calls it. */
+    bool lacks_name;                              /* Then 'name' is its host. */
 };
 
 static bool read_cell(void *value, const struct db_result *result)
@@ -90,14 +91,15 @@ static bool take_name(struct import *im, const char *key, const char *value, cha
 static struct server server_at(struct import *im, const struct looked *looked, uint8_t place)
 {
     struct server s = {.im = im, .place = place, .spec = &im->spec.servers[place]};
-    const char *method = json_string_value(import_take(im, "", "MySQLHostnameResolveMethod")), *name = "";
+    const char *method = json_string_value(import_take(im, "", "MySQLHostnameResolveMethod")), *name = NULL;
     uint16_t port;
     MUST(address_split(s.spec->address, s.host, sizeof s.host, &port) == 0);
     if (method == NULL || strcasestr(method, "hostname") != NULL || strcasecmp(method, "default") == 0)
         name = looked->surveys[place].settings[SETTING_HOSTNAME].value;
     else if (strcasestr(method, "report_host") != NULL)
         name = looked->surveys[place].settings[SETTING_REPORT_HOST].value;
-    (void)TEXT_COPY(s.name, name[0] != '\0' ? name : s.host);
+    s.lacks_name = name != NULL && fsm_set_has(im->unread, place);
+    (void)TEXT_COPY(s.name, name != NULL && name[0] != '\0' ? name : s.host);
     TEXT_FORMAT(s.with_port, "%s:%u", s.name, port);
     return s;
 }
@@ -126,10 +128,13 @@ static void take_rule(const struct server *s)
     else import_leave(s->im, key, "gives \"%s\", expected prefer, neutral, prefer_not or must_not", rule);
 }
 
-static void take_filters(const struct server *s)
+static void take_filters(const struct server *s, const char *key)
 {
-    const char *key = "PromotionIgnoreHostnameFilters";
     json_t *filters = import_take(s->im, "", key);
+    if (json_array_size(filters) > 0 && s->lacks_name) {
+        import_leave(s->im, key, "may match %s, whose name cannot be read: complete the cluster file yourself",
+                     s->spec->address);
+    }
     for (size_t i = 0; i < json_array_size(filters); i++) {
         const char *filter = json_string_value(json_array_get(filters, i));
         struct in6_addr ip;
@@ -225,7 +230,10 @@ int import_orchestrator(struct import *im, const char *address, struct err *e)
     for (uint8_t i = 0; i < im->spec.servers_n; i++) {
         servers[i] = server_at(im, looked, i);
         take_rule(&servers[i]);
-        take_filters(&servers[i]);
+        take_filters(&servers[i], "PromotionIgnoreHostnameFilters");
+        /* It could not promote what it did not discover. */
+        take_filters(&servers[i], "DiscoveryIgnoreHostnameFilters");
+        take_filters(&servers[i], "DiscoveryIgnoreReplicaHostnameFilters");
     }
     looked_free(looked);
     take_aliases(im, servers);
