@@ -118,6 +118,23 @@ static enum fsm_code enrol(const struct change *x)
                                         "rebuild it (last resort: regent server trust)", x->s->name);
 }
 
+/* A declaration that names an unknown server could not be imported again. */
+static void replace_as_source(const struct change *x, const char *by)
+{
+    struct fsm_state *state = x->a->state;
+
+    if (state->version < 3) return;
+    if (text_equal(x->s->name, FSM_SOURCE_ACKER) || text_equal(x->s->name, FSM_SOURCE_MASTER)) return; /* A role. */
+    for (struct fsm_cluster *reader = state->clusters; reader < state->clusters + fsm_places_end(state); reader++) {
+        for (uint8_t i = 0; i < reader->channels_n; i++) {
+            struct fsm_channel_spec *spec = &reader->channels[i].spec;
+
+            if (!text_equal(spec->from, x->cluster->name) || !text_equal(spec->source, x->s->name)) continue;
+            FSM_TEXT_SET(spec->source, by);
+        }
+    }
+}
+
 static enum fsm_code give_name(const struct change *x)
 {
     enum fsm_code code = check_name(x, x->c->to);
@@ -129,6 +146,7 @@ static enum fsm_code give_name(const struct change *x)
         if (!text_equal(s->cluster, x->cluster->name) || !text_equal(s->server, x->s->name)) continue;
         FSM_TEXT_SET(s->server, x->c->to);
     }
+    replace_as_source(x, x->c->to);
     FSM_TEXT_SET(x->s->name, x->c->to);
     /* Its agent is no longer known as that of the master, so it is told to remove the rules of its lease. */
     if (x->server == x->cluster->master) fsm_lease_ask_again(x->a, x->cluster);
@@ -240,6 +258,7 @@ static enum fsm_code drop(const struct change *x)
     fsm_reigns_clear(x->cluster, x->server);
     /* The declaration must stay a valid cluster file. */
     if (x->s->declared == ROLE_MASTER) x->cluster->servers[x->cluster->master].declared = ROLE_MASTER;
+    replace_as_source(x, FSM_SOURCE_ACKER);
     (void)RECORD(x, server_removed, x->s->name, x->s->address);
     fsm_server_delete(x->a->state, x->cluster, x->server);
     redeclare(x);

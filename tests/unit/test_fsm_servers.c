@@ -1,4 +1,5 @@
 /* Servers are added, renamed, moved and removed: fsm/apply_server.c, fsm/renumber.c. */
+#include "fsm/channel.h"
 #include "fsm_fixture.h"
 #include "proto/convert.h"
 
@@ -152,6 +153,26 @@ static void name_and_address_change_and_identity_stays(void **arg)
     assert_snapshot_is_equal(x);
 }
 
+static void source_of_a_channel_stays_a_server_that_exists(void **arg)
+{
+    struct fixture *x = enrolled(arg);
+    x->command.kind = CMD_VERSION;
+    x->command.u.version = (struct fsm_cmd_version){2, 3};
+    fixture_ok(x);
+    struct fsm_cluster *reader = &x->state->clusters[1];
+    *reader = *fixture_shop(x);
+    (void)TEXT_COPY(reader->name, "reports");
+    reader->channels[reader->channels_n++].spec =
+        (struct fsm_channel_spec){"feed", "shop", "reports", POSITIONING_GTID, "db4", .timeout_ms = FSM_LOST_MAX_MS};
+    fsm_graph_update(x->state);
+    fixture_ok(change(x, SERVER_ACT_RENAME, "db3", "other"));
+    fixture_ok(change(x, SERVER_ACT_RENAME, "db4", "feeder"));
+    assert_string_equal(reader->channels[0].spec.source, "feeder");
+    fixture_ok(leave(x, "feeder", GONE));
+    fixture_ok(change(x, SERVER_ACT_DROP, "feeder", ""));
+    assert_string_equal(reader->channels[0].spec.source, FSM_SOURCE_ACKER);
+}
+
 static void acker_is_deleted_only_when_gone_and_replaced(void **arg)
 {
     struct fixture *x = enrolled(arg);
@@ -226,6 +247,7 @@ int main(void)
         FSM_TEST(only_a_rebuilt_server_leaves_quarantine_by_enrol),
         FSM_TEST(name_and_address_change_and_identity_stays),
         FSM_TEST(device_belongs_to_one_server_and_one_address),
+        FSM_TEST(source_of_a_channel_stays_a_server_that_exists),
         FSM_TEST(acker_is_deleted_only_when_gone_and_replaced),
         FSM_TEST(servers_of_other_reigns_stay),
         FSM_TEST(given_up_reign_ends_with_its_master),
