@@ -140,7 +140,9 @@ static bool lacks_privilege(const struct checked *c, uint8_t server, enum survey
 {
     const struct survey *master = findings_survey(c, c->master);
     if (findings_survey(c, server)->logins[account].missing[0] == '\0') return false;
-    return server == c->master || (master != NULL && master->logins[account].missing[0] == '\0');
+    if (server == c->master) return true;
+    const struct survey_login *there = master != NULL ? &master->logins[account] : NULL;
+    return there != NULL && there->asked && there->refusal[0] == '\0' && there->missing[0] == '\0';
 }
 
 void recommend_accounts(const struct checked *c, uint8_t server)
