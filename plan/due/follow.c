@@ -36,6 +36,7 @@
 #include "plan/evidence.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
+#include "plan/rules/filter.h"
 #include "plan/rules/overrun.h"
 #include "plan/rules/stopped.h"
 
@@ -300,6 +301,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     const struct view_channel *ch = only_channel(f);
     const char *advice = passing_applier_advice(f, ch);
     if (advice == NULL) advice = doubt_follow_problem(w, server);
+    if (advice == NULL) advice = filter_logging_problem(f);
     if (advice != NULL) return advice;
     if (overrun_find(w, server) != NULL) {
         return "it has transactions of the old master that the new one lacks: it follows once they are undone on that "

@@ -495,7 +495,8 @@ static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
     if (sick_replica_problem(w, server) != NULL || errant_hinders(w, choose_received(w, server))) return false;
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = first_channel(f);
-    /* No failover could fetch what a delayed or broken replica acknowledges. */
+    /* No failover could fetch what a delayed or broken replica acknowledges, or one that does not log it. */
+    if (filter_logging_problem(f) != NULL) return false;
     if (ch != NULL && (ch->delay_s > 0 || passing_applier_problem(f, ch) != NULL)) return false;
     if (ch != NULL && ch->picks_source) return false; /* F1: it could go back to the old master, and acknowledge. */
     if (evidence_lacks_plugin(w->cluster, f) || view_first_link(f) != NULL) return false; /* A6 */

@@ -37,6 +37,21 @@ bool filter_is_unlogged(const struct fsm_cluster *cluster, const struct view_fac
     return !fsm_filters_allow(cluster->filters, facts->unlogged.filters);
 }
 
+const char *filter_logging_problem(const struct view_facts *f)
+{
+    if (!f->binlog_on) return "its binary log is off: restart it with log_bin";
+    if (f->log_replica_updates) return NULL;
+    return ADVICE(f, "it does not log what it replicates: restart it with ", ADVICE_LOG_UPDATES, " = 1");
+}
+
+/* Its rows are right, but its binary log gets a gap, which a later reader on MariaDB passes without an error. A server
+ * that is not registered yet only waits for the setting. */
+static bool applies_unlogged(const struct fsm_cluster *cluster, uint8_t server, const struct view_facts *f)
+{
+    if (server == cluster->master || cluster->servers[server].identity[0] == '\0') return false;
+    return f->channels_n > 0 && f->channels[0].applier && filter_logging_problem(f) != NULL;
+}
+
 bool filter_list(const struct fsm_cluster *cluster, uint8_t server, const struct view_facts *facts, struct text *t)
 {
     char buffer[VIEW_FILTERS_SIZE * 2];
@@ -49,6 +64,9 @@ bool filter_list(const struct fsm_cluster *cluster, uint8_t server, const struct
         if (is_of_cluster(cluster, facts, ch)) add(&filters, ch->filters);
     }
     if (server != cluster->master) add(&filters, facts->filters);
+    if (applies_unlogged(cluster, server, facts)) {
+        add(&filters, facts->binlog_on ? ADVICE(facts, "", ADVICE_LOG_UPDATES, "=OFF") : "log_bin=OFF");
+    }
     text_add(t, buffer);
     return filters.len > 0;
 }
@@ -67,6 +85,7 @@ const char *filter_problem(const struct work *w, uint8_t server)
     const struct view_facts *f = best_facts(w, server);
     if (binlog_has_failed(w->in->view, server)) return BINLOG_FAILED;
     if (f == NULL || !filter_list(w->cluster, server, f, &t)) return NULL;
+    if (applies_unlogged(w->cluster, server, f)) return filter_logging_problem(f);
     return "it leaves data out by a replication filter or a skip setting";
 }
 

@@ -25,6 +25,9 @@ const char *filter_distrust(const struct work *w, uint8_t server);
 /* Quarantines a member that leaves data out: proposes, and returns true. */
 bool filter_set_aside(struct work *w);
 
+/* Why the server with these facts must not replicate, and the cure; NULL: it logs what it applies. */
+const char *filter_logging_problem(const struct view_facts *f);
+
 /* True when the server with these facts has the reign row of that epoch. */
 bool filter_has_reign(const struct view_facts *f, uint64_t epoch);
 /* The highest epoch of which it has that row; 0: none. */

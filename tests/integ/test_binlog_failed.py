@@ -155,3 +155,26 @@ def test_a_switchover_whose_own_rotation_fails_is_given_up(scene, failing):
     assert not server.sql("SHOW MASTER STATUS")
     assert code != 0 and "has turned its binary log off" in str(said), said
     assert stage.cluster.writable() == [db1]
+
+
+@pytest.mark.only_in_full
+def test_a_replica_that_has_lost_log_slave_updates_leaves_no_gap_unseen(scene):
+    stage = start(scene, "lossless")
+    db1, db2, db3 = stage.cluster.servers
+    stage.write(20)
+    db2.append_option("log_slave_updates=0")
+    restart(db2)
+    stage.group.wait_cluster(lambda c: c["ackers"] == ["db3"] and c["lossless"] and not c["plan"]
+                             and "does not log what it replicates" in c["text"], "db3 takes over from db2", 60)
+    assert db2.slave()["Slave_SQL_Running"] == "No"
+    db2.append_option("log_slave_updates=1")
+    restart(db2)
+    stage.cluster.wait_followers(db1, [db2], 60)
+    stage.group.wait_ok("db1", 60)
+
+    db3.append_option("log_slave_updates=0")
+    restart(db3)
+    db3.sql("START SLAVE")
+    wait_server(stage, db3, "has a gap", lambda s: s["state"] == "quarantined" and "_updates=OFF" in s["reason"])
+    stage.write(20)
+    assert stage.finish_under(db1) == []
