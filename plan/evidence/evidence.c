@@ -138,6 +138,13 @@ bool evidence_is_foreign(const struct fsm_cluster *cluster, uint8_t server, cons
     return facts->set && enrolled[0] != '\0' && facts->identity[0] != '\0' && !text_equal(facts->identity, enrolled);
 }
 
+bool evidence_has_other_id(const struct fsm_cluster *cluster, uint8_t server, const struct view_facts *facts)
+{
+    const struct fsm_server *s = &cluster->servers[server];
+    if (s->identity[0] == '\0' || !text_equal(facts->identity, s->identity)) return false; /* It may be rebuilt. */
+    return s->server_id != 0 && facts->server_id != 0 && facts->server_id != s->server_id;
+}
+
 bool evidence_address(const char *address, char host[FSM_ADDRESS_SIZE], uint16_t *port)
 {
     uint64_t number = 0;

@@ -30,6 +30,7 @@ const char *adopt_problem(const struct work *w, uint8_t to)
     if (to == w->cluster->master) return "it is the master already";
     if (!work_may_touch(w, to)) return "it is quarantined, in maintenance or not registered";
     if (!work_reads(w, to)) return "the leader cannot reach it: bring it back";
+    if (evidence_has_other_id(w->cluster, to, f)) return EVIDENCE_OTHER_ID;
     if (f->read_only) return "it is read-only, so it was not promoted: regent switchover or regent failover does that";
     for (uint8_t c = 0; c < f->channels_n && c < VIEW_CHANNELS_MAX; c++) {
         const struct view_channel *ch = &f->channels[c];

@@ -10,10 +10,10 @@
 #include "plan/due/admit.h"
 #include "plan/due/returning.h"
 #include "plan/members/enrolled.h"
-#include "plan/ring_graph.h"
 #include "plan/rules/filter.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/proof.h"
+#include "plan/rules/ring.h"
 
 /* Between two plans for a server that ENROL refused. What was missing may stay so for days, and the group remembers a
  * limited number of plans, failovers among them. */
@@ -31,13 +31,7 @@ static const char *twin_problem(const struct work *w, uint8_t server, const stru
         }
         if (other->server_id == f->server_id) return "it has the server_id of another server: give it one of its own";
     }
-    ring_set linked = ring_others(w->in->state, w->in->cluster);
-    RING_EACH(place, linked) {
-        if (fsm_server_with_id(&w->in->state->clusters[place], f->server_id) == FSM_SERVER_NONE) continue;
-        return "it has the server_id of a server in a linked cluster or site, whose transactions it would drop: give "
-               "it one of its own, and a new copy";
-    }
-    return NULL;
+    return ring_twin_problem(w, f);
 }
 
 /* A plan would only wait for it, fail, and pause for minutes. */

@@ -3,6 +3,7 @@
  * Happy path of a removal: plan ATTACH replaces a leaving backup, plan DETACH takes it out of A, plans SHAPE and FOLLOW
  * move its replicas; then it is deleted. It acknowledges until its successor does, so no commit waits.
  * Failure modes: the successor or the server itself is lost on the way: the server stays, and status says why. */
+#include "plan/rules/ring.h"
 #include "plan/servers.h"
 
 #include "model/advice.h"
@@ -200,6 +201,7 @@ static const char *enrolment_problem(const struct work *w, uint8_t server, uint3
     if (text_equal(f->identity, s->identity)) return NULL;
     *server_id = f->server_id;
     const char *problem = filter_distrust(w, server);
+    if (problem == NULL) problem = ring_twin_problem(w, f);
     return problem != NULL ? problem : enrolled_problem(w, server, w->cluster->master);
 }
 

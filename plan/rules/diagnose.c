@@ -614,6 +614,7 @@ const char *diagnose_server(const struct fsm_cluster *cluster, const struct view
     if (server == cluster->master) {
         bool leaves_out = best != NULL && filter_is_unlogged(cluster, &best->facts);
         if (leaves_out) return "does not log all data (binlog_do_db, binlog_ignore_db): no replica has the rest";
+        if (best != NULL && evidence_has_other_id(cluster, server, &best->facts)) return EVIDENCE_OTHER_ID;
         return best != NULL ? diagnose_circle(&best->facts) : NULL;
     }
     if (best == NULL) return unread_trouble(evidence_self(view, server));
@@ -624,6 +625,8 @@ const char *diagnose_server(const struct fsm_cluster *cluster, const struct view
     const struct fsm_reign *reign = fsm_reign_current(cluster);
     if (!facts->read_only) return "writable, but not the master";
     if (s->identity[0] != '\0' && !text_equal(s->identity, facts->identity)) return "not the registered server";
+    if (evidence_has_other_id(cluster, server, facts)) return EVIDENCE_OTHER_ID;
+    if (s->state == SERVER_MEMBER && filter_logging_problem(facts) != NULL) return filter_logging_problem(facts);
     if (view_has_too_many_channels(facts)) return VIEW_TOO_MANY_CHANNELS;
     const char *trouble = channel_trouble(evidence_feed(cluster, facts));
     if (trouble != NULL) return trouble;

@@ -47,6 +47,38 @@ const struct view_observation *ring_master_seen(const struct work *w, uint8_t cl
     return o->facts.set ? o : NULL;
 }
 
+static bool is_domain_of_other(const struct work *w, uint32_t domain)
+{
+    ring_set others = ring_others(w->in->state, w->in->cluster);
+    RING_EACH(i, others) {
+        if (fsm_site_is_same_set(w->cluster, &w->in->state->clusters[i])) continue; /* One of them writes. */
+        const struct view_observation *its = ring_master_seen(w, i);
+        if (its != NULL && its->facts.ring.domain == domain) return true;
+    }
+    return false;
+}
+
+const struct view_facts *ring_find_own_domain(const struct work *w, const struct view_facts *f)
+{
+    if (!traits_of(w->cluster)->has_gtid_domains || !is_domain_of_other(w, f->ring.domain)) return NULL;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_facts *its = &evidence_self(w->in->view, i)->facts;
+        if (its->set && !is_domain_of_other(w, its->ring.domain)) return its;
+    }
+    return NULL;
+}
+
+const char *ring_twin_problem(const struct work *w, const struct view_facts *f)
+{
+    ring_set others = ring_others(w->in->state, w->in->cluster);
+    RING_EACH(i, others) {
+        if (fsm_server_with_id(&w->in->state->clusters[i], f->server_id) == FSM_SERVER_NONE) continue;
+        return "it has the server_id of a server in a linked cluster or site, whose transactions it would drop: give "
+               "it one of its own, and a new copy";
+    }
+    return NULL;
+}
+
 bool ring_answers(const struct work *w, uint8_t cluster)
 {
     struct ring_other room;

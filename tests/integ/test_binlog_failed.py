@@ -178,3 +178,19 @@ def test_a_replica_that_has_lost_log_slave_updates_leaves_no_gap_unseen(scene):
     wait_server(stage, db3, "has a gap", lambda s: s["state"] == "quarantined" and "_updates=OFF" in s["reason"])
     stage.write(20)
     assert stage.finish_under(db1) == []
+
+
+@pytest.mark.only_in_full
+def test_a_master_with_another_server_id_is_replaced(scene):
+    """Its replicas' channels would count as channels from outside of the cluster."""
+    stage = start(scene, "prefer-lossless")
+    db1, db2, _ = stage.cluster.servers
+    db1.append_option("server_id=77")
+    with stage.group.paused():
+        db1.kill()
+        db1.process.wait()
+        db1.start()
+        db1.wait_ready()
+    stage.group.wait_cluster(lambda c: c["master"] == "db2" and "server_id has changed" in c["text"],
+                             "db2 is master", 60)
+    assert db2.is_writable() and not db1.is_writable()

@@ -84,6 +84,7 @@ static void each_trouble_forbids_a_promotion(void **state)
     FORBIDS(f->channels[0].sql_errno = 1062; f->channels[0].applier = false);
     FORBIDS(TEXT_COPY(f->executed, "0-13-1240"));
     FORBIDS(f->supported = false);
+    FORBIDS(f->server_id += 100);
     FORBIDS(f->binlog_on = false);
     FORBIDS(f->log_replica_updates = false);
     FORBIDS(f->gtid_strict = false);
