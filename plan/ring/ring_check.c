@@ -96,17 +96,28 @@ static void check_identity(struct checking *c, uint8_t place)
     }
 }
 
-/* The cluster's master keeps its domain, unless an earlier cluster has it. */
+/* True when the master of that cluster has a domain that its other servers have not. */
+static bool has_wrong_domain(const struct checking *c, uint8_t place, const struct view_facts *master)
+{
+    struct ring_other room;
+    const struct work *other = ring_other(c->w, place, &room);
+    return other != NULL && ring_find_own_domain(other, master) != NULL;
+}
+
+/* The cluster's master keeps its domain, unless it has another cluster's by mistake, or an earlier cluster has it. */
 static uint32_t due_domain(const struct checking *c, const struct fsm_cluster **twin)
 {
     const struct view_facts *master = ring_master(c->w, c->w->in->cluster);
     uint32_t most = 0, domain = (master != NULL ? master : c->facts)->ring.domain;
+    const struct view_facts *right = master != NULL ? ring_find_own_domain(c->w, master) : NULL;
     *twin = NULL;
+    if (right != NULL) return right->ring.domain;
     RING_EACH(i, c->others) {
         const struct view_facts *its = ring_master(c->w, i);
         if (its != NULL && its->ring.domain > most) most = its->ring.domain;
         if (fsm_site_is_same_set(c->w->cluster, cluster_at(c, i))) continue;
-        if (its != NULL && its->ring.domain == domain && is_earlier(c, i)) *twin = cluster_at(c, i);
+        if (its == NULL || its->ring.domain != domain || has_wrong_domain(c, i, its)) continue;
+        if (is_earlier(c, i)) *twin = cluster_at(c, i);
     }
     return *twin != NULL ? most + rank_of(c, c->w->in->cluster) : domain;
 }
@@ -116,11 +127,12 @@ static void check_domain(struct checking *c)
     const struct fsm_cluster *twin;
     uint32_t due = due_domain(c, &twin);
     if (due == c->facts->ring.domain) return;
+    const char *unlike = c->server == c->w->cluster->master ? "unlike the replicas of" : "unlike the master of";
     FIX(c, sql, "SET GLOBAL gtid_domain_id = %u", due);
     FIX(c, option, "gtid_domain_id = %u", due);
     REPORT(c, RING_REFUSAL, "gtid_domain_id", "it has gtid_domain_id %u, %s %s: each cluster needs one domain of its "
            "own, or transactions are skipped as duplicates; open sessions keep the old value", c->facts->ring.domain,
-           twin != NULL ? "and its cluster shares a domain with" : "unlike the master of",
+           twin != NULL ? "and its cluster shares a domain with" : unlike,
            twin != NULL ? twin->name : c->w->cluster->name);
 }
 
@@ -141,6 +153,19 @@ static void check_duplicates(struct checking *c)
            "or whose server is dead, would stop a channel or circulate");
 }
 
+/* A link takes over the replicate_* options of its server. A channel by hand is judged by check_by_hand(). */
+static const char *find_filters(const struct checking *c)
+{
+    const struct view_facts *f = c->facts;
+    if (f->filters[0] != '\0') return f->filters;
+    if (f->unlogged.filters[0] != '\0') return f->unlogged.filters;
+    for (unsigned k = 0; k < (unsigned)f->channels_n + f->outside_n && k < VIEW_CHANNELS_MAX; k++) {
+        bool is_by_hand = k >= f->channels_n && !view_is_link(&f->channels[k]);
+        if (!is_by_hand && f->channels[k].filters[0] != '\0') return f->channels[k].filters;
+    }
+    return "";
+}
+
 static void check_logging(struct checking *c)
 {
     const struct view_facts *f = c->facts;
@@ -150,7 +175,7 @@ static void check_logging(struct checking *c)
         REPORT(c, has_duty ? RING_REFUSAL : RING_ADVICE, "log_replica_updates",
                "it does not log what it replicates, so it passes nothing on to other clusters; this needs a restart");
     }
-    const char *filters = f->filters[0] != '\0' ? f->filters : f->unlogged.filters;
+    const char *filters = find_filters(c);
     if (filters[0] == '\0') return;
     FIX(c, option, "# remove: %s", filters);
     REPORT(c, has_duty ? RING_REFUSAL : RING_ADVICE, "filters", "it leaves data out (%s): a survivor that catches up "
@@ -169,6 +194,17 @@ static bool do_keys_meet(const struct view_ring *a, const struct view_ring *b)
     return divisor == 0 || a->offset % divisor == b->offset % divisor;
 }
 
+/* Some rings have the default everywhere on purpose. One server that differs has lost its setting, or never got it. */
+static bool do_own_keys_differ(const struct checking *c)
+{
+    for (uint8_t i = 0; i < c->w->cluster->servers_n; i++) {
+        const struct view_ring *its = &facts_of(c->w, i)->ring;
+        if (!work_reads(c->w, i)) continue;
+        if (its->increment != c->facts->ring.increment || its->offset != c->facts->ring.offset) return true;
+    }
+    return false;
+}
+
 static void check_keys(struct checking *c)
 {
     unsigned step = ring_count(c->others) + 1, offset = rank_of(c, c->w->in->cluster);
@@ -176,6 +212,7 @@ static void check_keys(struct checking *c)
         const struct view_facts *its = ring_master(c->w, i);
         bool is_as_advised = c->facts->ring.increment == step && c->facts->ring.offset == offset;
         if (its == NULL || is_as_advised || !do_keys_meet(&c->facts->ring, &its->ring)) continue;
+        c->finding.is_silent = do_own_keys_differ(c);
         FIX(c, sql, "SET GLOBAL auto_increment_increment = %u, GLOBAL auto_increment_offset = %u", step, offset);
         FIX(c, option, "auto_increment_increment = %u\nauto_increment_offset = %u", step, offset);
         REPORT(c, RING_ADVICE, "auto_increment", "it may generate the same keys as %s; if both insert into one table, "

@@ -525,3 +525,26 @@ def test_check_names_each_fault_with_the_line_that_repairs_it(scene):
     ring.regent("channel", "remove", "east-west")
     assert links_of(west.master) == [] and "east-west" not in ring.status()
     ring.group.stop()
+
+
+@pytest.mark.mariadb_in_full
+def test_settings_that_one_server_of_a_ring_has_lost(scene):
+    ring = Ring(scene, ("east", "west"), 3)
+    ring.start()
+    ring.link([("east", "west"), ("west", "east")])
+    east = ring["east"]
+    domain = east.master.value("@@GLOBAL.gtid_domain_id")
+    east.backup.sql("SET GLOBAL auto_increment_increment = 1, GLOBAL auto_increment_offset = 1")
+    ring.group.wait_cluster(lambda c: "same keys" in " ".join(c["advice"]), "status advises", name="east")
+
+    wrong = f"SET GLOBAL gtid_domain_id = {ring.master('west').value('@@GLOBAL.gtid_domain_id')}"
+    east.backup.sql(wrong)
+    ring.group.wait_cluster(lambda c: "gtid_domain_id" in c["text"], "status warns", name="east")
+    code, _, err = ring.regent("switchover", "east", "--to", "east2", "--yes", check=False)
+    assert code == 5 and "gtid_domain_id of a linked cluster" in err, err
+    east.backup.sql(f"SET GLOBAL gtid_domain_id = {domain}")
+
+    ring.master("west").sql("STOP SLAVE 'regent-east-west'", "SET default_master_connection = 'regent-east-west'",
+                            "SET GLOBAL replicate_ignore_db = 'billing'", "START SLAVE 'regent-east-west'")
+    ring.group.wait_cluster(lambda c: c["state"] != "ok" and "replicate_ignore_db=billing" in c["text"],
+                            "the filter of the channel shows", name="west")

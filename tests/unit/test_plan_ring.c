@@ -189,6 +189,11 @@ static void set(struct view_facts *f, const char *setting)
     else fail_msg("no setting %s", setting);
 }
 
+static void set_all(uint8_t c, const char *setting)
+{
+    for (uint8_t i = 0; i < x->state->clusters[c].servers_n; i++) set(facts(c, i), setting);
+}
+
 static void lose(uint8_t c)
 {
     struct plan_update *update = calloc(1, sizeof(*update));
@@ -301,6 +306,7 @@ static void perform(char **words)
     else if (text_equal(words[0], "down")) observe(c, VIEW_REFUSED, strtol(words[2], NULL, 10));
     else if (text_equal(words[0], "up")) observe(c, VIEW_OK, 0);
     else if (text_equal(words[0], "set")) set(facts(c, 0), words[2]);
+    else if (text_equal(words[0], "set-all")) set_all(c, words[2]);
     else if (text_equal(words[0], "lose")) lose(c);
     else if (text_equal(words[0], "version")) x->state->version = (uint32_t)strtoul(words[1], NULL, 10);
     else if (text_equal(words[0], "merges")) x->state->clusters[c].channels[0].spec.merges = true;
