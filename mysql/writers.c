@@ -15,11 +15,11 @@ enum {
     LONG_MS = 9000,    /* A hook's consent must outlast it (manager/hooks/gates.c). */
 };
 
-/* Bit 33 is READ_ONLY ADMIN. In an account that was last changed before 10.5.2, SUPER (bit 15) includes it. A grant to
- * the role PUBLIC is one to all. */
+/* Bit 33 is READ_ONLY ADMIN. In an account that was last changed before 10.11, SUPER (bit 15) includes it, also
+ * after an upgrade (measured). A grant to the role PUBLIC is one to all. */
 #define PRIVILEGED                                                                                                    \
     "(WITH RECURSIVE holders AS (SELECT User, Host FROM mysql.global_priv WHERE CAST(JSON_VALUE(Priv, '$.access') AS" \
-    " UNSIGNED) & (1 << 33 | (IFNULL(JSON_VALUE(Priv, '$.version_id'), 0) < 100502) << 15) UNION SELECT m.User,"      \
+    " UNSIGNED) & (1 << 33 | (IFNULL(JSON_VALUE(Priv, '$.version_id'), 0) < 101100) << 15) UNION SELECT m.User,"      \
     " m.Host FROM mysql.roles_mapping AS m JOIN holders AS h ON m.Role = h.User AND h.Host = '') SELECT User, Host,"  \
     " Priv FROM mysql.global_priv WHERE Host <> '' AND ((User, Host) IN (SELECT * FROM holders) OR ('PUBLIC', '') IN" \
     " (SELECT * FROM holders))) AS p"

@@ -164,3 +164,18 @@ def test_writer_that_has_left(scene):
     with db3.connect("webshop", "x", tcp=True) as session:
         session.cursor().execute(INSERT.format(1))
     wait_alarm(stage, "db3: ", "read_only does not stop 'webshop'@'%'")
+
+
+@pytest.mark.mariadb_in_full
+def test_super_from_before_an_upgrade(scene):
+    """The row of the account is as 10.6 has left it."""
+    stage, _ = set_up(scene, "GRANT SUPER, INSERT ON *.* TO webshop",
+                      "UPDATE mysql.global_priv SET Priv = JSON_SET(Priv, '$.version_id', 100612)"
+                      " WHERE User = 'webshop'",
+                      "FLUSH PRIVILEGES")
+    assert "read_only does not stop 'webshop'@'%':" in regent(stage, "switchover", "shop", "--dry-run")
+    stage.cluster.master.sql("REVOKE READ_ONLY ADMIN ON *.* FROM webshop")
+    wait_for("the warning ends", 30, lambda: "webshop" not in regent(stage, "switchover", "shop", "--dry-run"), 0.3)
+    stage.cluster.wait_caught_up(stage.cluster.master, [stage.cluster.backup])
+    with stage.cluster.backup.connect("webshop", "x", tcp=True) as session, pytest.raises(pymysql.OperationalError):
+        session.query(INSERT.format(0))
