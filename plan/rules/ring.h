@@ -41,8 +41,8 @@ const struct work *ring_primary_site(const struct work *w, struct ring_other *o)
 const struct view_facts *ring_master(const struct work *w, uint8_t cluster);
 /* The leader's observation of that master, with facts of any age; NULL: it has never read it. */
 const struct view_observation *ring_master_seen(const struct work *w, uint8_t cluster);
-/* For a server of w's cluster with the facts 'f' that has the GTID domain of a linked cluster by mistake: the facts of a
- * server of w's cluster that has not. Otherwise NULL, also when all its servers have that domain. */
+/* For a server of w's cluster with the facts 'f' that has the GTID domain of a linked cluster by mistake: the facts of
+ * a server of w's cluster that has not. Otherwise NULL, also when all its servers have that domain. */
 const struct view_facts *ring_find_own_domain(const struct work *w, const struct view_facts *f);
 #define RING_WRONG_DOMAIN                                                                                             \
     "it has the gtid_domain_id of a linked cluster, which would skip its transactions: see regent channel check"
