@@ -3,6 +3,7 @@
 #include "agent/losses.h"
 
 #include "lib/base/text.h"
+#include "model/words.h"
 #include "mysql/binlog/zoned.h"
 
 enum { SQL_SIZE = 2048, NAMES_SIZE = 100, GROWTH_CHARS = 64 };
@@ -85,7 +86,7 @@ static int find_of_dump(const struct site *site, struct text *why, struct err *e
     zoned_add_select(OF_USERS, !site->is_mariadb, &t);
     int rv = name_tables(site, with_float, floats, e);
     if (rv == 0) rv = name_tables(site, select, zoned, e);
-    if (rv == 0) rv = is_true(site, "NOT @@read_only", &is_open, e);
+    if (rv == 0) rv = is_true(site, "NOT " WORDS_IS_READ_ONLY, &is_open, e);
     if (rv == 0 && is_open) rv = name_tables(site, losses_not_innodb, unlocked, e);
     if (rv == 0 && !is_open && !site->is_mariadb) rv = name_tables(site, in_memory, logged, e);
     if (rv == 0) rv = is_true(site, "@@GLOBAL.sql_select_limit < 18446744073709551615", &is_limited, e);

@@ -15,6 +15,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "model/words.h"
 #include "proto/client/wire.h"
 
 enum { POLL_US = 20000, KILL_MS = 60000, JOB_ANSWER_S = 120, UNIT_ANSWER_S = 5, STAT_THREADS = 20, STAT_STARTED = 22 };
@@ -263,7 +264,7 @@ int mysqld_stop(const struct site *site, struct err *e)
 
 int mysqld_stop_if_closed(const struct site *site, struct err *e)
 {
-    const struct local_request request = {.sql = "SELECT @@GLOBAL.read_only + 0 AS closed", .timeout_s = UNIT_ANSWER_S};
+    const struct local_request request = {.sql = "SELECT " WORDS_IS_READ_ONLY " AS closed", .timeout_s = UNIT_ANSWER_S};
     struct mysqld process = mysqld_find(site);
     bool has_waiters = false;
     if (process.pid <= 0) return 0;

@@ -10,6 +10,7 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/log.h"
+#include "model/words.h"
 
 enum { HANDSHAKE_MS = 3000, QUIET_MS = 1000, STALLED_MS = 600000 };
 
@@ -17,8 +18,8 @@ enum { HANDSHAKE_MS = 3000, QUIET_MS = 1000, STALLED_MS = 600000 };
  * transaction. MariaDB can leave that out; MySQL logs it whatever the session says. */
 static const char open_memory_tables[] =
     "SET sql_log_bin = 0, sql_mode = ''; BEGIN NOT ATOMIC FOR t IN (SELECT REPLACE(TABLE_SCHEMA, '`', '``') AS db,"
-    " REPLACE(TABLE_NAME, '`', '``') AS name FROM information_schema.TABLES WHERE @@read_only AND ENGINE = 'MEMORY' AND"
-    " TABLE_SCHEMA <> 'information_schema') DO"
+    " REPLACE(TABLE_NAME, '`', '``') AS name FROM information_schema.TABLES WHERE " WORDS_IS_READ_ONLY " AND"
+    " ENGINE = 'MEMORY' AND TABLE_SCHEMA <> 'information_schema') DO"
     " EXECUTE IMMEDIATE CONCAT('DO (SELECT 1 FROM `', t.db, '`.`', t.name, '` LIMIT 1)'); END FOR; END";
 
 static int add_dump_tool(const struct site *site, struct tool *t, struct err *e)

@@ -11,6 +11,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 #include "lib/log.h"
+#include "model/words.h"
 
 enum {
     RENEW_MS = 1000,
@@ -66,7 +67,7 @@ static void keep_alone(struct agent *a)
     struct vip_look now, before = a->shared->vip_look;
     uint64_t is_closed;
     struct err e = {0};
-    if (!read_number(&a->site, "SELECT @@GLOBAL.read_only AS closed", "closed", &is_closed) ||
+    if (!read_number(&a->site, "SELECT " WORDS_IS_READ_ONLY " AS closed", "closed", &is_closed) ||
         !read_number(&a->site, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%_wait_sessions'", "Value", &now.waiting_n) ||
         !read_number(&a->site, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%_yes_tx'", "Value", &now.acknowledged_n))
         return;

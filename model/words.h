@@ -6,6 +6,9 @@
 
 #include "model/view.h"
 
+/* SQL for 1 or 0. Since MariaDB 12 the variable is a word, such as ON or NO_LOCK, which as a number is always 0. */
+#define WORDS_IS_READ_ONLY "(CONCAT(@@GLOBAL.read_only) NOT IN ('0', 'OFF'))"
+
 /* X(id, MariaDB, older MySQL, newer MySQL, first version with the newer word, plugin). The names of semi-sync also
  * depend on the plugin that is loaded: 8.0.26 to 8.4 have the older ones too. "": the flavour has no such thing. */
 #define WORDS(X)                                                                                                      \

@@ -1,4 +1,5 @@
 /* See checkup.h. */
+#include "model/words.h"
 #include "mysql/checkup.h"
 
 #include <inttypes.h>
@@ -10,7 +11,7 @@ enum { GUARD_REFUSES = 1242, READ_ONLY = 1290 };
 
 /* The control account may write to a closed server, so the statement that writes asks this itself. It does so under the
  * lock for which `SET GLOBAL read_only` waits: the server cannot be closed between the answer and the commit. */
-#define MAY_WRITE "NOT @@GLOBAL.read_only AND UNIX_TIMESTAMP(SYSDATE(6)) < @regent_until"
+#define MAY_WRITE "NOT " WORDS_IS_READ_ONLY " AND UNIX_TIMESTAMP(SYSDATE(6)) < @regent_until"
 
 /* Neither the table nor the column exists. */
 const char checkup_impossible_write[] = "INSERT INTO regent.no_such_table (no_such_column) VALUES (1)";

@@ -1,4 +1,5 @@
 /* See passwords.h. PURE. */
+#include "model/words.h"
 #include "mysql/passwords.h"
 
 void passwords_write_question(enum fsm_flavour flavour, const struct account *accounts, unsigned n, struct text *sql)
@@ -55,7 +56,7 @@ static void write_alter(enum fsm_flavour flavour, const struct password_change *
     MUST(n > 0);
     text_add(sql, "SET SESSION sql_log_bin = 1, lock_wait_timeout = 1;\n");
     if (flavour == FLAVOUR_MARIADB) {
-        text_add(sql, "IF @@GLOBAL.read_only THEN SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'it is read-only';"
+        text_add(sql, "IF " WORDS_IS_READ_ONLY " THEN SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'it is read-only';"
                       " END IF;\n");
     }
     for (unsigned i = 0; i < n; i++) {

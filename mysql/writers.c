@@ -1,6 +1,7 @@
 /* Privileged accounts, and the clients that write: writers.h. PURE. */
 #include "mysql/writers.h"
 
+#include "model/words.h"
 #include "mysql/facts.h"
 #include "mysql/survey_sql.h"
 
@@ -81,7 +82,8 @@ bool writers_read_accounts(const struct db_result *result, bool is_control, stru
     " @regent_users) AND HOST RLIKE '^(localhost|127.0.0.1|::1)(:|$)'))"
 #define MAY_WRITE                                                                                                     \
     "(ID <> CONNECTION_ID() AND COMMAND NOT IN ('Daemon', 'Binlog Dump') AND USER NOT IN ('system user',"             \
-    " 'unauthenticated user') AND (USER <> 'regent' OR USER = " SURVEY_USER ") AND (NOT @@read_only OR " IS_WATCHED "))"
+    " 'unauthenticated user') AND (USER <> 'regent' OR USER = " SURVEY_USER ") AND (NOT " WORDS_IS_READ_ONLY          \
+    " OR " IS_WATCHED "))"
 /* A commit that waits for its acker has its GTID already. */
 #define IS_RUNNING "(COMMAND <> 'Sleep' AND IFNULL(STATE, '') NOT LIKE 'Waiting for semi-sync ACK%')"
 #define IS_AT_WRITE                                                                                                   \

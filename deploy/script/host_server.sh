@@ -26,6 +26,9 @@ value() {
     sql --skip-column-names <<<"$1" | awk '{ print $NF }'
 }
 
+# 1 or 0. Since MariaDB 12 the variable is a word.
+read_only() { value "SELECT CONCAT(@@read_only) NOT IN ('0', 'OFF')"; }
+
 in_words() { # MARIADB MYSQL
     if [ "$FLAVOUR" = mysql ]; then echo "$2"; else echo "$1"; fi
 }
@@ -138,7 +141,7 @@ host_create_accounts() {
     local statements
     statements=$(sed 's/^CREATE USER /&IF NOT EXISTS /' "$INBOX/accounts.sql" | hash_passwords)
     rm "$INBOX/accounts.sql"
-    [ "$(value 'SELECT @@read_only + 0')" = 0 ] || fail "it is read-only, so no account was created there"
+    [ "$(read_only)" = 0 ] || fail "it is read-only, so no account was created there"
     sql --skip-reconnect <<<"$statements" 2>&1 | sed -E "s/(BY |PASSWORD[ (])'[^']*'/\1.../" >&2
 }
 
@@ -156,7 +159,7 @@ host_follow() { # POSITION
     { read -r user && read -r password; } <"$INBOX/replication"
     rm "$INBOX/replication"
     ! is_enrolled || return 0
-    [ "$(value 'SELECT @@read_only + 0')" = 1 ] || refuse "it is writable, so it is not made a replica"
+    [ "$(read_only)" = 1 ] || refuse "it is writable, so it is not made a replica"
     source=$(in_words MASTER SOURCE)
     sql <<END
 STOP REPLICA;

@@ -8,6 +8,7 @@
  * a lock on the server's token, and refuses one that is newer than the leader's word. Whatever fails, it is rolled
  * back, and the rows stay reported. */
 #include "manager/verify/run.h"
+#include "model/words.h"
 #include "mysql/binlog/zoned.h"
 #include "mysql/survey_sql.h"
 
@@ -16,7 +17,8 @@ enum { TRIES_MAX = 5, LOCKED_DEADLINE_MS = 400, SAVED_SIZE = 2 << 20, GUARD_REFU
 /* Fails with GUARD_REFUSES, which ends the request. */
 #define REQUIRE(condition) "SET @regent = (SELECT 1 UNION SELECT 2 FROM DUAL WHERE NOT ((" condition ") <=> 1));\n"
 /* A new connection has no such variable, and no transaction. */
-#define STILL_HELD REQUIRE("UNIX_TIMESTAMP(SYSDATE(6)) < @regent_until AND @@GLOBAL.read_only AND NOT @@sql_log_bin")
+#define STILL_HELD \
+    REQUIRE("UNIX_TIMESTAMP(SYSDATE(6)) < @regent_until AND " WORDS_IS_READ_ONLY " AND NOT @@sql_log_bin")
 
 #define SAVED_TABLE                                                                                                   \
     "CREATE TABLE IF NOT EXISTS regent.replaced (id BIGINT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY KEY,"             \
@@ -65,7 +67,7 @@ static void add_guard(const struct repair *x, const char *lock, struct text *sql
     text_add_sql(sql, x->replica->identity);
     text_addf(sql, " AND token <= %llu AND term <= %llu%s;\n", (unsigned long long)x->permit.token,
               (unsigned long long)x->permit.term, lock);
-    text_add(sql, REQUIRE("@regent_is_ours AND @@GLOBAL.read_only AND NOT @@sql_log_bin"));
+    text_add(sql, REQUIRE("@regent_is_ours AND " WORDS_IS_READ_ONLY " AND NOT @@sql_log_bin"));
 }
 
 /* read_only stays on. Should the worker end before it has restored super_read_only, the plan TUNE does. */

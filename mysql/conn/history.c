@@ -14,6 +14,7 @@
 #include "fsm/state.h"
 #include "lib/base/bytes.h"
 #include "lib/net/address.h"
+#include "model/words.h"
 #include "mysql/binlog/tail.h"
 #include "mysql/conn/db_dump.h"
 #include "mysql/conn/db_handle.h"
@@ -142,7 +143,7 @@ static int find_own_in_state(struct asking *a, char *state)
 
 static int ask_mariadb(struct asking *a)
 {
-    bool is_read = read_row(a, "SELECT @@GLOBAL.read_only, @@GLOBAL.gtid_binlog_pos, "
+    bool is_read = read_row(a, "SELECT " WORDS_IS_READ_ONLY ", @@GLOBAL.gtid_binlog_pos, "
                                "@@GLOBAL.gtid_slave_pos, @@GLOBAL.gtid_binlog_state LIMIT 1");
     if (!is_read || gtid_pos_parse(&a->pos, a->q->position) != 0 || gtid_pos_parse(&a->master_pos, a->row[1]) != 0 ||
         gtid_pos_parse(&a->other_pos, a->row[2]) != 0 || gtid_pos_union(&a->master_pos, &a->other_pos) != 0) {

@@ -12,6 +12,7 @@
 #include "model/gtid/gtid.h"
 #include "lib/longtext.h"
 #include "model/position.h"
+#include "model/words.h"
 #include "mysql/facts.h"
 #include "mysql/commits.h"
 #include "mysql/mariadb/events.h"
@@ -25,7 +26,7 @@
 static const char ask_variables[] =
     "SELECT UNIX_TIMESTAMP(SYSDATE(6)) AS server_now"
     ", @@GLOBAL.server_id AS server_id"
-    ", @@GLOBAL.read_only AS is_read_only"
+    ", " WORDS_IS_READ_ONLY " AS is_read_only"
     ", @@GLOBAL.gtid_slave_pos AS executed_replica"
     ", @@GLOBAL.gtid_current_pos AS executed_any"
     ", @@GLOBAL.gtid_binlog_pos AS binlog_pos"

@@ -1,4 +1,5 @@
 /* Restores the settings of a server from regent.former (verb_tune.c), and drops the schema regent. PURE. */
+#include "model/words.h"
 #include "mysql/mariadb/mariadb.h"
 #include "mysql/mariadb/verbs.h"
 
@@ -27,7 +28,7 @@ static void take_control(const struct release *release, struct text *sql)
     text_add(sql, script_session_settings);
     text_add(sql, "BEGIN NOT ATOMIC\nDECLARE holder BIGINT DEFAULT IS_USED_LOCK('regent.control');\n"
                   "DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;\n");
-    if (!release->is_master) text_add(sql, "IF NOT @@GLOBAL.read_only" REFUSE(RELEASE_IS_OPEN));
+    if (!release->is_master) text_add(sql, "IF NOT " WORDS_IS_READ_ONLY REFUSE(RELEASE_IS_OPEN));
     add_guard(release, sql);
     text_add(sql, "IF holder IS NOT NULL THEN KILL CONNECTION holder; END IF;\n"
                   "IF NOT (GET_LOCK('regent.control', 5) <=> 1)" REFUSE(RELEASE_IS_HELD));

@@ -16,6 +16,7 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/position.h"
+#include "model/words.h"
 #include "mysql/mariadb/verbs.h"
 
 enum { STAGE_BEGUN = 1u << 0, STAGE_SENT = 1u << 1, STAGE_STOOD = 1u << 2, STAGE_EVENTS = 1u << 3,
@@ -65,8 +66,8 @@ static void begin_block(struct script *s)
 static void add_set(struct script *s, const char *where)
 {
     text_addf(&s->sql,
-              "SELECT @@GLOBAL.read_only AS closed, (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE ID <>"
-              " CONNECTION_ID() AND %s) AS sessions_left, (SELECT MAX(ID) FROM information_schema.PROCESSLIST) AS"
+              "SELECT " WORDS_IS_READ_ONLY " AS closed, (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE"
+              " ID <> CONNECTION_ID() AND %s) AS sessions_left, (SELECT MAX(ID) FROM information_schema.PROCESSLIST) AS"
               " last_id, bars, @@GLOBAL.max_connections AS connections;\n",
               where);
 }

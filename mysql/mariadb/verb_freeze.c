@@ -5,6 +5,7 @@
  * A replica starts at gtid_slave_pos. Setting that is a write, and slow, because it truncates a table: FOLLOW does it
  * after the lock. Only a master that is the next acker must follow while it is locked, so FREEZE sets it first. */
 #include "lib/longtext.h"
+#include "model/words.h"
 #include "mysql/mariadb/verbs.h"
 
 /* The binary log of a restored server lacks the domains that have been idle since. Without them in its position it
@@ -33,7 +34,7 @@ enum verb_next maria_resume_at_freeze(struct script *s)
 
     if (!find_idle_domains(s, &idle)) return script_fail(s, too_many_domains);
     script_block(s);
-    script_signal_unless(s, "@@GLOBAL.read_only", GUARD_OPEN);
+    script_signal_unless(s, WORDS_IS_READ_ONLY, GUARD_OPEN);
     script_statement(s, "SET GLOBAL gtid_slave_pos = CONCAT(");
     text_add_sql(&s->sql, s->facts->binlog);
     text_addf(&s->sql, ", '%s');\n", buffer);

@@ -7,6 +7,7 @@
  * Failure modes: the manager is lost in between: each step shows on the server, and the next attempt continues behind
  * it; the server has written since it was judged: the verb fails, and resets nothing. */
 #include "model/position.h"
+#include "model/words.h"
 #include "mysql/mariadb/verbs.h"
 #include "mysql/verbs/own.h"
 
@@ -133,7 +134,7 @@ static enum verb_next reset_log(struct script *s)
     text_add(&text, "@@GLOBAL.gtid_binlog_pos = ");
     text_add_sql(&text, s->run->tail_end);
     script_block_killing(s);
-    script_signal_unless(s, "@@GLOBAL.read_only", GUARD_OPEN);
+    script_signal_unless(s, WORDS_IS_READ_ONLY, GUARD_OPEN);
     if (goes_back(s)) script_on_channel(s, "STOP", s->facts->channels[0].name, "");
     script_guard(s);
     script_kill(s, s->dialect->sessions.is_dump); /* Newer servers reset no log that is in use. */

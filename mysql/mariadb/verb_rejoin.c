@@ -9,6 +9,7 @@
 #include "lib/base/mark.h"
 #include "lib/longtext.h"
 #include "model/position.h"
+#include "model/words.h"
 #include "mysql/mariadb/verbs.h"
 #include "mysql/verbs/tail.h"
 
@@ -25,7 +26,7 @@ static void add_unchanged(struct script *s)
     char condition[2 * FSM_GTID_SIZE + 64];
     struct text text = TEXT_ON(condition);
 
-    script_signal_unless(s, "@@GLOBAL.read_only", GUARD_OPEN);
+    script_signal_unless(s, WORDS_IS_READ_ONLY, GUARD_OPEN);
     if (longtext_is_name(s->facts->binlog)) return; /* It does not fit; no tail is undone there. */
     text_add(&text, "@@GLOBAL.gtid_binlog_pos = ");
     text_add_sql(&text, s->facts->binlog);

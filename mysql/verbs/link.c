@@ -8,6 +8,7 @@
 #include "lib/base/mark.h"
 #include "model/passing.h"
 #include "model/position.h"
+#include "model/words.h"
 #include "mysql/verbs/verbs.h"
 
 enum {
@@ -105,8 +106,8 @@ static void release_applier(struct script *s)
     char condition[FSM_TEXT_SIZE * 2];
     struct text text = TEXT_ON(condition);
 
-    text_addf(&text, "@@GLOBAL.read_only AND (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE %s AND COMMAND"
-                     " <> 'Killed' AND NOT (%s)) = 0", s->dialect->sessions.is_client,
+    text_addf(&text, WORDS_IS_READ_ONLY " AND (SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE %s AND"
+                     " COMMAND <> 'Killed' AND NOT (%s)) = 0", s->dialect->sessions.is_client,
               s->dialect->sessions.is_not_committing);
     MUST(!text.cut);
     script_signal_unless(s, condition, GUARD_OPEN);

@@ -11,6 +11,7 @@
 #include "model/passing.h"
 #include "model/position.h"
 #include "model/relay_log.h"
+#include "model/words.h"
 #include "mysql/verbs/verbs.h"
 
 enum {
@@ -237,7 +238,7 @@ static bool is_idle_source(const struct script *s)
 enum verb_next script_stop_being_source(struct script *s)
 {
     script_block(s);
-    script_signal_unless(s, "@@GLOBAL.read_only", GUARD_OPEN);
+    script_signal_unless(s, WORDS_IS_READ_ONLY, GUARD_OPEN);
     script_set_semi_sync(s, WORD_SOURCE_ENABLED, "0");
     return script_send(s);
 }

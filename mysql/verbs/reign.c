@@ -7,6 +7,7 @@
 #include "lib/base/mutant.h"
 #include "model/position.h"
 #include "model/traits.h"
+#include "model/words.h"
 #include "mysql/verbs/verbs.h"
 
 enum { STAGE_DID = 1u << 0, STAGE_EVENTS = 1u << 1, STAGE_OUTSIDE = 1u << 2, STAGE_CUT_OFF = 1u << 3,
@@ -242,7 +243,7 @@ static enum verb_next restart_semi_sync(struct script *s)
 
     /* A commit may have begun to wait since the reading. */
     text_addf(&text, "(SELECT COUNT(*) FROM %s WHERE VARIABLE_NAME = 'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS'"
-                     " AND VARIABLE_VALUE + 0 = 0) = 1 AND @@GLOBAL.read_only", s->dialect->status_table);
+                     " AND VARIABLE_VALUE + 0 = 0) = 1 AND " WORDS_IS_READ_ONLY, s->dialect->status_table);
     MUST(!text.cut);
     script_block(s);
     script_signal_unless(s, condition, GUARD_WRITTEN);

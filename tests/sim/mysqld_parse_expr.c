@@ -365,6 +365,15 @@ uint32_t parse_name(struct parser *x, const char *name)
     return p->names_n++;
 }
 
+/* WORDS_IS_READ_ONLY. The model's variable is a number, as before MariaDB 12. */
+static bool is_read_only_word(struct parser *x)
+{
+    const struct token *began = x->t;
+    bool is_it = parse_accept_all(x, "( CONCAT (") && x->t->kind == TOKEN_SYSTEM;
+    x->t = began;
+    return is_it;
+}
+
 static void parse_primary(struct parser *x)
 {
     if (++x->depth > DEPTH_MAX) parse_fail(x, "too deep");
@@ -385,6 +394,12 @@ static void parse_primary(struct parser *x)
         parse_selected(x);
     } else if (parse_accept_all(x, "IF (")) {
         parse_choice(x);
+    } else if (is_read_only_word(x)) {
+        x->t += 3;
+        parse_system_value(x);
+        parse_expect_all(x, ") NOT IN (");
+        x->t += 3;
+        parse_expect_all(x, ") )");
     } else if (parse_accept(x, "(")) {
         parse_expression(x);
         parse_expect(x, ")");

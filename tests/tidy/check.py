@@ -50,7 +50,7 @@ MAY_INCLUDE = {
     "manager/ops": [*GROUP, "mysql/outline.h"],
     "manager/alarms": [*DECISIONS, "config/", "manager/group/", "manager/ops/"],
     "manager/hooks": [*DECISIONS, "config/", "manager/group/", "manager/alarms/"],
-    "manager/verify": ["lib/", "fsm/", "model/gtid/gtid.h", "mysql/"],
+    "manager/verify": ["lib/", "fsm/", "model/gtid/gtid.h", "model/words.h", "mysql/"],
     "manager/http": ["lib/", "fsm/", "plan/traffic.h", "model/view.h", "proto/", "config/", "deploy/configure/",
                      "manager/ops/"],
     "manager": [*GROUP, "mysql/", "manager/ops/", "manager/alarms/", "manager/hooks/", "manager/http/",
@@ -421,6 +421,14 @@ def check_calls(path, text, found):
             found.add(path, line_of(code, match.start()), "call", f"{match.group(1)}(): use {instead}")
 
 
+def check_read_only(path, text, found):
+    """No test runs MariaDB 12, on which the bare variable is false in every condition."""
+    if path.startswith(("tests/", "mysql/mysql/", "model/words.h")):
+        return
+    for match in re.finditer(r"^(?!.*(super_read_only|gtid_executed)).*@@(GLOBAL\.)?read_only", text, re.M):
+        found.add(path, line_of(text, match.start()), "read-only", "use WORDS_IS_READ_ONLY")
+
+
 def check_tree(root, build=None):
     found = Findings()
     for path in c_files(root):
@@ -432,6 +440,7 @@ def check_tree(root, build=None):
         check_kinds(path, text, found)
         messages.check_c(path, text, found)
         check_calls(path, text, found)
+        check_read_only(path, text, found)
         check_pure_includes(root, path, found)
         if path.endswith(".h"):
             check_header_comments(path, text, found)
@@ -476,6 +485,7 @@ BROKEN = {
     "kind ": {"manager/a.c": GOOD + "void f(void)\n{\n    switch (k) {\n    case PLAN_CLOSE: break;\n    }\n}\n"},
     "call": {"agent/a.c": GOOD + "int a = fork();\n"},
     "call ": {"cmd/a.c": GOOD + "void *a = db_open();\n"},
+    "read-only": {"agent/a.c": GOOD + 'const char *a = "SELECT NOT @@read_only";\n'},
     "pure": {"plan/a.c": GOOD + '#include "lib/base/a.h"\n', "lib/base/a.h": GOOD + "#include <time.h>\n"},
     "libraft": {"raft/compat.h": GOOD + "#include <raft.h>\n"},
     "symbol": {"fsm/a.c": GOOD + "void *malloc(unsigned long);\nvoid *f(void);\n"

@@ -342,7 +342,7 @@ static void test_follower_is_no_source(void **state)
         if (kinds[i] == VERB_CATCH_UP) model.s.executed_replica = model.s.executed_any = model.s.binlog = "0-1-101";
         done(&v);
         assert_string_equal(model.s.source_enabled, "0");
-        assert_true(at("IF NOT (@@GLOBAL.read_only)") < at("SET GLOBAL rpl_semi_sync_master_enabled = 0"));
+        assert_true(at("IF NOT (" WORDS_IS_READ_ONLY ")") < at("SET GLOBAL rpl_semi_sync_master_enabled = 0"));
         model.log[0] = '\0';
     }
     struct verb v = a_verb(VERB_FOLLOW);

@@ -137,7 +137,7 @@ static void semi_sync_is_restarted_only_where_no_client_commits(void **state)
     (void)fails(&v);
     assert_int_equal(model.blocks, 1);
     assert_string_equal(model.s.source_enabled, "1");
-    const char *check = strstr(model.log, "WAIT_SESSIONS' AND VARIABLE_VALUE + 0 = 0) = 1 AND @@GLOBAL.read_only");
+    const char *check = strstr(model.log, "WAIT_SESSIONS' AND VARIABLE_VALUE + 0 = 0) = 1 AND " WORDS_IS_READ_ONLY);
     assert_non_null(check);
     assert_non_null(strstr(check, off));
 

@@ -11,6 +11,7 @@
 
 #include <stdlib.h>
 
+#include "model/words.h"
 #include "mysql/mariadb/mariadb.h"
 #include "mysql/probe.h"
 #include "mysql/script.h"
@@ -115,7 +116,7 @@ static void model_line(const char *line)
     if (starts(line, "CHANGE MASTER")) model_change(line);
     if (starts(line, "SET GLOBAL")) model_set(line);
     if (starts(line, "INSERT INTO regent.reign")) model.s.binlog = "0-2-101";
-    if (starts(line, "SELECT @@GLOBAL.read_only AS closed")) {
+    if (starts(line, "SELECT " WORDS_IS_READ_ONLY " AS closed")) {
         bool is_closed = text_equal(model.s.read_only, "1");
         model.s.close_left = !is_closed || text_equal(model.s.close_last, "") ? "2" : "0";
         if (is_closed) model.s.close_last = "77";
