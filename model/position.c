@@ -223,6 +223,21 @@ bool position_add(enum fsm_flavour flavour, char into[FSM_GTID_SIZE], const char
     return is_done;
 }
 
+void position_of_binlog(enum fsm_flavour flavour, const struct view_facts *facts, char out[FSM_GTID_SIZE])
+{
+    struct gtid_pos logged, idle;
+    char text[FSM_GTID_SIZE];
+    uint16_t n = 0;
+    (void)text_copy(out, FSM_GTID_SIZE, facts->binlog);
+    if (has_sets(flavour) || facts->binlog[0] == '\0') return;
+    if (gtid_pos_parse(&logged, facts->binlog) != 0 || gtid_pos_parse(&idle, facts->executed) != 0) return;
+    for (uint16_t i = 0; i < idle.n; i++) {
+        if (gtid_pos_last(&logged, idle.d[i].domain) == NULL) idle.d[n++] = idle.d[i];
+    }
+    idle.n = n;
+    if (n > 0 && gtid_pos_set(&idle, text, sizeof(text))) (void)position_add(flavour, out, text);
+}
+
 static bool intersect_set(char out[FSM_GTID_SIZE], const char *a, const char *b)
 {
     struct gtid_set sa, beyond;

@@ -64,6 +64,9 @@ uint64_t position_lacks(enum fsm_flavour flavour, const char *a, const char *b);
 /* into := into union 'add', in canonical text. Returns false, with 'into' unchanged, when one cannot be read or the
  * union does not fit. */
 bool position_add(enum fsm_flavour flavour, char into[FSM_GTID_SIZE], const char *add);
+/* The end of a server's binary log. On MariaDB with the domains that it has executed and that this log lacks
+ * altogether, as that of a restored server does while they are idle. An empty log stays empty. */
+void position_of_binlog(enum fsm_flavour flavour, const struct view_facts *facts, char out[FSM_GTID_SIZE]);
 
 /* into := the part of 'into' that 'with' contains too. Returns false, with 'into' unchanged, as position_add(). */
 bool position_intersect(enum fsm_flavour flavour, char into[FSM_GTID_SIZE], const char *with);

@@ -49,6 +49,14 @@ static enum verb_next set_position(struct script *s)
     return script_send(s);
 }
 
+static enum verb_next set_position_to_target(struct script *s)
+{
+    script_block(s);
+    add_unchanged(s);
+    set_to_target(s, "gtid_slave_pos");
+    return script_send(s);
+}
+
 /* The candidate of a failed failover has written its reign row. If the next candidate ends with that very transaction,
  * the two are equal, and only gtid_slave_pos is behind. */
 bool maria_continues_after_own(struct script *s)
@@ -127,6 +135,11 @@ enum verb_next maria_rewind_log(struct script *s)
 
     if (script_is_target(s, facts->binlog)) {
         return script_once(s, STAGE_POSITION) ? set_position(s) : script_follow_from_target(s);
+    }
+    char logged[FSM_GTID_SIZE];
+    position_of_binlog(FLAVOUR_MARIADB, facts, logged);
+    if (script_is_target(s, logged)) { /* Without its idle domains it would execute their transactions again. */
+        return script_once(s, STAGE_POSITION) ? set_position_to_target(s) : script_follow_from_target(s);
     }
     bool is_reset = facts->binlog[0] == '\0' && script_is_target(s, facts->executed);
     if (is_reset && script_once(s, STAGE_STATE)) return begin_log(s);

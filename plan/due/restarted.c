@@ -41,7 +41,9 @@ bool restarted_lacks(const struct work *w, uint8_t server, const char *position)
     bool is_idle = view_first_link(m) == NULL || !view_first_link(m)->applier;
     if (fsm_site_stays_closed(w->cluster) && is_idle) return !head_has(w, position);
     if (has_others) return position_has_own(flavour, position, m->binlog, m);
-    return !position_contains(flavour, m->binlog, position);
+    char logged[FSM_GTID_SIZE];
+    position_of_binlog(flavour, m, logged);
+    return !position_contains(flavour, logged, position);
 }
 
 fsm_set restarted_followers(const struct work *w)

@@ -265,7 +265,9 @@ static void judge_data(const struct work *w, struct returning *r)
     const struct view_facts *f = r->facts;
     enum fsm_flavour flavour = w->cluster->flavour;
     bool is_reset = f->binlog[0] == '\0' && r->saved != NULL && r->saved->is_undone; /* By an earlier attempt. */
-    const char *position = f->binlog;
+    char logged[FSM_GTID_SIZE];
+    position_of_binlog(flavour, f, logged);
+    const char *position = position_contains(flavour, f->binlog, r->base) ? f->binlog : logged;
     if (is_reset) position = traits_of_flavour(flavour)->has_gtid_domains ? f->executed : r->saved->tail.after;
     if (!position_contains(flavour, position, r->base)) {
         hinder(r, RETURNING_REBUILD, "it lost transactions that it wrote as master, and a replica skips those with its "

@@ -365,3 +365,40 @@ def test_replaced_master_follows_after_a_planned_exchange(stage):
     wait_for("it executes what it receives", 20, lambda: old.value("@@rpl_semi_sync_master_enabled") == 0
              and old.slave()["Seconds_Behind_Master"] == 0
              and old.value("(SELECT COUNT(*) FROM shop.writes)") >= stage.writer.acknowledged_n() - 20)
+
+
+@pytest.mark.mariadb_in_full  # MySQL has no domains.
+@pytest.mark.parametrize("ends", ["restarted", "replaced", "replaced with a tail"])
+def test_restored_master_with_an_idle_domain(scene, ends):
+    """The binary log of a restored server lacks the domains in which nothing was written since."""
+    stage = Stage(scene, servers_n=3)
+    cluster, (db1, db2, db3) = stage.cluster, stage.cluster.servers
+    cluster.start()
+    db1.sql("CREATE TABLE shop.u (n INT PRIMARY KEY)")
+    cluster.wait_caught_up(db1, [db2, db3])
+    for replica in db2, db3:  # They have replicated it from an earlier master.
+        replica.sql("STOP SLAVE", "SET gtid_domain_id = 7", "SET server_id = 99", "INSERT INTO shop.u VALUES (1)",
+                    "SET GLOBAL gtid_slave_pos = @@gtid_binlog_pos")
+    db1.sql("SET sql_log_bin = 0", "INSERT INTO shop.u VALUES (1)",
+            "SET GLOBAL gtid_slave_pos = CONCAT(@@gtid_binlog_pos, ',7-99-1')")
+    for replica in db2, db3:
+        replica.sql("START SLAVE")
+    stage.group.start()
+    stage.group.add_cluster(cluster.file())
+    stage.group.wait_ok("db1")
+    if ends == "restarted":
+        with stage.group.paused():
+            db1.kill()
+            db1.process.wait()
+            db1.start()
+            db1.wait_ready()
+        stage.wait_whole(db1, db2, 60)
+    else:
+        if ends == "replaced":
+            fail_over(stage)
+        else:
+            commit_unanswered(stage, ["INSERT INTO shop.u VALUES (2)"])
+        db1.start()
+        stage.group.wait_ok("db2", 60)
+        cluster.wait_caught_up(db2, [db1])
+    assert all(server.sql("SELECT n FROM shop.u") == [{"n": 1}] for server in cluster.servers)
