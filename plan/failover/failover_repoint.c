@@ -12,6 +12,7 @@
 #include "plan/outside.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/events.h"
+#include "plan/rules/filter.h"
 #include "plan/rules/proof.h"
 #include "plan/rules/stopped.h"
 #include "plan/series.h"
@@ -163,6 +164,7 @@ bool failover_repoint_others(struct work *w)
     events_hand_over(w, work_ask(w, w->plan->to, VERB_CLEAR));
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (stopped_is_spared(w, i)) awaited &= ~FSM_BIT(i);
+        if (facts_of(w, i)->set && filter_logging_problem(facts_of(w, i)) != NULL) awaited &= ~FSM_BIT(i); /* A gap. */
         if (fsm_set_has(awaited, i) && may_follow(w, i)) (void)failover_ask_follow(w, i, false);
     }
     if (work_step_ms(w) >= APPLYING_MS) awaited &= ~work_select(w, awaited, failover_is_applying);

@@ -166,6 +166,9 @@ def test_a_replica_that_has_lost_log_slave_updates_leaves_no_gap_unseen(scene):
     restart(db2)
     stage.group.wait_cluster(lambda c: c["ackers"] == ["db3"] and c["lossless"] and not c["plan"]
                              and "does not log what it replicates" in c["text"], "db3 takes over from db2", 60)
+    for to in "db3", "db1":
+        stage.group.switch_over("shop", "--to", to)
+        stage.group.wait_cluster(lambda c: c["lossless"] and not c["plan"], "the switchover has ended", 60)
     assert db2.slave()["Slave_SQL_Running"] == "No"
     db2.append_option("log_slave_updates=1")
     restart(db2)
