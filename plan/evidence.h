@@ -57,8 +57,8 @@ bool evidence_failed_within(const struct fsm_cluster *cluster, const struct view
 /* True when 'facts' carry the identity of another server than the one enrolled as 'server'. A missing identity proves
  * nothing. */
 bool evidence_is_foreign(const struct fsm_cluster *cluster, uint8_t server, const struct view_facts *facts);
-/* True when the enrolled server has not the server_id that was recorded. Channels from it would then count as channels
- * from outside of the cluster, which no failover stops. */
+/* True when the enrolled server has not the server_id that was recorded. Its transactions would count as errant,
+ * and a twin would drop them. */
 bool evidence_has_other_id(const struct fsm_cluster *cluster, uint8_t server, const struct view_facts *facts);
 #define EVIDENCE_OTHER_ID "its server_id has changed since it was registered: set it back, also in its option file"
 

@@ -110,6 +110,17 @@ void outside_leave_out(const struct fsm_cluster *cluster, const struct view_mana
 
 /* --- channels --- */
 
+/* All rules know a server by its enrolled id, so a channel from one that has another id now gets that one. */
+static void restore_source_id(const struct fsm_cluster *cluster, const struct view_manager *seen,
+                              struct view_channel *ch)
+{
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        const struct view_facts *source = &seen->servers[i].facts;
+        if (ch->source_server_id != source->server_id || !evidence_has_other_id(cluster, i, source)) continue;
+        if (is_at(ch, cluster->servers[i].address)) ch->source_server_id = cluster->servers[i].server_id;
+    }
+}
+
 void outside_set_apart(const struct fsm_cluster *cluster, const struct view_manager *seen, uint8_t server,
                        struct view_facts *facts)
 {
@@ -119,6 +130,7 @@ void outside_set_apart(const struct fsm_cluster *cluster, const struct view_mana
     if (!facts->set || facts->channels_n > VIEW_CHANNELS_MAX) return;
 
     for (uint8_t i = 0; i < facts->channels_n; i++) {
+        restore_source_id(cluster, seen, &facts->channels[i]);
         origins[i] = origin_of(cluster, seen, &facts->channels[i]);
         has_own |= origins[i] == ORIGIN_CLUSTER;
     }

@@ -185,15 +185,18 @@ def test_a_replica_that_has_lost_log_slave_updates_leaves_no_gap_unseen(scene):
 
 @pytest.mark.only_in_full
 def test_a_master_with_another_server_id_is_replaced(scene):
-    """Its replicas' channels would count as channels from outside of the cluster."""
+    """Its replicas reconnect first. Their channels must not count as channels from outside of the cluster."""
     stage = start(scene, "prefer-lossless")
-    db1, db2, _ = stage.cluster.servers
+    db1, db2, db3 = stage.cluster.servers
     db1.append_option("server_id=77")
     with stage.group.paused():
         db1.kill()
         db1.process.wait()
         db1.start()
         db1.wait_ready()
+        wait_for("the replicas show the new id", 30,
+                 lambda: {s.slave()["Master_Server_Id"] for s in (db2, db3)} == {77})
     stage.group.wait_cluster(lambda c: c["master"] == "db2" and "server_id has changed" in c["text"],
                              "db2 is master", 60)
-    assert db2.is_writable() and not db1.is_writable()
+    stage.cluster.wait_followers(db2, [db3], 30)
+    assert db2.is_writable() and not db1.is_writable() and not db2.slave()
