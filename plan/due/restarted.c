@@ -133,7 +133,7 @@ const char *restarted_obstacle(const struct work *w)
     if (!f->read_only || started_s == 0 || has_run_on) return "the leader has seen no restart";
     if (!f->supported || !f->binlog_on) return "its version is not supported, or its binary log is off";
     if (evidence_has_other_id(c, c->master, f)) return EVIDENCE_OTHER_ID;
-    if (ring_find_own_domain(w, f) != NULL) return RING_WRONG_DOMAIN;
+    if (ring_would_write_in_other_domain(w, f)) return RING_WRONG_DOMAIN;
     if (diagnose_circle(f) != NULL) return "it replicates from another server of the cluster";
     if (!f->durable && (c->reigns[0].lossless || !is_planned(w))) {
         return "its settings let it lose transactions in a crash (sync_binlog, innodb_flush_log_at_trx_commit)";

@@ -169,8 +169,9 @@ static bool replace_master(struct work *w)
 static bool keeps_head(struct work *w)
 {
     if (w->update->diagnosis.row != DIAGNOSIS_RESTARTED || !head_has_last_copy(w)) return false;
-    /* The other managers may have read it before the leader. */
-    if (work_reads(w, w->cluster->master) && restarted_obstacle(w) != NULL) return false;
+    /* The other managers may have read it before the leader. A server_id only has to be set back. */
+    bool has_other_id = evidence_has_other_id(w->cluster, w->cluster->master, facts_of(w, w->cluster->master));
+    if (work_reads(w, w->cluster->master) && restarted_obstacle(w) != NULL && !has_other_id) return false;
     MARK(failover_keeps_head);
     WORK_WHY(w, "%s stays the head: only it may have the last writes of %s (to give them up: regent "
                 "failover %s)", work_name(w, w->cluster->master), name_author(w), w->cluster->name);

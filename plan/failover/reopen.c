@@ -88,7 +88,7 @@ bool reopen_is_fit(const struct work *w, uint8_t master)
     const struct fsm_server *s = &w->cluster->servers[master];
     if (!evidence_reached(w->cluster, w->in->view, master)) return false;
     if (!text_equal(f->identity, s->identity)) return false; /* It has other data now. */
-    if (evidence_has_other_id(w->cluster, master, f) || ring_find_own_domain(w, f) != NULL) return false;
+    if (evidence_has_other_id(w->cluster, master, f) || ring_would_write_in_other_domain(w, f)) return false;
     if (s->maintenance) return false; /* S7: an operator works on it. */
     if (!doubt_has_all_commits(w, master)) return false; /* S9: its crash may have taken rows. */
     if (!f->read_only || replicates(f)) return false; /* Its position may still move. */

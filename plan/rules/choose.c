@@ -97,7 +97,7 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
     const struct view_facts *f = facts_of(w, server);
     if (!text_equal(f->identity, s->identity)) return "it is not the server that was registered (identity differs)";
     if (evidence_has_other_id(w->cluster, server, f)) return EVIDENCE_OTHER_ID;
-    if (ring_find_own_domain(w, f) != NULL) return RING_WRONG_DOMAIN;
+    if (ring_would_write_in_other_domain(w, f)) return RING_WRONG_DOMAIN;
     if (!f->read_only && !choose_was_promoted(w, server)) {
         MARK(choose_writable);
         return "it is writable";

@@ -44,6 +44,8 @@ const struct view_observation *ring_master_seen(const struct work *w, uint8_t cl
 /* For a server of w's cluster with the facts 'f' that has the GTID domain of a linked cluster by mistake: the facts of
  * a server of w's cluster that has not. Otherwise NULL, also when all its servers have that domain. */
 const struct view_facts *ring_find_own_domain(const struct work *w, const struct view_facts *f);
+/* True when that server would write in such a domain as the master of w's cluster. A head writes nothing. */
+bool ring_would_write_in_other_domain(const struct work *w, const struct view_facts *f);
 #define RING_WRONG_DOMAIN                                                                                             \
     "it has the gtid_domain_id of a linked cluster, which would skip its transactions: see regent channel check"
 /* Why a server with the facts 'f' cannot be registered beside the linked clusters; NULL: it can. */

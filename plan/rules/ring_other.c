@@ -68,6 +68,11 @@ const struct view_facts *ring_find_own_domain(const struct work *w, const struct
     return NULL;
 }
 
+bool ring_would_write_in_other_domain(const struct work *w, const struct view_facts *f)
+{
+    return !fsm_site_stays_closed(w->cluster) && ring_find_own_domain(w, f) != NULL;
+}
+
 const char *ring_twin_problem(const struct work *w, const struct view_facts *f)
 {
     ring_set others = ring_others(w->in->state, w->in->cluster);

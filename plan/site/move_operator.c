@@ -61,6 +61,8 @@ static const char *head_problem(const struct work *to)
     const struct view_facts *f = facts_of(to, to->cluster->master);
     if (evidence_self(to->in->view, to->cluster->master)->accounts[0] != '\0') return "it refuses an account of Regent";
     if (view_is_full(f)) return VIEW_FULL;
+    if (evidence_has_other_id(to->cluster, to->cluster->master, f)) return EVIDENCE_OTHER_ID;
+    if (ring_find_own_domain(to, f) != NULL) return RING_WRONG_DOMAIN;
     if (filter_is_unlogged(to->cluster, f)) return "it does not log all data (binlog_do_db, binlog_ignore_db)";
     return choose_settings_problem(to, f);
 }
