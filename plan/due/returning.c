@@ -260,14 +260,23 @@ static bool is_head_ahead(const struct work *w, const struct returning *r)
     return !position_contains(w->cluster->flavour, masters, r->base);
 }
 
+/* True when 'logged' is to stand for its binary log. Not if it is ahead in such a domain: no log has that to undo. */
+static bool needs_idle_domains(enum fsm_flavour flavour, const struct returning *r, char logged[FSM_GTID_SIZE])
+{
+    char known[FSM_GTID_SIZE];
+    if (position_contains(flavour, r->facts->binlog, r->base)) return false;
+    position_of_binlog(flavour, r->facts, logged);
+    (void)TEXT_COPY(known, r->facts->binlog);
+    return position_add(flavour, known, r->base) && position_contains(flavour, known, logged);
+}
+
 static void judge_data(const struct work *w, struct returning *r)
 {
     const struct view_facts *f = r->facts;
     enum fsm_flavour flavour = w->cluster->flavour;
     bool is_reset = f->binlog[0] == '\0' && r->saved != NULL && r->saved->is_undone; /* By an earlier attempt. */
     char logged[FSM_GTID_SIZE];
-    position_of_binlog(flavour, f, logged);
-    const char *position = position_contains(flavour, f->binlog, r->base) ? f->binlog : logged;
+    const char *position = needs_idle_domains(flavour, r, logged) ? logged : f->binlog;
     if (is_reset) position = traits_of_flavour(flavour)->has_gtid_domains ? f->executed : r->saved->tail.after;
     if (!position_contains(flavour, position, r->base)) {
         hinder(r, RETURNING_REBUILD, "it lost transactions that it wrote as master, and a replica skips those with its "

@@ -368,7 +368,7 @@ def test_replaced_master_follows_after_a_planned_exchange(stage):
 
 
 @pytest.mark.mariadb_in_full  # MySQL has no domains.
-@pytest.mark.parametrize("ends", ["restarted", "replaced", "replaced with a tail"])
+@pytest.mark.parametrize("ends", ["restarted", "replaced", "replaced with a tail", "ahead in it"])
 def test_restored_master_with_an_idle_domain(scene, ends):
     """The binary log of a restored server lacks the domains in which nothing was written since."""
     stage = Stage(scene, servers_n=3)
@@ -386,6 +386,13 @@ def test_restored_master_with_an_idle_domain(scene, ends):
     stage.group.start()
     stage.group.add_cluster(cluster.file())
     stage.group.wait_ok("db1")
+    if ends == "ahead in it":
+        db1.sql("SET sql_log_bin = 0", "INSERT INTO shop.u VALUES (3)",
+                "SET GLOBAL gtid_slave_pos = CONCAT(@@gtid_binlog_pos, ',7-99-2')")
+        fail_over(stage)
+        db1.start()
+        stage.group.wait_cluster(lambda c: "does not become a replica by itself" in c["text"], "db1 stays out", 60)
+        return
     if ends == "restarted":
         with stage.group.paused():
             db1.kill()
