@@ -108,6 +108,20 @@ static bool has_pattern(const char *list, enum setting setting, const char *name
     return false;
 }
 
+static bool table_rules_leave_out(const char *declared, const char *name)
+{
+    if (has_rule(declared, DO_TABLE, name)) return false;
+    if (has_rule(declared, IGNORE_TABLE, name)) return true;
+    if (has_pattern(declared, WILD_DO, name)) return false;
+    if (has_pattern(declared, WILD_IGNORE, name)) return true;
+    return has_rule(declared, DO_TABLE, NULL) || has_rule(declared, WILD_DO, NULL);
+}
+
+bool fsm_filters_leave_out_accounts(const char *declared)
+{
+    return table_rules_leave_out(declared, "mysql.user");
+}
+
 /* In the order in which the servers try the rules. */
 bool fsm_filters_leave_out(const char *declared, const char *schema, const char *table)
 {
@@ -118,12 +132,7 @@ bool fsm_filters_leave_out(const char *declared, const char *schema, const char 
                                                       : !has_rule(declared, LOG_IGNORE, schema);
     bool is_applied = has_rule(declared, DO_DB, NULL) ? has_rule(declared, DO_DB, schema)
                                                       : !has_rule(declared, IGNORE_DB, schema);
-    if (!is_logged || !is_applied) return true;
-    if (has_rule(declared, DO_TABLE, name)) return false;
-    if (has_rule(declared, IGNORE_TABLE, name)) return true;
-    if (has_pattern(declared, WILD_DO, name)) return false;
-    if (has_pattern(declared, WILD_IGNORE, name)) return true;
-    return has_rule(declared, DO_TABLE, NULL) || has_rule(declared, WILD_DO, NULL);
+    return !is_logged || !is_applied || table_rules_leave_out(declared, name);
 }
 
 const char *fsm_filters_problem(const char *declared, enum fsm_flavour flavour, bool is_chained)

@@ -20,5 +20,7 @@ bool fsm_filters_leave_gaps(const char *declared, enum fsm_flavour flavour);
 
 /* True when the rows of that table do not reach the replicas. */
 bool fsm_filters_leave_out(const char *declared, const char *schema, const char *table);
+/* True when a change of an account does not. It has no default database, so only the rules for tables count. */
+bool fsm_filters_leave_out_accounts(const char *declared);
 
 #endif

@@ -190,3 +190,10 @@ def test_a_failover_without_the_grant_and_with_strict_mode_left_off(scene):
 def test_passwords_that_would_not_replicate_are_not_rotated(scene):
     stage = set_up(scene, "replicate_wild_ignore_table=mysql.%")
     assert "leave out mysql" in rotate(stage.group, "--dry-run", code=5)
+
+
+@pytest.mark.only_in_full
+def test_passwords_pass_a_filter_of_databases(scene):
+    stage = set_up(scene, "replicate_ignore_db=mysql")
+    rotate(stage.group)
+    stage.group.wait_ok("db1", 60)

@@ -25,7 +25,7 @@ static bool add_cluster(struct asker *k, const char *name, json_t *scope, struct
     if (!text_equal(spec.group, text_at(scope, "group"))) return true;
     if (spec.flavour == FLAVOUR_NDB)
         return REFUSE(a, "%s is an NDB cluster, whose accounts do not replicate: see docs/reference/accounts.md", name);
-    if (fsm_filters_leave_out(spec.filters, "mysql", "user"))
+    if (fsm_filters_leave_out_accounts(spec.filters))
         return REFUSE(a, "the filters of %s leave out mysql, with the accounts: see docs/reference/accounts.md", name);
     if (spec.watch_only) return REFUSE(a, FSM_ONLY_WATCHED, name, name);
     if (master[0] == '\0') return REFUSE(a, "%s has no master: see regent status %s", name, name);
