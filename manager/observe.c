@@ -480,7 +480,7 @@ static const char *with_prefix(struct observe *o, uint8_t c, const char *sql)
     const struct fsm_cluster *cluster = &state->clusters[c];
     struct text whole = TEXT_ON(o->prefixed_sql);
     if (fsm_cluster_is_linked(state, cluster)) probe_write_name(cluster->name, &whole);
-    if (cluster->epoch == 0) probe_write_reigns(cluster->flavour, &whole);
+    if (cluster->epoch == 0 && !cluster->watch_only) probe_write_reigns(cluster->flavour, &whole);
     if (whole.len == 0) return sql;
     text_add(&whole, sql);
     MUST(!whole.cut);
