@@ -106,8 +106,9 @@ enum client_code share_accounts(const struct cli *cli, const struct fsm_cluster_
         has_others |= rv == -EEXIST;
     }
     if (has_others) {
-        printf("Do not copy %s over a manager's file: other clusters may need its passwords. Run this command on the\n"
-               "host that has the newest file, or give this cluster another `credentials.group`.\n",
+        printf("Do not copy %s over a manager's file: other clusters may need its passwords. If this command has just\n"
+               "written it, delete it, since it hides this host's copy, and DROP USER the accounts that were created.\n"
+               "Then run the command on the host that has the managers' file, or with another `credentials.group`.\n",
                spec->defaults_file);
     } else if (list == NULL || code != CLIENT_OK) {
         printf("A manager cannot watch the servers without them. Run this command again when that is corrected, or\n"
