@@ -249,6 +249,8 @@ PHRASE(leaves_data_out, OF_QUARANTINE, "leaves out data that the master has ({se
 PHRASE(binlog_failed, OF_QUARANTINE, "its binary log was turned off after an error, and lacks transactions")
 PHRASE(skipped_own, OF_QUARANTINE, "another cluster has brought back transactions that it wrote as master, and it has "
        "skipped them for their server_id")
+PHRASE(lacks_own_writes, OF_QUARANTINE, "its data is from before a time in which it was master, and a replica skips "
+       "transactions with its own server_id")
 PHRASE(abandoned, OF_QUARANTINE, "it has the data from before the restore")
 
 /* Servers. */

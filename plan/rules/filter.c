@@ -221,6 +221,33 @@ static bool set_aside_for_binlog(struct work *w, uint8_t server)
     return true;
 }
 
+/* A member that was put back to a snapshot keeps its identity. While a dump is loaded, a replica lacks all reign rows
+ * for a moment; so it must be stopped, as after its start, or have the row of a later reign. */
+static bool was_put_back(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_observation *master = evidence_self(w->in->view, w->cluster->master);
+    if (!work_reads(w, server) || f->reigns_denied || f->mysql.lacks_guards || f->channels_n != 1) return false;
+    if (!evidence_ok(w->cluster, master) || !work_is_read_since(w, server)) return false;
+    /* An older reading of the master may have rows that were dropped since. */
+    if (evidence_asked_ms(master) > evidence_asked_ms(evidence_self(w->in->view, server))) return false;
+    bool is_stopped = !f->channels[0].applier && f->channels[0].io == VIEW_IO_NO;
+    FOR_EACH_PLAN(w, p) {
+        if (!fsm_plan_is_promotion(p) || p->to != server || p->epoch + FILTER_EPOCHS_SEEN <= w->cluster->epoch) continue;
+        if (!filter_has_reign(&master->facts, p->epoch) || filter_has_reign(f, p->epoch)) continue;
+        if (is_stopped || filter_last_reign(f) > p->epoch) return true;
+    }
+    return false;
+}
+
+static bool set_aside_as_put_back(struct work *w, uint8_t server)
+{
+    struct text reason = work_set_state(w, server, SERVER_QUARANTINED);
+    WORK_SAY(w, &reason, lacks_own_writes);
+    WORK_WHY(w, "%s is quarantined: %s", work_name(w, server), PHRASE_SHOWN(reason.base));
+    return true;
+}
+
 bool filter_set_aside(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -230,6 +257,7 @@ bool filter_set_aside(struct work *w)
         struct text t = TEXT_ON(filters);
         if (s->state != SERVER_MEMBER || i == w->cluster->master || f == NULL) continue;
         if (binlog_has_failed(w->in->view, i)) return set_aside_for_binlog(w, i);
+        if (was_put_back(w, i)) return set_aside_as_put_back(w, i);
         if (!filter_list(w->cluster, i, f, &t)) continue;
         MARK(filter_sets_aside);
         struct text reason = work_set_state(w, i, SERVER_QUARANTINED);

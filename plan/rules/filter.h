@@ -28,6 +28,8 @@ bool filter_set_aside(struct work *w);
 /* Why the server with these facts must not replicate, and the cure; NULL: it logs what it applies. */
 const char *filter_logging_problem(const struct view_facts *f);
 
+enum { FILTER_EPOCHS_SEEN = 8 }; /* A server reports only its newest reign rows: certainly so many. */
+
 /* True when the server with these facts has the reign row of that epoch. */
 bool filter_has_reign(const struct view_facts *f, uint64_t epoch);
 /* The highest epoch of which it has that row; 0: none. */

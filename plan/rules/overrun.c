@@ -13,8 +13,6 @@
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
 
-enum { EPOCHS_SEEN = 8 }; /* A server reports only its newest reign rows: certainly so many. */
-
 static bool has_replaced(const struct fsm_plan *p)
 {
     if (p->kind != PLAN_FAILOVER) return false;
@@ -158,7 +156,7 @@ static bool is_row_in_history(const struct work *w, uint64_t epoch)
 /* The first of those GTIDs is the row of that reign, so a server that has one without that row has the old one. */
 static bool has_old_ones(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
 {
-    if (!fsm_plan_is_promotion(p) || p->epoch + EPOCHS_SEEN <= w->cluster->epoch) return false;
+    if (!fsm_plan_is_promotion(p) || p->epoch + FILTER_EPOCHS_SEEN <= w->cluster->epoch) return false;
     if (filter_has_reign(f, p->epoch)) return false;
     return is_row_in_history(w, p->epoch) && has_reused(w, f->executed, p);
 }

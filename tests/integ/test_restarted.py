@@ -76,3 +76,29 @@ def test_master_on_an_old_copy_of_its_disk_is_replaced(scene):
     assert not master.is_writable()
     master.stop()
     assert stage.finish_under(backup) == []
+
+
+@pytest.mark.only_in_full
+def test_former_master_on_an_old_copy_of_its_disk_is_quarantined(scene):
+    """It would skip what it wrote as master, and could be promoted without that."""
+    stage = Stage(scene, servers_n=3)
+    stage.set_up()
+    db1, db2, _ = stage.cluster.servers
+
+    def replace_disk(source, target):
+        with stage.group.paused():
+            db2.stop()
+            shutil.rmtree(target, ignore_errors=True)
+            shutil.copytree(source, target)
+            db2.start()
+            db2.wait_ready()
+
+    replace_disk(db2.data, scene.path("copy"))
+    for new, old in (db1, db2), (db2, db1), (db1, db2):
+        if new.value("@@read_only"):
+            stage.group.switch_over("shop", "--to", new.name)
+        stage.write(20)
+        stage.wait_whole(new, old, 60)
+    replace_disk(scene.path("copy"), db2.data)
+    stage.group.wait_cluster(lambda c: c["servers"][1]["state"] == "quarantined" and c["lossless"]
+                             and "before a time in which it was master" in c["text"], "db2 is quarantined", 60)
