@@ -57,6 +57,8 @@ bool evidence_failed_within(const struct fsm_cluster *cluster, const struct view
 /* True when 'facts' carry the identity of another server than the one enrolled as 'server'. A missing identity proves
  * nothing. */
 bool evidence_is_foreign(const struct fsm_cluster *cluster, uint8_t server, const struct view_facts *facts);
+/* True when that identity is on the very process that was enrolled: a dump of another server was loaded. */
+bool evidence_has_loaded_identity(const struct fsm_cluster *cluster, uint8_t server, const struct view_facts *facts);
 /* True when the enrolled server has not the server_id that was recorded. Its transactions would count as errant,
  * and a twin would drop them. */
 bool evidence_has_other_id(const struct fsm_cluster *cluster, uint8_t server, const struct view_facts *facts);

@@ -138,6 +138,13 @@ bool evidence_is_foreign(const struct fsm_cluster *cluster, uint8_t server, cons
     return facts->set && enrolled[0] != '\0' && facts->identity[0] != '\0' && !text_equal(facts->identity, enrolled);
 }
 
+bool evidence_has_loaded_identity(const struct fsm_cluster *cluster, uint8_t server, const struct view_facts *facts)
+{
+    const struct fsm_server *s = &cluster->servers[server];
+    if (!evidence_is_foreign(cluster, server, facts) || facts->server_id != s->server_id) return false;
+    return s->started_s != 0 && facts->started_s == s->started_s;
+}
+
 bool evidence_has_other_id(const struct fsm_cluster *cluster, uint8_t server, const struct view_facts *facts)
 {
     const struct fsm_server *s = &cluster->servers[server];

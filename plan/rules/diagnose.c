@@ -611,6 +611,10 @@ const char *diagnose_server(const struct fsm_cluster *cluster, const struct view
 {
     if (server >= cluster->servers_n) return NULL;
     const struct view_observation *best = evidence_best(cluster, view, server);
+    if (best != NULL && evidence_has_loaded_identity(cluster, server, &best->facts)) {
+        return ADVICE(&best->facts, "its regent.fence was overwritten, as by a dump of another server: ",
+                      ADVICE_DROP_FENCE, " there");
+    }
     if (server == cluster->master) {
         bool leaves_out = best != NULL && filter_is_unlogged(cluster, &best->facts);
         if (leaves_out) return "does not log all data (binlog_do_db, binlog_ignore_db): no replica has the rest";

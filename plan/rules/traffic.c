@@ -96,6 +96,11 @@ static bool may_be_unknown_master(const struct traffic_question *q)
     return master == NULL || master->read_only;
 }
 
+static bool is_other_server(const struct traffic_question *q, const struct view_facts *f)
+{
+    return evidence_is_foreign(q->cluster, q->server, f) && !evidence_has_loaded_identity(q->cluster, q->server, f);
+}
+
 static struct traffic_verdict judge_master(const struct traffic_question *q)
 {
     const struct view_facts *f = facts_in(q, q->server);
@@ -106,9 +111,7 @@ static struct traffic_verdict judge_master(const struct traffic_question *q)
         return verdict(TRAFFIC_UNSURE, "it may be a master that this manager has not heard of");
     }
     if (is_replaced_unheard(q)) return verdict(TRAFFIC_NO, "other managers have replaced it");
-    if (f != NULL && evidence_is_foreign(q->cluster, q->server, f)) {
-        return verdict(TRAFFIC_NO, "another server answers at its address");
-    }
+    if (f != NULL && is_other_server(q, f)) return verdict(TRAFFIC_NO, "another server answers at its address");
     if (is_offline(q)) return verdict(TRAFFIC_NO, VIEW_OFFLINE);
     if (f != NULL) return f->read_only ? verdict(TRAFFIC_NO, "master, but read-only") : verdict(TRAFFIC_YES, "master");
     if (is_opening(q) || fsm_is_opening(q->cluster)) return verdict(TRAFFIC_NO, "not writable yet");
@@ -191,9 +194,7 @@ static struct traffic_verdict judge_head(const struct traffic_question *q)
     const struct view_facts *f = facts_in(q, q->server);
     if (is_offline(q)) return verdict(TRAFFIC_NO, VIEW_OFFLINE);
     if (f == NULL) return judge_health(q);
-    if (evidence_is_foreign(q->cluster, q->server, f)) {
-        return verdict(TRAFFIC_NO, "another server answers at its address");
-    }
+    if (is_other_server(q, f)) return verdict(TRAFFIC_NO, "another server answers at its address");
     if (fsm_doubt_keeps_out(&q->cluster->servers[q->server].doubt)) return verdict(TRAFFIC_NO, "its data is in doubt");
     if (!f->read_only) return verdict(TRAFFIC_NO, "it accepts writes");
     return does_site_lag(q) ? verdict(TRAFFIC_NO, "its site lags") : verdict(TRAFFIC_YES, "head");
@@ -215,9 +216,7 @@ static struct traffic_verdict judge_replica(const struct traffic_question *q)
     }
     if (is_offline(q)) return verdict(TRAFFIC_NO, VIEW_OFFLINE);
     if (f == NULL) return judge_health(q);
-    if (evidence_is_foreign(q->cluster, q->server, f)) {
-        return verdict(TRAFFIC_NO, "another server answers at its address");
-    }
+    if (is_other_server(q, f)) return verdict(TRAFFIC_NO, "another server answers at its address");
     if (does_site_lag(q)) return verdict(TRAFFIC_NO, "its site lags");
     return f->read_only ? judge_replication(q, f) : verdict(TRAFFIC_NO, "it accepts writes");
 }

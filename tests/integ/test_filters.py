@@ -2,6 +2,7 @@
 import pytest
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
+from jepsen.stage.outside import Api
 from jepsen.stage.scene import wait_for
 
 pytestmark = pytest.mark.both_in_full
@@ -108,3 +109,20 @@ def test_schema_regent_is_dropped(scene):
     lab.group.wait_ok("db1")
     lab.master.kill()
     lab.wait_promoted(lab.db2)
+
+
+@pytest.mark.only_in_full
+def test_dump_of_a_replica_is_loaded_into_the_master(scene):
+    """It has that replica's regent.fence, which reaches all servers."""
+    lab = Lab(scene)
+    lab.group = Group(scene)  # The API needs TLS.
+    api = Api(lab.group)
+    lab.enrol()
+    lab.group.wait_ok("db1")
+    lab.master.sql(f"UPDATE regent.fence SET identity = '{lab.db3.value('identity FROM regent.fence')}'")
+    lab.group.wait_cluster(lambda c: all("was overwritten" in s["reason"] for s in c["servers"][:2]), "both are named")
+    assert "DROP TABLE regent.fence" in lab.group.regent("status")[1]
+    assert api.plain(lab.group.wait_leader(), "/primary?server=db1")[0] == 200
+    for server in lab.master, lab.db2:
+        server.force("DROP TABLE regent.fence", logged=False)
+    lab.group.wait_ok("db1", 60)
