@@ -10,6 +10,7 @@
 #include "fsm/invariant.h"
 #include "fsm/kind.h"
 #include "fsm/limits.h"
+#include "fsm/roll.h"
 #include "fsm/site.h"
 #include "fsm/version.h"
 #include "lib/net/frame.h"
@@ -462,11 +463,36 @@ enum answer_kind answer_pause(const struct answer_world *w, const struct client_
     return ANSWER_PROPOSE;
 }
 
+/* The agents would end after their present step, perhaps with mysqld stopped, or its data deleted. */
+static bool has_unfinished_work(const struct fsm_cluster *c, struct text *why)
+{
+    if (c->paused) return false; /* The way out when that work hangs. */
+    if (fsm_roll_runs(c)) {
+        text_addf(why, "%s is being restarted: wait for that, or regent cluster cancel %s", c->name, c->name);
+        return true;
+    }
+    if (fsm_options_change_runs(&c->options_change)) {
+        text_addf(why, "options of %s are being set: wait for that", c->name);
+        return true;
+    }
+    for (const struct fsm_server *s = c->servers; s < c->servers + c->servers_n; s++) {
+        if (s->job.kind != JOB_REBUILD || !fsm_job_runs(&s->job)) continue;
+        text_addf(why, "%s is being rebuilt: wait for that, or regent server cancel %s %s", s->name, c->name, s->name);
+        return true;
+    }
+    return false;
+}
+
 enum answer_kind answer_remove(const struct answer_world *w, const struct client_request *r,
                                struct fsm_command *command, struct client_answer *a)
 {
-    (void)w;
-    (void)a;
+    const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
+    char why[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(why);
+    if (cluster != NULL && has_unfinished_work(cluster, &t)) {
+        answer_refuse(a, FSM_UNSAFE, why);
+        return ANSWER_NOW;
+    }
     command->kind = CMD_CLUSTER_REMOVE;
     TEXT_COPY(command->u.cluster_remove.cluster, r->cluster);
     return ANSWER_PROPOSE;

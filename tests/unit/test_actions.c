@@ -446,6 +446,11 @@ static void removals_name_their_steps(void **state)
     assert_int_equal(look(r), CLIENT_FAILED);
     assert_int_equal(dry(request(CLIENT_CLUSTER_REMOVE, "")), CLIENT_OK);
     assert_non_null(strstr(answer.json, "no failover happens"));
+    struct fsm_job *job = &shop->servers[2].job, idle = *job;
+    *job = (struct fsm_job){.kind = JOB_REBUILD, .state = PLAN_STATE_RUNNING, .token = 1};
+    assert_int_equal(dry(request(CLIENT_CLUSTER_REMOVE, "")), CLIENT_REFUSED);
+    assert_non_null(strstr(answer.text, "regent server cancel shop db3"));
+    *job = idle;
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
