@@ -230,7 +230,7 @@ def test_a_removed_cluster_keeps_the_options_of_its_owner(scene: Scene) -> None:
     server, agent = stage.cluster.backup, stage.agents["db2"]
     change(stage, "max_connections=77")
     time.sleep(3)  # Nothing shows when the agent has taken the end of the change, or the removal.
-    regent(stage, "cluster", "remove", "shop", "--yes")
+    assert "max_connections=77" in stage.group.regent("cluster", "remove", "shop", "--yes")[2]
     time.sleep(2)
     lines = tail(agent.option_file, 100)
     with open(agent.option_file, "w") as f:

@@ -227,6 +227,10 @@ static enum client_code remove_cluster(struct job *job, struct asker *k)
         MUST(json_object_set_new(result, "servers", reports) == 0);
         if (job->cli->json) print_json(result);
         else print_reports(job, reports);
+        if (job->spec.server_options[0] != '\0') {
+            fprintf(stderr, "regent: WARNING: if you add %s again, its file needs these as `server_options`, or the "
+                            "agents take them out of the option files:\n%s", job->spec.name, job->spec.server_options);
+        }
     }
     json_decref(result);
     json_decref(status);
