@@ -92,6 +92,9 @@ static void add_assumptions(const struct fsm_cluster *declared, const struct fsm
 {
     if (declared == NULL) text_add(t, "Assumed: the cluster is declared, and its servers are healthy. None was read.");
     else text_add(t, "Assumed: the file is applied, new servers are healthy, and replicas have caught up.");
+    if (declared != NULL && declared->watch_only) {
+        text_add(t, " It is only watched: it is judged as managed, with all its servers healthy.");
+    }
     if (spec->standby_of[0] != '\0' || (declared != NULL && fsm_site_is_standby(declared))) {
         text_add(t, " It is judged as the primary site.");
     }

@@ -130,6 +130,7 @@ def assert_reports_tell_the_truth(user):
     code, text = user.api.plain(leader, "/primary?server=db1")
     assert code == 503 and "only watched" in text
     wait_for("whatif answers", 20, lambda: re.search("db2 takes over.*only watched", user.regent("whatif shop"), re.S))
+    assert "with all its servers healthy" in user.regent("whatif shop.yaml")
 
 
 def assert_acts_are_refused(user):
