@@ -301,9 +301,10 @@ static void judge_data(const struct work *w, struct returning *r)
 }
 
 /* An earlier attempt made it follow a master that was replaced since. */
-static bool has_received_a_tail(const struct work *w, const struct view_facts *f)
+static bool has_received_a_tail(const struct work *w, uint8_t server)
 {
-    const struct view_facts *m = facts_of(w, w->cluster->master);
+    const struct view_facts *f = facts_of(w, server), *m = facts_of(w, w->cluster->master);
+    if (overrun_has_tail_since(w, server, f->token)) return true; /* That one may be the master again by now. */
     if (evidence_channel_from(w->cluster, f, w->cluster->master) != NULL) return false;
     if (traits_of(w->cluster)->refuses_replica_ahead) {
         return is_beyond_failover(w, f->executed) || is_beyond_failover(w, f->channels[0].received);
@@ -362,7 +363,7 @@ static void judge_channel(const struct work *w, struct returning *r)
     } else if (errant_is_in(w, f->executed) && !MUTANT(rejoins_with_tail)) {
         MARK(rejoin_replicated_tail);
         hinder(r, RETURNING_REBUILD, "it has replicated transactions that the present master lacks", "");
-    } else if (has_received_a_tail(w, f) && !MUTANT(rejoins_with_tail)) {
+    } else if (has_received_a_tail(w, r->server) && !MUTANT(rejoins_with_tail)) {
         MARK(rejoin_received_tail);
         hinder(r, RETURNING_REBUILD, "it has received transactions that were lost with its successor", "");
     } else if (has_received_more_of_ring(w, r)) {

@@ -81,6 +81,16 @@ const struct fsm_plan *overrun_find(const struct work *w, uint8_t server)
     return first;
 }
 
+bool overrun_has_tail_since(const struct work *w, uint8_t server, uint64_t token)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (p->token <= token || !has_replaced(p) || !is_past(w, facts_of(w, server), p)) continue;
+        if (p->from == w->cluster->master) MARK(rejoin_has_tail_of_present_master);
+        return true;
+    }
+    return false;
+}
+
 bool overrun_is_undone(const struct work *w, uint8_t server, const struct fsm_plan *end)
 {
     const struct fsm_state *state = w->in->state;

@@ -10,6 +10,8 @@
 
 /* The failover past whose target this member has replicated from the old master; NULL: none. */
 const struct fsm_plan *overrun_find(const struct work *w, uint8_t server);
+/* True when 'server' has a part of the tail of a master that was replaced after the plan 'token'. */
+bool overrun_has_tail_since(const struct work *w, uint8_t server, uint64_t token);
 /* True when all that the server has after the target of 'end' was undone on the former master. */
 bool overrun_is_undone(const struct work *w, uint8_t server, const struct fsm_plan *end);
 /* Quarantines such a replica, so that it rejoins; or for a rebuild, when it is too late. True when it proposed. */
