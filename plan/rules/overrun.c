@@ -129,12 +129,22 @@ bool overrun_is_of_other_data(const struct fsm_cluster *cluster, const struct fs
     return is_before_enrolment && !position_contains(cluster->flavour, position, s->tail.after);
 }
 
+/* True when the plan has made a head, which is not opened. It needs a fence if the site has just been the primary. */
+static bool has_made_head(const struct work *w, const struct fsm_plan *p)
+{
+    if (p->fence == FENCE_NOT_NEEDED) return true;
+    bool was_not_opened = p->state == PLAN_STATE_FINISHED && p->step_at[STEP_OPEN].us == 0;
+    if (!fsm_site_is_in_set(w->cluster) || p->kind != PLAN_FAILOVER || !was_not_opened) return false;
+    MARK(overrun_head_was_fenced);
+    return true;
+}
+
 /* A server uses the GTIDs of its undone tail again, in the reign that plan 'p' begins. True when 'position' has one of
  * them, old or new. */
 static bool has_reused(const struct work *w, const char *position, const struct fsm_plan *p)
 {
     const struct fsm_state *state = w->in->state;
-    if (!fsm_plan_is_promotion(p) || p->fence == FENCE_NOT_NEEDED) return false;
+    if (!fsm_plan_is_promotion(p) || has_made_head(w, p)) return false;
     /* The removal of the old master takes its reign out of the record. */
     bool has_ended_reign = p->ended_reigns_n > 0 || (p->from == FSM_SERVER_NONE && p->kind != PLAN_ADOPT);
     for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
@@ -187,7 +197,7 @@ static bool may_have_old_ones(const struct work *w, const struct view_facts *f)
 static bool began_as_head(const struct work *w)
 {
     FOR_EACH_PLAN(w, p) {
-        if (fsm_plan_is_promotion(p) && p->epoch == w->cluster->epoch) return p->fence == FENCE_NOT_NEEDED;
+        if (fsm_plan_is_promotion(p) && p->epoch == w->cluster->epoch) return has_made_head(w, p);
     }
     return false;
 }
