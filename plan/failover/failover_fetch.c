@@ -50,7 +50,13 @@ static bool advise_other(struct work *w, enum verb_kind kind)
                  work_error(w, w->plan->to, kind));
         return true;
     }
-    return false;
+    if (!w->plan->by_operator || !is_idle(w) || !is_master_back(w)) return false;
+    MARK(operator_candidate_idle_beside_master);
+    WORK_WHY(w, "%s executes nothing, and Regent waits for it; to let %s continue, which answers, run regent plan "
+                "abort %llu (%s)",
+             work_name(w, w->plan->to), work_name(w, w->plan->from), (unsigned long long)w->plan->token,
+             work_error(w, w->plan->to, kind));
+    return true;
 }
 
 /* If another server has executed all of it, the next plan tries that server first (choose_candidate). */
