@@ -76,6 +76,19 @@ bool revoke_can_hold(const struct work *w, const struct revoke *r, uint8_t serve
     return !revoke_keeps_backlog(w, r, server) || has_executed_target(w, r, server); /* It cannot send its relay log. */
 }
 
+/* A closed master still applies what its channels bring. Those clusters send that again to its successor. */
+static bool has_more_only_of_ring(const struct work *w, const struct revoke *r)
+{
+    ring_set others = ring_others(w->in->state, w->in->cluster);
+    char own[FSM_GTID_SIZE];
+    if (fsm_site_is_in_set(w->cluster) || ring_is_empty(others)) return false;
+    if (!ring_rest(w->in->state, others, r->found[old_master(w)].received, own)) return false;
+    if (!position_contains(w->cluster->flavour, r->target, own)) return false;
+    if (position_conflicts(w->cluster->flavour, r->target, own)) return false;
+    MARK(revoke_closed_master_ahead_in_ring);
+    return true;
+}
+
 /* MariaDB: what the candidate of a failed failover has fetched from other clusters (R2) is in their domains. The
  * source takes such a replica only with gtid_ignore_duplicates. */
 static bool is_ahead_only_in_ring(const struct work *w, const struct revoke *r, uint8_t server, uint8_t to)
@@ -262,6 +275,7 @@ bool revoke_choose_target(const struct work *w, struct revoke *r, enum fsm_fence
     if (choose_among(w, r, kept | FSM_BIT(old_master(w)), to, holder)) return true;
     /* Only an operator gives up what the old master alone has. That is saved when it rejoins (S5). */
     bool can_go_on = to != old_master(w) && choose_among(w, r, kept & ~FSM_BIT(old_master(w)), to, holder);
+    if (can_go_on && has_more_only_of_ring(w, r)) return true;
     if (can_go_on && w->plan->accept_loss) {
         MARK(revoke_gives_up_closed_master);
         return true;
