@@ -586,8 +586,9 @@ static bool awaits_comparison(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     if (fsm_doubt_next_check(&s->doubt) == fsm_check_none || server == w->cluster->master) return false;
-    /* Only a server that replicates can be compared. */
-    if (stopped_by_hand(w, server) && !neutralise_has_left(w, server)) return false;
+    /* Only a server that replicates can be compared. A plan stops it too, for a moment. */
+    bool is_settled = w->plan == NULL && work_is_read_since(w, server);
+    if (is_settled && stopped_by_hand(w, server) && !neutralise_has_left(w, server)) return false;
     return jobs_agent(w, server)->is_running && !fsm_window_runs(&s->window) && s->leaving == 0;
 }
 
