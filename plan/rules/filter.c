@@ -233,7 +233,10 @@ static bool was_put_back(const struct work *w, uint8_t server)
     if (evidence_asked_ms(master) > evidence_asked_ms(evidence_self(w->in->view, server))) return false;
     bool is_stopped = !f->channels[0].applier && f->channels[0].io == VIEW_IO_NO;
     FOR_EACH_PLAN(w, p) {
-        if (!fsm_plan_is_promotion(p) || p->to != server || p->epoch + FILTER_EPOCHS_SEEN <= w->cluster->epoch) continue;
+        if (!fsm_plan_is_promotion(p) || p->to != server) continue;
+        /* Else it has written no row, and the master's may be that of a cluster that was linked until just now. */
+        if (p->fence == FENCE_NOT_NEEDED || p->step_at[STEP_OPEN].us == 0) continue;
+        if (p->epoch + FILTER_EPOCHS_SEEN <= w->cluster->epoch) continue;
         if (!filter_has_reign(&master->facts, p->epoch) || filter_has_reign(f, p->epoch)) continue;
         if (is_stopped || filter_last_reign(f) > p->epoch) return true;
     }
