@@ -129,22 +129,12 @@ bool overrun_is_of_other_data(const struct fsm_cluster *cluster, const struct fs
     return is_before_enrolment && !position_contains(cluster->flavour, position, s->tail.after);
 }
 
-/* True when the plan has made a head, which is not opened. It needs a fence if the site has just been the primary. */
-static bool has_made_head(const struct work *w, const struct fsm_plan *p)
-{
-    if (p->fence == FENCE_NOT_NEEDED) return true;
-    bool was_not_opened = p->state == PLAN_STATE_FINISHED && p->step_at[STEP_OPEN].us == 0;
-    if (!fsm_site_is_in_set(w->cluster) || p->kind != PLAN_FAILOVER || !was_not_opened) return false;
-    MARK(overrun_head_was_fenced);
-    return true;
-}
-
 /* A server uses the GTIDs of its undone tail again, in the reign that plan 'p' begins. True when 'position' has one of
  * them, old or new. */
 static bool has_reused(const struct work *w, const char *position, const struct fsm_plan *p)
 {
     const struct fsm_state *state = w->in->state;
-    if (!fsm_plan_is_promotion(p) || has_made_head(w, p)) return false;
+    if (!fsm_plan_is_promotion(p) || p->fence == FENCE_NOT_NEEDED) return false;
     /* The removal of the old master takes its reign out of the record. */
     bool has_ended_reign = p->ended_reigns_n > 0 || (p->from == FSM_SERVER_NONE && p->kind != PLAN_ADOPT);
     for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
@@ -181,10 +171,23 @@ static bool has_old_ones(const struct work *w, const struct view_facts *f, const
     return is_row_in_history(w, p->epoch) && has_reused(w, f->executed, p);
 }
 
+/* A head needs a fence if its site has just been the primary. It is not opened, so its row comes long after the target
+ * of that plan: only a replica that has all of a later reading of the master must have that row. */
+static bool may_still_get_row(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
+{
+    const struct view_facts *master = facts_of(w, w->cluster->master);
+    bool was_not_opened = p->state == PLAN_STATE_FINISHED && p->step_at[STEP_OPEN].us == 0;
+    if (!fsm_site_is_in_set(w->cluster) || p->kind != PLAN_FAILOVER || !was_not_opened) return false;
+    MARK(overrun_head_was_fenced);
+    if (w->plan != NULL || !work_is_read_since(w, w->cluster->master)) return true;
+    return !filter_has_reign(master, p->epoch) || !position_contains(w->cluster->flavour, f->executed, master->binlog);
+}
+
 /* A replica that has the tail, and reconnects only after the promotion, skips the new transactions. */
 static bool has_skipped(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
 {
-    return has_old_ones(w, f, p) && position_contains(w->cluster->flavour, f->executed, p->target);
+    if (!has_old_ones(w, f, p) || !position_contains(w->cluster->flavour, f->executed, p->target)) return false;
+    return !may_still_get_row(w, f, p);
 }
 
 static bool may_have_old_ones(const struct work *w, const struct view_facts *f)
@@ -197,7 +200,7 @@ static bool may_have_old_ones(const struct work *w, const struct view_facts *f)
 static bool began_as_head(const struct work *w)
 {
     FOR_EACH_PLAN(w, p) {
-        if (fsm_plan_is_promotion(p) && p->epoch == w->cluster->epoch) return has_made_head(w, p);
+        if (fsm_plan_is_promotion(p) && p->epoch == w->cluster->epoch) return p->fence == FENCE_NOT_NEEDED;
     }
     return false;
 }
