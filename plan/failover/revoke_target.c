@@ -76,11 +76,14 @@ bool revoke_can_hold(const struct work *w, const struct revoke *r, uint8_t serve
     return !revoke_keeps_backlog(w, r, server) || has_executed_target(w, r, server); /* It cannot send its relay log. */
 }
 
-/* A closed master still applies what its channels bring. Those clusters send that again to its successor. */
+/* A closed master still applies what its channels bring. The clusters that answer send that again. */
 static bool has_more_only_of_ring(const struct work *w, const struct revoke *r)
 {
-    ring_set others = ring_others(w->in->state, w->in->cluster);
+    ring_set linked = ring_others(w->in->state, w->in->cluster), others = {0};
     char own[FSM_GTID_SIZE];
+    RING_EACH(c, linked) {
+        if (ring_master(w, c) != NULL) ring_add(&others, c);
+    }
     if (fsm_site_is_in_set(w->cluster) || ring_is_empty(others)) return false;
     if (!ring_rest(w->in->state, others, r->found[old_master(w)].received, own)) return false;
     if (!position_contains(w->cluster->flavour, r->target, own)) return false;
@@ -273,7 +276,7 @@ bool revoke_choose_target(const struct work *w, struct revoke *r, enum fsm_fence
     /* No follower can send it: the closed master has at least what it acknowledged. */
     if (!r->is_closed) return false;
     if (choose_among(w, r, kept | FSM_BIT(old_master(w)), to, holder)) return true;
-    /* Only an operator gives up what the old master alone has. That is saved when it rejoins (S5). */
+    /* Only an operator gives up what no other server has. That is saved when it rejoins (S5). */
     bool can_go_on = to != old_master(w) && choose_among(w, r, kept & ~FSM_BIT(old_master(w)), to, holder);
     if (can_go_on && has_more_only_of_ring(w, r)) return true;
     if (can_go_on && w->plan->accept_loss) {
