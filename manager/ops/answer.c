@@ -464,15 +464,16 @@ enum answer_kind answer_pause(const struct answer_world *w, const struct client_
 }
 
 /* The agents would end after their present step, perhaps with mysqld stopped, or its data deleted. */
-static bool has_unfinished_work(const struct fsm_cluster *c, struct text *why)
+static bool has_unfinished_work(const struct fsm_state *state, const struct fsm_cluster *c, struct text *why)
 {
     if (c->paused) return false; /* The way out when that work hangs. */
+    if (fsm_cluster_invariant(state, c) != NULL) return false; /* Then it never ends. */
     if (fsm_roll_runs(c)) {
         text_addf(why, "%s is being restarted: wait for that, or regent cluster cancel %s", c->name, c->name);
         return true;
     }
     if (fsm_options_change_runs(&c->options_change)) {
-        text_addf(why, "options of %s are being set: wait for that", c->name);
+        text_addf(why, "options of %s are being set: wait for that (if it hangs: regent cluster pause)", c->name);
         return true;
     }
     for (const struct fsm_server *s = c->servers; s < c->servers + c->servers_n; s++) {
@@ -489,7 +490,7 @@ enum answer_kind answer_remove(const struct answer_world *w, const struct client
     const struct fsm_cluster *cluster = fsm_cluster_find(w->state, r->cluster);
     char why[FSM_TEXT_SIZE];
     struct text t = TEXT_ON(why);
-    if (cluster != NULL && has_unfinished_work(cluster, &t)) {
+    if (cluster != NULL && has_unfinished_work(w->state, cluster, &t)) {
         answer_refuse(a, FSM_UNSAFE, why);
         return ANSWER_NOW;
     }
