@@ -39,6 +39,7 @@ bool filter_is_unlogged(const struct fsm_cluster *cluster, const struct view_fac
 
 const char *filter_logging_problem(const struct view_facts *f)
 {
+    if (f->has_binlog_failed) return NULL; /* No option is wrong: plan/binlog.h. */
     if (!f->binlog_on) return "its binary log is off: restart it with log_bin";
     if (f->log_replica_updates) return NULL;
     return ADVICE(f, "it does not log what it replicates: restart it with ", ADVICE_LOG_UPDATES, " = 1");
@@ -260,6 +261,8 @@ bool filter_set_aside(struct work *w)
         struct text t = TEXT_ON(filters);
         if (s->state != SERVER_MEMBER || i == w->cluster->master || f == NULL) continue;
         if (binlog_has_failed(w->in->view, i)) return set_aside_for_binlog(w, i);
+        /* Only the leader's own probe shows why a binary log is off. */
+        if (!f->binlog_on && work_reads(w, i) && facts_of(w, i)->binlog_on) continue;
         if (was_put_back(w, i)) return set_aside_as_put_back(w, i);
         if (!filter_list(w->cluster, i, f, &t)) continue;
         MARK(filter_sets_aside);
