@@ -1,8 +1,9 @@
 /* See checkup.h. */
-#include "model/words.h"
 #include "mysql/checkup.h"
 
 #include <inttypes.h>
+
+#include "model/words.h"
 
 enum { GUARD_REFUSES = 1242, READ_ONLY = 1290 };
 

@@ -1,6 +1,7 @@
 /* See passwords.h. PURE. */
-#include "model/words.h"
 #include "mysql/passwords.h"
+
+#include "model/words.h"
 
 void passwords_write_question(enum fsm_flavour flavour, const struct account *accounts, unsigned n, struct text *sql)
 {

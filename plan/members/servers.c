@@ -3,7 +3,6 @@
  * Happy path of a removal: plan ATTACH replaces a leaving backup, plan DETACH takes it out of A, plans SHAPE and FOLLOW
  * move its replicas; then it is deleted. It acknowledges until its successor does, so no commit waits.
  * Failure modes: the successor or the server itself is lost on the way: the server stays, and status says why. */
-#include "plan/rules/ring.h"
 #include "plan/servers.h"
 
 #include "model/advice.h"
@@ -15,6 +14,7 @@
 #include "plan/rules/filter.h"
 #include "plan/rules/ndb.h"
 #include "plan/rules/proof.h"
+#include "plan/rules/ring.h"
 
 enum {
     SEEMS_AHEAD_MS = 5000, /* So long a request waits for a reading of the master that follows the replica's. */

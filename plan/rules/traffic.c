@@ -1,8 +1,8 @@
 /* Where clients may be sent: traffic.h. PURE. */
-#include "fsm/restore.h"
 #include "plan/traffic.h"
 
 #include "fsm/kind.h"
+#include "fsm/restore.h"
 #include "fsm/site_move.h"
 #include "model/position.h"
 #include "model/traits.h"

@@ -55,7 +55,7 @@ static bool can_open(const struct work *to, const char *site, struct text *why)
     return false;
 }
 
-/* No verb reaches the head before its site is primary, and then there is no way back. NULL: nothing is known. */
+/* No verb reaches the head before its site is primary, and then there is no way back. NULL: no problem is known. */
 static const char *head_problem(const struct work *to)
 {
     const struct view_facts *f = facts_of(to, to->cluster->master);
