@@ -213,7 +213,10 @@ static void a_candidate_that_progresses_is_waited_for(void **state)
     assert_fails();
     plan->by_operator = true;
     assert_stays();
-    assert_null(strstr(update.why, "abort"));
+    assert_non_null(strstr(update.why, "to let db1 continue, which answers, run regent plan abort "));
+    handmade_fails(h, DB1, VIEW_REFUSED);
+    assert_stays();
+    assert_null(strstr(update.why, "abort")); /* No server would do better. */
     TEXT_COPY(h->view.managers[0].servers[DB3].facts.executed, "0-11-1234");
     assert_stays();
     assert_non_null(strstr(update.why, "to db3, which is ahead, first run regent plan abort "));
