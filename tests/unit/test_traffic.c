@@ -161,7 +161,7 @@ static void data_that_is_given_up_gets_no_clients(void **state)
     struct fsm_cluster *cluster = &w->state->clusters[0], before = *cluster;
     cluster->epoch = 0;
     assert_int_equal(judge(DB3, TRAFFIC_REPLICA, -1), TRAFFIC_UNSURE);
-    cluster->servers[DB3].fork.stage = FORK_DIVERGED; /* Its site is copied anew. */
+    cluster->servers[DB3].fork.stage = FORK_DIVERGED; /* Its site gets a new copy. */
     assert_int_equal(judge(DB3, TRAFFIC_REPLICA, -1), TRAFFIC_NO);
     cluster->restore.stage = RESTORE_COPYING;
     assert_int_equal(judge(DB1, TRAFFIC_PRIMARY, -1), TRAFFIC_NO);
