@@ -92,6 +92,11 @@ static void shake_hands(struct conn *conn)
         conn_fail(conn, CONN_REFUSED_TLS, e.text);
         return;
     }
+    /* The handshake went by the files in force when it began, and conn_net_check() leaves it out until it is ready. */
+    if (tls_check_again(conn->net->tls, &conn->identity, &e) != 0) {
+        conn_fail(conn, CONN_REFUSED_TLS, e.text);
+        return;
+    }
     if (!conn->accepted && agreed != conn->protocol) {
         conn_fail(conn, CONN_REFUSED_TLS, "it agreed on another protocol than was asked for");
         return;

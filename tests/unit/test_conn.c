@@ -659,6 +659,22 @@ static void test_a_revoked_one_is_cut_off_and_others_are_not(void **state)
     assert_non_null(strstr(w->out.why, "our certificate was revoked"));
 }
 
+/* Its handshake goes on with the list that it began with, and the check after the reload finds it not yet ready. */
+static void test_who_is_revoked_during_its_handshake_is_not_let_in(void **state)
+{
+    struct world *w = *state;
+    struct err e = {0};
+    world_dial(w, w->address);
+    WAIT_UNTIL(w, w->accepting.list != NULL);
+    assert_int_equal(w->accepting.list->state, CONN_GREETING);
+    fixture_write_crl(&w->files, "crl", tls_self(w->dialling.tls)->serial, FIXTURE_DAY_S * 10);
+    assert_int_equal(tls_reload(w->accepting_tls, &e), 0);
+    conn_net_check(&w->accepting);
+    WAIT_UNTIL(w, w->in.closed_n == 1 || w->in.ready);
+    assert_false(w->in.ready);
+    assert_non_null(strstr(w->in.why, "revoked"));
+}
+
 static void test_an_old_dialled_connection_is_told(void **state)
 {
     struct world *w = *state;
@@ -708,6 +724,7 @@ int main(void)
         TLS(test_who_gave_up_in_the_queue_owes_no_more),
         TLS(test_more_than_may_wait_are_turned_away),
         TLS(test_a_revoked_one_is_cut_off_and_others_are_not),
+        TLS(test_who_is_revoked_during_its_handshake_is_not_let_in),
         BOTH(test_an_old_dialled_connection_is_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
