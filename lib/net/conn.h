@@ -24,6 +24,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/socket.h>
 #include <sys/uio.h>
 
 #include "lib/base/mtime.h"
@@ -46,11 +47,24 @@ enum {
     CONN_QUEUE_MAX = 8 << 20,   /* A write beyond this ends the connection. */
     CONN_READ_SIZE = 64 << 10,
     CONN_ADDRESSES_MAX = 8,     /* Addresses of a name that are tried. */
+    CONN_NAMES_MAX = 16,        /* Names whose last addresses are kept. */
+    CONN_HOST_SIZE = 256,
     CONN_TEXT_SIZE = 256,
     CONN_AGE_MAX_S = 3600,      /* A dialled connection is then replaced, so that keys and certificates are fresh. */
 };
 
-/* Shared by the connections of this process. The owner's memory, which outlives all of them. */
+struct conn_addresses {
+    unsigned n;
+    struct sockaddr_storage all[CONN_ADDRESSES_MAX]; /* Without a port. */
+};
+
+/* The last answer of the name server. */
+struct conn_known_name {
+    char host[CONN_HOST_SIZE];
+    struct conn_addresses addresses;
+};
+
+/* Shared by the connections of this process. The owner's memory, which outlives them and the last turn of the loop. */
 struct conn_net {
     struct uv_loop_s *loop;
     struct tls *tls;   /* Borrowed. NULL: TCP in the clear, with loopback addresses only. */
@@ -60,6 +74,8 @@ struct conn_net {
     struct conn *list; /* All that are not ended. */
     struct conn_pace pace; /* Addresses that failed: their next handshakes are paced. */
     struct refusal_log refusals; /* Those that were logged last. */
+    struct conn_known_name names[CONN_NAMES_MAX];
+    unsigned next_name; /* The place that a new name takes. */
 };
 
 struct conn_hooks {

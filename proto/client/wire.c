@@ -82,6 +82,18 @@ int wire_open_unix(struct wire *w, const char *path, struct mono deadline, struc
     return 0;
 }
 
+/* Each address gets its share of the time, so that a silent one leaves some for the next. */
+static int connect_to_any(const struct addrinfo *list, bool is_local, struct mono deadline)
+{
+    int fd = -EHOSTUNREACH, left_n = 0;
+    for (const struct addrinfo *a = list; a != NULL; a = a->ai_next) left_n++;
+    for (const struct addrinfo *a = list; left_n > 0 && fd < 0; a = a->ai_next, left_n--) {
+        struct mono now = clock_mono(), until = mono_add_ms(now, mono_since_ms(deadline, now) / left_n);
+        fd = is_local && !address_is_loopback(a->ai_addr) ? -EACCES : connect_to(a->ai_addr, a->ai_addrlen, until);
+    }
+    return fd;
+}
+
 int wire_open_tcp(struct wire *w, const char *address, bool is_local, struct mono deadline, struct err *e)
 {
     char host[HOST_SIZE];
@@ -92,9 +104,7 @@ int wire_open_tcp(struct wire *w, const char *address, bool is_local, struct mon
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *list;
     rv = getaddrinfo(host, strrchr(address, ':') + 1, &hints, &list);
     if (rv != 0) return err_set(e, -EHOSTUNREACH, "%s: %s", address, gai_strerror(rv));
-    int fd = -EHOSTUNREACH;
-    for (const struct addrinfo *a = list; a != NULL && fd < 0; a = a->ai_next)
-        fd = is_local && !address_is_loopback(a->ai_addr) ? -EACCES : connect_to(a->ai_addr, a->ai_addrlen, deadline);
+    int fd = connect_to_any(list, is_local, deadline);
     freeaddrinfo(list);
     if (fd < 0) return err_errno(e, fd, "%s", address);
     int one = 1;
