@@ -3,6 +3,7 @@ certificates are exchanged and revoked while the managers run.
 """
 import concurrent.futures
 import re
+import signal
 import ssl
 import time
 
@@ -40,9 +41,11 @@ def wait_line(manager, pattern, seconds=15):
 def test_each_is_refused_and_told_once(group, peers):
     """Spread over the managers: what one manager may log of one kind in ten seconds has a bound."""
     before = group.status()
-    # The revoked one is not known as such before the list was read.
+    # The list was written twice, and a manager may so far have read only the first, without the revoked one.
     for manager in group.managers:
-        wait_line(manager, "tls.reloaded")
+        since = manager.log_size()
+        manager.process.send_signal(signal.SIGHUP)
+        wait_for(f"{manager.name} reads the list", 15, lambda: manager.lines("tls.reloaded", since))
     place = {name: group.managers[i % len(group.managers)] for i, name in enumerate(peers.rows)}
     with concurrent.futures.ThreadPoolExecutor(len(place)) as pool:
         jobs = {name: pool.submit(peers.run, name, manager.address) for name, manager in place.items()}
