@@ -97,9 +97,19 @@ static void an_older_token_is_refused_also_after_a_restart(void **state)
     assert_int_equal(agent.report.state, PLAN_STATE_FAILED);
 }
 
+/* Its leader still answers, so the last "yes" would hold the virtual IP for ever, also on a read-only server. */
+static void a_refused_order_leaves_the_virtual_ip_to_the_server(void **state)
+{
+    (void)state;
+    agent = (struct agent){.config = &config, .shared = &shared, .report.token = 20, .order.writes = TRAFFIC_YES};
+    orders_take(&agent, &(struct host_order){.token = 19, .writes = TRAFFIC_YES});
+    assert_int_equal(agent.order.writes, TRAFFIC_UNSURE);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(an_older_token_is_refused_also_after_a_restart)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(an_older_token_is_refused_also_after_a_restart),
+                                       cmocka_unit_test(a_refused_order_leaves_the_virtual_ip_to_the_server)};
     log_init(LOG_LEVEL_ERR, false, "test");
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
