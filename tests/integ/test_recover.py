@@ -98,6 +98,16 @@ def test_survivor_makes_a_new_group(stage):
     assert stage.finish()[2] == []
 
 
+def test_a_manager_that_never_had_a_quorum_is_no_survivor(scene):
+    """Its state has no member, so the new group could not record it, and would never work."""
+    manager = Group(scene).managers[0]
+    manager.bootstrap()
+    old_id = group_id(manager)
+    code, _, err = recover(manager, old_id + "\n")
+    assert code == 1 and "ends before it became a member" in err, err
+    assert group_id(manager) == old_id
+
+
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a directory away")
 def test_only_its_owner_recovers_a_directory(scene):
     """Root would write files that regentd cannot read."""

@@ -66,10 +66,10 @@ static uint64_t find_next_generation(const struct log_dir *d)
     unsigned source = snapshot != NULL ? (unsigned)(snapshot - d->image->snapshots) : REPLAY_EMPTY;
     uint64_t last = log_last_index(d->image);
     struct err e = {.text = "entries of its log are missing"};
-    if (replay_can(d->image, source, last) && replay_to(d->image, source, last, &state, &e) == 0) {
-        return state.generation + 1;
-    }
-    complain("%s is no survivor: %s; nothing was changed", d->path, e.text);
+    bool is_read = replay_can(d->image, source, last) && replay_to(d->image, source, last, &state, &e) == 0;
+    if (is_read && fsm_member_find(&state, d->identity.id) != NULL) return state.generation + 1;
+    complain("%s is no survivor: %s; nothing was changed", d->path,
+             is_read ? "its log ends before it became a member, or after it was removed" : e.text);
     return 0;
 }
 
