@@ -46,16 +46,21 @@ int storage_path(char *to, const char *dir, const char *name, struct err *e)
                    STORAGE_PATH_MAX - 16);
 }
 
+/* A second bootstrap would give a member its old id back, without the votes and entries that the others count on. */
+static int refuse_unused(const char *dir, const char *why, struct err *e)
+{
+    return err_set(e, -ENOENT, "data_dir %s is not bootstrapped (%s): if this manager has never run, run 'regentd "
+                   "--bootstrap' with this configuration; if it has lost its data, do not, but replace it (regent "
+                   "member replace)", dir, why);
+}
+
 int storage_lock(const char *dir, struct err *e)
 {
     char path[STORAGE_PATH_MAX];
     struct stat st;
     int rc = storage_path(path, dir, "lock", e);
     if (rc != 0) return rc;
-    if (stat(dir, &st) != 0 || !S_ISDIR(st.st_mode)) {
-        return err_set(e, -ENOENT, "data_dir %s is not bootstrapped (no such directory): run 'regentd --bootstrap' "
-                       "with this configuration once on each first member", dir);
-    }
+    if (stat(dir, &st) != 0 || !S_ISDIR(st.st_mode)) return refuse_unused(dir, "no such directory", e);
     struct err inner = {0};
     int fd = file_lock(path, &inner);
     if (fd == -EBUSY) {
@@ -181,10 +186,7 @@ int raft_node_identity(const char *dir, struct raft_node_identity *out, struct e
                        "re-add this node to the group under a new id; or a bootstrap was interrupted and this node "
                        "never ran, then empty the directory and bootstrap again", dir, dir);
     }
-    if (rc == -ENOENT) {
-        return err_set(e, -ENOENT, "data_dir %s is not bootstrapped (it has no file 'node'): run 'regentd --bootstrap' "
-                       "with this configuration once on each first member", dir);
-    }
+    if (rc == -ENOENT) return refuse_unused(dir, "it has no file 'node'", e);
     if (rc != 0 && rc != -EFBIG) return rc;
     bool good = rc == 0 && identity_parse(data, size, out);
     free(data);
