@@ -156,14 +156,19 @@ static int fill_identity(const struct raft_node_config *config, const struct raf
     return 0;
 }
 
+int raft_node_may_join(const char *data_dir, struct err *e)
+{
+    char dir[STORAGE_PATH_MAX];
+    int rc = storage_path(dir, data_dir, "raft", e);
+    if (rc != 0) return rc;
+    (void)rmdir(dir); /* An empty one is removed; the check reports any other. */
+    return storage_check_empty(data_dir, e);
+}
+
 /* One file, complete or absent: a crash leaves only files that are ignored. raft/ is made by the first start. */
 static int join_locked(const struct raft_node_config *config, const struct raft_node_identity *who, struct err *e)
 {
-    char dir[STORAGE_PATH_MAX];
-    int rc = storage_path(dir, config->data_dir, "raft", e);
-    if (rc != 0) return rc;
-    (void)rmdir(dir); /* An empty one is removed; the check reports any other. */
-    rc = storage_check_empty(config->data_dir, e);
+    int rc = raft_node_may_join(config->data_dir, e);
     return rc != 0 ? rc : storage_save(config->data_dir, who, e);
 }
 

@@ -95,6 +95,9 @@ struct raft_node_identity {
 /* Reads it without a lock. Returns 0; -ENOENT no node's directory; -EBADMSG damaged. */
 int raft_node_identity(const char *data_dir, struct raft_node_identity *out, struct err *e) MUST_CHECK;
 
+/* Returns 0 when this directory is empty enough for raft_node_join(). */
+int raft_node_may_join(const char *data_dir, struct err *e) MUST_CHECK;
+
 /* Makes an empty data directory (created when missing) that of a node that joined the group of 'identity', whose
  * members contain the node itself. raft_node_start() will then wait for the group's leader. Returns 0; -EEXIST and
  * others as raft_node_bootstrap(). Files named "join..." in it are left alone: they belong to the caller. */

@@ -106,6 +106,19 @@ static int ask(const struct config *config, const struct join_options *options, 
     return rc;
 }
 
+/* No refusal: --join may stay among a member's options, and a changed file must not keep it from starting. */
+static void warn_of_unused_token(const struct config *config, const struct join_options *options, uint64_t id)
+{
+    struct token t;
+    bool is_open;
+    if (token_read(&t, options->token_file, &is_open, &(struct err){0}) != 0) return;
+    explicit_bzero(t.secret, sizeof t.secret);
+    if (t.id == id) return;
+    fprintf(stderr, "regentd: warning: the join token is for the id %" PRIu64 ", but %s has the id %" PRIu64
+            ", so the token is not used: to join anew, stop regentd and move that directory away\n", t.id,
+            config->data_dir, id);
+}
+
 int join(const struct config *config, const struct join_options *options, struct err *e)
 {
     struct raft_node_config node = {.data_dir = config->data_dir};
@@ -113,10 +126,12 @@ int join(const struct config *config, const struct join_options *options, struct
     struct token t;
     bool is_open;
     int rc = raft_node_identity(config->data_dir, &who, e);
+    if (rc == 0) warn_of_unused_token(config, options, who.id);
     if (rc != -ENOENT) return rc; /* The directory belongs to a node already. Its name is checked when it starts. */
     *e = (struct err){0};
     rc = token_read(&t, options->token_file, &is_open, e);
     if (rc == 0) rc = file_make_dirs(config->data_dir, 0700, e);
+    if (rc == 0) rc = raft_node_may_join(config->data_dir, e); /* Before the token is spent on it. */
     if (rc != 0) return rc;
     if (is_open) fprintf(stderr, "regentd: warning: others may read %s: it holds a secret\n", options->token_file);
     rc = ask(config, options, &t, &who, e);

@@ -1,5 +1,6 @@
 """The group of managers changes while it works: it grows, shrinks, loses members for ever, and lets nobody else in."""
 import json
+import os
 import threading
 import time
 
@@ -126,6 +127,12 @@ def test_who_does_not_get_in(group3, scene):
     wrong = membership.write_token(group, "wrong", " ".join(token[:3] + ["0" * 64]))
     code, output = membership.join_fails(m4, wrong)
     assert code == 1 and "is not valid" in output, output
+    # What is left in a used directory is named before the token is spent on it.
+    left = os.path.join(m4.data_dir, "history")
+    os.mkdir(left)
+    code, output = membership.join_fails(m4, path)
+    assert code == 1 and "is not empty" in output and "m4" not in membership.members(group), output
+    os.rmdir(left)
     # The right one, as a standby: it has the log and no vote; twice with one token only by its own directory.
     membership.join(m4, path, "--non-voter")
     membership.wait_role(group, "m4", "standby")
@@ -147,7 +154,11 @@ def test_who_does_not_get_in(group3, scene):
     assert group.regent("member", "transfer", "m4", check=False)[0] == 5
     group.regent("member", "remove", "m4", seconds=70)
     # Its id is never given again.
-    assert membership.create_token(group, "m4")[1]["id"] == 7
+    path, answer = membership.create_token(group, "m4")
+    assert answer["id"] == 7
+    m4.stop()
+    membership.join(m4, path)
+    wait_for("the old directory is named", 15, lambda: m4.lines("token is for the id 7, but .* has the id 6"))
     membership.forget(group, m4)
 
 
