@@ -30,6 +30,12 @@ static void on_signal(int number)
     is_stopping = 1;
 }
 
+/* People send SIGHUP after replacing certificates, as to a manager. With SIG_IGN, mysqld would ignore it too. */
+static void on_hangup(int number)
+{
+    (void)number;
+}
+
 pid_t agent_fork(struct agent *a)
 {
     pid_t pid = subprocess_fork(SUBPROCESS_WORKER);
@@ -148,6 +154,7 @@ int agent_run(const struct agent_config *config, struct err *e)
     signal(SIGPIPE, SIG_IGN);
     signal(SIGTERM, on_signal);
     signal(SIGINT, on_signal);
+    signal(SIGHUP, on_hangup);
     /* Not for the tools: systemctl would write to it, and systemd complain each time. */
     char supervisor[PATH_MAX] = "";
     if (getenv("NOTIFY_SOCKET") != NULL) (void)TEXT_COPY(supervisor, getenv("NOTIFY_SOCKET"));

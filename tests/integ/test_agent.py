@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor, wait
 
@@ -565,7 +566,9 @@ def test_table_outside_of_the_data_directory_is_not_copied(scene):
 def test_agent_restarts_without_a_cost_and_keeps_its_token(scene):
     stage = set_up(scene)
     master, backup, replica = stage.cluster.servers
+    stage.agents[replica.name].process.send_signal(signal.SIGHUP)
     regent(stage, "server", "restart", "shop", replica.name)
+    assert stage.agents[replica.name].process.poll() is None
     pids = [server.pid for server in stage.cluster.servers]
     for agent in stage.agents.values():
         agent.stop()
