@@ -13,6 +13,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -170,6 +171,32 @@ static void release(struct subprocess *p)
 {
     for (unsigned i = 0; i < 2; i++) close_fd(&p->pipes[i].fd);
     p->pid = 0;
+}
+
+/* True too for a file that may only be executed. */
+static bool begins_well(const char *path, bool by_shell)
+{
+    char start[256] = "";
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0) return true;
+    ssize_t n = read(fd, start, sizeof start - 1);
+    close(fd);
+    if (n >= 4 && memcmp(start, "\177ELF", 4) == 0) return true;
+    if (n < 2 || memcmp(start, "#!", 2) != 0) return by_shell;
+    if (start[strcspn(start, "\r\n")] == '\r') return false;
+    char *interpreter = start + 2 + strspn(start + 2, " \t");
+    interpreter[strcspn(interpreter, " \t\n")] = '\0';
+    return access(interpreter, X_OK) == 0;
+}
+
+int subprocess_check(const char *path, bool by_shell, struct err *e)
+{
+    struct stat st;
+    if (access(path, X_OK) != 0) return err_errno(e, -errno, "cannot execute %s", path);
+    if (stat(path, &st) != 0 || !S_ISREG(st.st_mode))
+        return err_set(e, -EINVAL, "cannot execute %s: it is no program", path);
+    if (begins_well(path, by_shell)) return 0;
+    return err_set(e, -ENOEXEC, "cannot execute %s: " SUBPROCESS_NO_SCRIPT, path);
 }
 
 int subprocess_start(struct subprocess *p, const struct subprocess_options *options, struct err *e)

@@ -61,6 +61,11 @@ struct subprocess {
     int signal;
 };
 
+#define SUBPROCESS_NO_SCRIPT "its first line must be #! and an interpreter, without a carriage return"
+
+/* Without running it. Returns 0, or negative errno with "cannot execute PATH: why". 'by_shell': a shell starts it, and
+ * so runs a script without #! too. */
+int subprocess_check(const char *path, bool by_shell, struct err *e) MUST_CHECK;
 /* Returns 0, or negative errno with "cannot run NAME: why". */
 int subprocess_start(struct subprocess *p, const struct subprocess_options *options, struct err *e) MUST_CHECK;
 /* Passes on its output and enforces its limit, without blocking. True when it has ended, or none runs. */

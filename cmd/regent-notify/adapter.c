@@ -1,13 +1,13 @@
 /* Whether a message is one for the scripts of another program, and how the hook ends: adapter.h. */
 #include "cmd/regent-notify/adapter.h"
 
-#include <errno.h>
+#include <glob.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "config/foreign/placeholders.h"
+#include "lib/subprocess.h"
 
 bool adapter_is_listed(const char *list, const char *name)
 {
@@ -29,17 +29,21 @@ static enum notify_exit pass_over(const char *why)
 static bool can_start(const char *key, json_t *command)
 {
     char program[PATH_MAX];
+    struct err e = {0};
     const char *text = json_is_string(command) ? json_string_value(command) : "";
     text += strspn(text, " \t\n");
     TEXT_FORMAT(program, "%.*s", (int)strcspn(text, " \t\n;&|<>"), text);
-    if (program[0] != '/' || !placeholders_is_plain(program) || access(program, X_OK) == 0) return true;
-    (void)notify_fail(NOTIFY_USAGE, "%s: cannot execute %s: %s", key, program, strerror(errno));
+    if (program[0] != '/' || !placeholders_is_plain(program) || subprocess_check(program, true, &e) == 0) return true;
+    (void)notify_fail(NOTIFY_USAGE, "%s: %s", key, e.text);
     return false;
 }
 
 static enum notify_exit list_scripts(const struct foreign *f)
 {
-    bool is_well = true;
+    bool is_mha = f->tool == FOREIGN_MHA;
+    const struct foreign_key *runs_first = foreign_find(f, is_mha ? MHA_DEFAULTS : "",
+                                                        is_mha ? "init_conf_load_script" : "ProcessesShellCommand");
+    bool is_well = runs_first == NULL || can_start(runs_first->name, runs_first->value);
     for (const char *const *name = foreign_script_keys(f->tool); *name != NULL; name++) {
         bool is_set = false;
         for (const struct foreign_key *key = f->keys; key < f->keys + f->keys_n; key++) {
@@ -83,21 +87,12 @@ static enum notify_exit run_scripts(struct adapter *a)
 }
 
 /* A file that cannot be read ends with NOTIFY_USAGE, because NOTIFY_FAILED would veto every failover. */
-enum notify_exit notify_adapt(enum foreign_tool tool, const struct notify_options *o, json_t *message)
+static enum notify_exit adapt_file(enum foreign_tool tool, const struct notify_options *o, json_t *message,
+                                   const char *path)
 {
     static struct adapter a;
-    static char in_folder[PATH_MAX];
-    const char *cluster = !o->test ? text_at(message, "cluster") : o->cluster != NULL ? o->cluster : "CLUSTER";
     struct err e = {0};
-    struct stat st;
-    if (o->config == NULL) return notify_fail(NOTIFY_USAGE, "--config FILE is missing");
-    bool is_folder = tool == FOREIGN_MHA && stat(o->config, &st) == 0 && S_ISDIR(st.st_mode);
-    if (tool == FOREIGN_MHA && !is_folder && !o->test && o->cluster == NULL)
-        return notify_fail(NOTIFY_USAGE, "--cluster NAME is missing: a file of MHA is for one cluster");
-    if (!o->test && o->cluster != NULL && !adapter_is_listed(o->cluster, cluster))
-        return pass_over("it is another cluster");
-    TEXT_FORMAT(in_folder, "%s/%s.cnf", o->config, cluster);
-    a.path = is_folder ? in_folder : o->config;
+    a.path = path;
     a.domain = o->domain != NULL ? o->domain : "";
     a.message = message;
     enum notify_exit code;
@@ -106,4 +101,46 @@ enum notify_exit notify_adapt(enum foreign_tool tool, const struct notify_option
     else code = notify_fail(NOTIFY_USAGE, "%s is for regent-notify %s", a.path, foreign_tool_name(a.file.tool));
     foreign_free(&a.file);
     return code;
+}
+
+static bool try_file(const struct notify_options *o, json_t *message, const char *path)
+{
+    printf("%s:\n", path);
+    return adapt_file(FOREIGN_MHA, o, message, path) == NOTIFY_SENT;
+}
+
+/* The files of the clusters that are named; without names, all. */
+static enum notify_exit try_folder(const struct notify_options *o, json_t *message)
+{
+    char path[PATH_MAX];
+    glob_t found;
+    bool is_well = true;
+    TEXT_FORMAT(path, "%s/*.cnf", o->config);
+    if (o->cluster == NULL) {
+        if (glob(path, 0, NULL, &found) != 0) return notify_fail(NOTIFY_USAGE, "%s has no file *.cnf", o->config);
+        for (size_t i = 0; i < found.gl_pathc; i++) is_well &= try_file(o, message, found.gl_pathv[i]);
+        globfree(&found);
+    }
+    for (const char *p = o->cluster; p != NULL && *p != '\0'; p += strspn(p, ",")) {
+        size_t n = strcspn(p, ",");
+        TEXT_FORMAT(path, "%s/%.*s.cnf", o->config, (int)n, p);
+        is_well &= try_file(o, message, path);
+        p += n;
+    }
+    return is_well ? NOTIFY_SENT : NOTIFY_USAGE;
+}
+
+enum notify_exit notify_adapt(enum foreign_tool tool, const struct notify_options *o, json_t *message)
+{
+    char in_folder[PATH_MAX];
+    const char *cluster = text_at(message, "cluster");
+    struct stat st;
+    if (o->config == NULL) return notify_fail(NOTIFY_USAGE, "--config FILE is missing");
+    bool is_folder = tool == FOREIGN_MHA && stat(o->config, &st) == 0 && S_ISDIR(st.st_mode);
+    if (o->test) return is_folder ? try_folder(o, message) : adapt_file(tool, o, message, o->config);
+    if (tool == FOREIGN_MHA && !is_folder && o->cluster == NULL)
+        return notify_fail(NOTIFY_USAGE, "--cluster NAME is missing: a file of MHA is for one cluster");
+    if (o->cluster != NULL && !adapter_is_listed(o->cluster, cluster)) return pass_over("it is another cluster");
+    TEXT_FORMAT(in_folder, "%s/%s.cnf", o->config, cluster);
+    return adapt_file(tool, o, message, is_folder ? in_folder : o->config);
 }

@@ -3,16 +3,16 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "lib/base/text.h"
+#include "lib/log.h"
 #include "lib/yaml/schema.h"
 
-enum { VARIABLES_MAX = 48, VARIABLES_SIZE = 16384, INHERITED_SIZE = 512 };
+enum { INHERITED_MAX = 12, INHERITED_SIZE = 4096 };
+enum { VARIABLES_MAX = 41 + INHERITED_MAX, VARIABLES_SIZE = 16384 + INHERITED_MAX * INHERITED_SIZE };
 
 struct words {
     char text[CONFIG_RUN_SIZE];
@@ -34,33 +34,11 @@ static void split(const char *run, struct words *w)
     for (unsigned i = 0; i < CONFIG_RUN_WORDS_MAX; i++) w->all[i] = strtok_r(i == 0 ? w->text : NULL, " ", &rest);
 }
 
-static const char NO_SCRIPT[] = "its first line must be #! and an interpreter, without a carriage return";
-
-/* True too for a file that may only be executed. */
-static bool begins_well(const char *path)
-{
-    char start[256] = "";
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0) return true;
-    ssize_t n = read(fd, start, sizeof start - 1);
-    close(fd);
-    if (n >= 4 && memcmp(start, "\177ELF", 4) == 0) return true;
-    if (n < 2 || memcmp(start, "#!", 2) != 0 || start[strcspn(start, "\r\n")] == '\r') return false;
-    char *interpreter = start + 2 + strspn(start + 2, " \t");
-    interpreter[strcspn(interpreter, " \t\n")] = '\0';
-    return access(interpreter, X_OK) == 0;
-}
-
 int process_check(const struct config_hook *hook, struct err *e)
 {
     struct words w;
-    struct stat st;
     split(hook->run, &w);
-    if (access(w.text, X_OK) != 0) return err_errno(e, -errno, "hook %s: cannot execute %s", hook->name, w.text);
-    if (stat(w.text, &st) != 0 || !S_ISREG(st.st_mode))
-        return err_set(e, -EINVAL, "hook %s: %s is no program", hook->name, w.text);
-    if (begins_well(w.text)) return 0;
-    return err_set(e, -ENOEXEC, "hook %s: cannot execute %s: %s", hook->name, w.text, NO_SCRIPT);
+    return subprocess_check(w.text, false, e) == 0 ? 0 : err_wrap(e, e->code, "hook %s", hook->name);
 }
 
 /* --- starting --- */
@@ -78,12 +56,17 @@ static void add_variable(struct variables *v, const char *prefix, const char *ke
 /* Of the manager's own variables only a few are passed on: with NOTIFY_SOCKET a hook could speak for it. */
 static void fill_variables(struct variables *v, json_t *message)
 {
-    static const char *const kept[] = {"PATH", "HOME", "LANG", "TZ", "https_proxy", "http_proxy", "no_proxy"};
+    static const char *const kept[INHERITED_MAX] = {"PATH", "HOME", "LANG", "TZ",
+                                                    "https_proxy", "http_proxy", "all_proxy", "no_proxy",
+                                                    "HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY", "NO_PROXY"};
     const char *key;
     json_t *value;
     for (unsigned i = 0; i < ARRAY_LEN(kept); i++) {
         const char *own = getenv(kept[i]);
-        if (own != NULL && strlen(own) < INHERITED_SIZE) add_variable(v, "", kept[i], own);
+        if (own == NULL) continue;
+        if (strlen(own) < INHERITED_SIZE) add_variable(v, "", kept[i], own);
+        else log_limited(LOG_LEVEL_WARN, "hook.variable", "text=\"%s is longer than %d bytes, so hooks and devices do "
+                         "not get it: shorten it\"", kept[i], INHERITED_SIZE - 1);
     }
     json_object_foreach(message, key, value)
     {
@@ -128,7 +111,7 @@ static void start(struct process *p, const struct words *words, const char *inpu
     }
     if (rv == 0) return;
     bool is_script = rv == ENOEXEC || (rv == ENOENT && access(words->text, F_OK) == 0);
-    TEXT_FORMAT(p->result, "cannot execute %s: %s", words->text, is_script ? NO_SCRIPT : strerror(rv));
+    TEXT_FORMAT(p->result, "cannot execute %s: %s", words->text, is_script ? SUBPROCESS_NO_SCRIPT : strerror(rv));
     p->status_len = strlen(p->result);
 }
 

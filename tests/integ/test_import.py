@@ -249,11 +249,28 @@ def test_a_failed_notice_stops_no_failover(scene):
 
 
 def test_a_missing_script_is_found_before_a_failover(scene):
-    for path, code in (scene.path("none"), 2), (scene.write("plain", "", 0o644), 2), (Script(scene).path, 0):
+    for path, code in [(scene.path("none"), 2), (scene.write("plain", "", 0o644), 2), (Script(scene).path, 0),
+                       (scene.write("python2", "#!/no/python\n", 0o755), 2), (scene.dir, 2),
+                       (scene.write("dos", "#!/bin/sh\r\n", 0o755), 2), (scene.write("bare", "true\n", 0o755), 0)]:
         for tool, text in [("orchestrator", json.dumps({"PreFailoverProcesses": ["echo", f"{path} s3cret"]})),
+                           ("orchestrator", json.dumps({"PreFailoverProcesses": ["a"], "ProcessesShellCommand": path})),
+                           ("mha", f"[server default]\ninit_conf_load_script={path}\n[server1]\nhostname=a\n"),
                            ("mha", f"[server1]\nhostname=a\nreport_script=/replaced\nreport_script={path} s3cret\n")]:
             got, said = run("regent-notify", tool, "--test", "--config", scene.write("old", text))
             assert got == code and (f"cannot execute {path}:" in said) == (code == 2), said
+
+
+def test_each_file_in_a_directory_of_mha_is_tried(scene):
+    def tried(*options):
+        return run("regent-notify", "mha", "--test", "--config", scene.dir, *options)
+
+    assert tried()[0] == 2 and "has no file" in tried()[1]
+    scene.write("blog.cnf", "[server1]\nhostname=a\nreport_script=/none\n")
+    scene.write("shop.cnf", "[server1]\nhostname=a\n")
+    assert tried()[0] == 2 and "cannot execute /none" in tried()[1]
+    assert [tried("--cluster", names)[0] for names in ("shop", "shop,blog", "shop,wiki")] == [0, 2, 2]
+    scene.write("blog.cnf", "[server1]\nhostname=a\n")
+    assert tried()[0] == tried("--cluster", "shop,blog")[0] == 0
 
 
 def test_no_hook_names_a_file_that_the_unit_hides():
