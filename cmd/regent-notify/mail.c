@@ -91,12 +91,13 @@ static enum notify_exit log_in(CURL *curl, const char *path)
     return is_right ? NOTIFY_SENT : notify_fail(NOTIFY_FAILED, "%s must have one line, USER:PASSWORD", path);
 }
 
-/* Keeps the first refusal among the server's replies. */
+/* Keeps the first refusal among the server's replies, but prefers a temporary one: that is worth a retry. */
 static size_t note_reply(char *data, size_t size, size_t n, void *refusal) /* NOLINT: libcurl gives the signature. */
 {
     char *kept = refusal;
     size_t len = 0;
-    if (kept[0] != '\0' || size * n == 0 || (data[0] != '4' && data[0] != '5')) return size * n;
+    if (size * n == 0 || (data[0] != '4' && data[0] != '5')) return size * n;
+    if (kept[0] == '4' || kept[0] == data[0]) return size * n;
     for (; len < size * n && len < REPLY_SIZE - 1 && data[len] >= ' '; len++) kept[len] = data[len];
     kept[len] = '\0';
     return size * n;
@@ -116,7 +117,8 @@ static enum notify_exit transfer(CURL *curl, const struct notify_options *o)
     (void)curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, note_reply);
     (void)curl_easy_setopt(curl, CURLOPT_HEADERDATA, (void *)refusal);
     CURLcode code = notify_perform(curl, server, &status);
-    if (refusal[0] == '\0') return code == CURLE_OK ? NOTIFY_SENT : notify_explain(code);
+    if (refusal[0] == '\0' || code == CURLE_OPERATION_TIMEDOUT)
+        return code == CURLE_OK ? NOTIFY_SENT : notify_explain(code);
     /* A retry would repeat the mail for those that have it. */
     if (code == CURLE_OK) return notify_fail(NOTIFY_FAILED, "the mail is sent, but not to all: %s", refusal);
     return notify_fail(refusal[0] == '4' ? NOTIFY_RETRY : NOTIFY_FAILED, "the mail server refuses: %s", refusal);

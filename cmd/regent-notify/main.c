@@ -7,8 +7,8 @@
 #include "cmd/regent-notify/adapter.h"
 #include "lib/text_file.h"
 
-enum { TIMEOUT_MS = 8000, FILE_MAX = 16 << 10 }; /* Within the default timeout of a hook. */
-enum { TEXT_MAX = 4096 };
+enum { TIMEOUT_S = 8, TIMEOUT_MAX_S = 3600 }; /* Within the default timeout of a hook. */
+enum { TEXT_MAX = 4096, FILE_MAX = 16 << 10 };
 
 static const char HELP[] =
     "Usage: regent-notify mail --to ADDRESS[,ADDRESS...] --from ADDRESS [OPTION...]\n"
@@ -27,6 +27,7 @@ static const char HELP[] =
     "mail and webhook:\n"
     "  --ca-file FILE      trust this CA instead of those of the system\n"
     "  --critical          pass over alarms that are warnings\n"
+    "  --timeout SECONDS   for the whole transfer; default 8. Keep the hook's timeout 2 s above it\n"
     "  --test              send a test message, and read none\n"
     "orchestrator and mha run the scripts of that program (docs/start/migrate.md):\n"
     "  --config FILE       its configuration; for MHA also a directory with a CLUSTER.cnf for each cluster\n"
@@ -137,7 +138,7 @@ static bool read_options(int argc, char **argv, struct notify_options *o)
         {"test", NULL, &o->test},       {"critical", NULL, &o->critical},
         {"attach", &o->attach, NULL},   {"config", &o->config, NULL},
         {"global", &o->global, NULL},   {"cluster", &o->cluster, NULL},
-        {"domain", &o->domain, NULL},
+        {"domain", &o->domain, NULL},   {"timeout", &o->timeout, NULL},
     };
     struct option table[ARRAY_LEN(known) + 1] = {0};
     int at = 0, c;
@@ -162,11 +163,14 @@ static json_t *read_message(const struct notify_options *o)
 
 static enum notify_exit send_message(bool is_mail, const struct notify_options *o, json_t *message)
 {
+    uint64_t timeout_s = TIMEOUT_S;
+    if (o->timeout != NULL && (!text_to_u64(o->timeout, &timeout_s) || timeout_s == 0 || timeout_s > TIMEOUT_MAX_S))
+        return notify_fail(NOTIFY_USAGE, "--timeout wants seconds, from 1 to %d", TIMEOUT_MAX_S);
     if (o->critical && text_equal(text_at(message, "severity"), "warning")) return NOTIFY_SENT;
     CURL *curl = curl_easy_init();
     if (curl == NULL) return notify_fail(NOTIFY_RETRY, "libcurl does not start");
     (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, transfer_error);
-    (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)TIMEOUT_MS);
+    (void)curl_easy_setopt(curl, CURLOPT_TIMEOUT, (long)timeout_s);
 #if CURL_AT_LEAST_VERSION(7, 87, 0)
     /* Else it waits for a silent name server after its timeout, and the hook is killed without a retry. */
     (void)curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);
@@ -186,7 +190,7 @@ static bool has_wrong_option(const struct notify_options *o, const char *way, bo
     if (has_mail_option && !text_equal(way, "mail")) return true;
     if ((o->url || o->url_file || o->header_file || o->slack) && !text_equal(way, "webhook")) return true;
     if ((o->global && !text_equal(way, "mha")) || (o->domain && !text_equal(way, "orchestrator"))) return true;
-    return sends ? o->config || o->cluster : o->ca_file || o->critical;
+    return sends ? o->config || o->cluster : o->ca_file || o->critical || o->timeout;
 }
 
 int main(int argc, char **argv)

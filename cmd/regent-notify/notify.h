@@ -14,7 +14,7 @@ enum notify_exit { NOTIFY_SENT = 0, NOTIFY_FAILED = 1, NOTIFY_USAGE = 2, NOTIFY_
 struct notify_options {
     const char *to, *from, *server, *login_file, *attach;
     const char *url, *url_file, *header_file;
-    const char *ca_file;
+    const char *ca_file, *timeout;
     const char *config, *global, *cluster, *domain;
     bool starttls, slack, critical, test;
 };

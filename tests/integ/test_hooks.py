@@ -3,6 +3,8 @@ import base64
 import http.server
 import json
 import os
+import re
+import socket
 import ssl
 import subprocess
 import sys
@@ -68,6 +70,9 @@ def test_hooks_around_a_failover(scene):
     hooks.let("powerless", "exit 1")
     hooks.let("guard", "yes | head -c 1000000; echo \"the other site's turn\" >&2; exit 1")
     hooks.let("dns", "sleep 600")
+    internal = ",".join(f"db{i}.example.org" for i in range(100))
+    for manager in group.managers:
+        manager.variables.update(NO_PROXY=internal, no_proxy=internal * 3)
     assert "hook gone: cannot execute /no/such/program" in subprocess.run(
         [binary("regentd"), "--check", group.managers[0].config], capture_output=True, text=True).stderr
     stage.set_up()
@@ -91,6 +96,8 @@ def test_hooks_around_a_failover(scene):
     assert first.items() >= {"result": "done", "master": "db2", "master_port": stage.cluster.backup.port}.items()
     wait_for("the hook has begun", 10, lambda: hooks.read("dns.fds"))
     assert "REGENT_MASTER=db2\n" in hooks.read("dns.env") and "ASAN_OPTIONS" not in hooks.read("dns.env")
+    assert f"NO_PROXY={internal}\n" in hooks.read("dns.env") and "no_proxy" not in hooks.read("dns.env")
+    assert any(manager.lines("hook.variable.*no_proxy is longer") for manager in group.managers)
     assert hooks.read("dns.fds").split() == ["0", "1", "2", "3"]
     hooks.wait_event("hook.failed", "cannot execute /no/such/program")
     wait_for("that is an alarm", 20, lambda: "warning hook shop: A hook has failed" in group.regent("alarm", "list")[1])
@@ -414,6 +421,8 @@ def test_mail_keeps_text_in_its_body(scene):
     smtp.server.codes += [250, 550]
     code, said = notify(*mail, "dba@example.com, left@example.com")
     assert code == 1 and "sent, but not to all: 550" in said and len(smtp.got) == 2
+    smtp.server.codes += [550, 450]  # Nobody has it, and one of them can get it later.
+    assert notify(*mail, "left@example.com, dba@example.com")[0] == 75
     code, said = notify(*mail, "a@example.com", "--login-file", scene.write("login", "user:secret\n"))
     assert code == 1 and "STARTTLS" in said  # The password is not sent in the clear.
     assert notify(*mail, "a@example.com\r\nBcc: b@example.com")[0] == notify(*mail, "dba")[0] == 2
@@ -451,6 +460,14 @@ def test_webhook(scene, code, ends_with):
     assert (headers["Authorization"], body) == ("Bearer t", HOSTILE)
     assert "<!channel>" not in chat["text"] and "@all" not in chat["text"] and chat["text"].count("```") == 2
     assert notify("webhook", "--url", "file:///dev/null")[0] == notify(*words, message=[])[0] == 2
+
+
+def test_the_time_for_a_receiver_can_be_set():
+    with socket.create_server(("127.0.0.1", 0)) as mute:
+        words = ("webhook", "--url", f"http://127.0.0.1:{mute.getsockname()[1]}/", "--timeout")
+        code, said = notify(*words, "1")
+    assert code == 75 and 900 < int(re.search(r"after (\d+) m", said)[1]) < 8000, said
+    assert [notify(*words, wrong)[0] for wrong in ("0", "5s", "3601")] == [2, 2, 2]
 
 
 def test_webhook_is_retried_and_its_alarm_outlasts_the_kept_events(scene):
