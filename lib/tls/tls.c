@@ -308,8 +308,10 @@ int tls_peer(SSL *ssl, struct tls_identity *peer, enum frame_protocol *protocol,
     if (cert == NULL || SSL_get_verify_result(ssl) != X509_V_OK || SSL_is_init_finished(ssl) == 0)
         rv = err_set(e, -EACCES, "it has not proven who it is");
     else rv = judge(ssl, cert, peer, protocol, e);
-    if (rv == 0) peer->anchor = anchor_of(ssl);
-    return rv;
+    if (rv != 0) return rv;
+    peer->anchor = anchor_of(ssl);
+    tls_identity_end_with(peer, SSL_get0_verified_chain(ssl));
+    return 0;
 }
 
 int tls_check_again(struct tls *t, const struct tls_identity *peer, struct err *e)

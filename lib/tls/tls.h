@@ -36,7 +36,7 @@ struct tls_identity {
     enum tls_role role;
     char name[TLS_NAME_SIZE];
     uint64_t id;                  /* The Raft id of a manager; 0 for others. */
-    int64_t not_after_s;          /* Seconds since 1970 UTC. */
+    int64_t not_after_s;          /* Seconds since 1970 UTC; once verified, that of its CA if earlier. */
     char serial[TLS_SERIAL_SIZE]; /* Hexadecimal, lower case. */
     uint64_t issuer, anchor;      /* Short digests of its issuer and of the CA that made it trusted (0: unknown). */
 };

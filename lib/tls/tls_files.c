@@ -255,7 +255,7 @@ int tls__pass_crl_date(int ok, X509_STORE_CTX *ctx)
 }
 
 /* Verifies the own certificate for one purpose. Returns X509_V_OK or what is wrong. */
-static int verify_self(const struct tls_set *set, int purpose)
+static int verify_self(struct tls_set *set, int purpose)
 {
     X509_STORE_CTX *ctx = X509_STORE_CTX_new();
     int error = X509_V_ERR_OUT_OF_MEM;
@@ -264,13 +264,14 @@ static int verify_self(const struct tls_set *set, int purpose)
         (void)X509_STORE_CTX_set_purpose(ctx, purpose);
         X509_STORE_CTX_set_verify_cb(ctx, tls__pass_crl_date);
         error = X509_verify_cert(ctx) == 1 ? X509_V_OK : X509_STORE_CTX_get_error(ctx);
+        tls_identity_end_with(&set->self, X509_STORE_CTX_get0_chain(ctx));
     }
     X509_STORE_CTX_free(ctx);
     ERR_clear_error();
     return error;
 }
 
-int tls__set_check_self(const struct tls_set *set, bool is_old, struct err *e)
+int tls__set_check_self(struct tls_set *set, bool is_old, struct err *e)
 {
     struct err reason = {0};
     int error = verify_self(set, X509_PURPOSE_SSL_CLIENT);

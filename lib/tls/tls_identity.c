@@ -205,6 +205,15 @@ int tls_identity_of(X509 *cert, struct tls_identity *id, struct err *e)
     return rv;
 }
 
+void tls_identity_end_with(struct tls_identity *id, const STACK_OF(X509) *chain)
+{
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        int64_t ends_s = tls_time_s(X509_get0_notAfter(sk_X509_value(chain, i)));
+
+        if (ends_s < id->not_after_s) id->not_after_s = ends_s;
+    }
+}
+
 int tls_may_speak(const struct tls_identity *id, enum frame_protocol protocol, bool has_called, struct err *e)
 {
     const struct alpn *a = alpn_of(protocol);

@@ -2,6 +2,8 @@
 #ifndef REGENT_TLS_IDENTITY_H
 #define REGENT_TLS_IDENTITY_H
 
+#include <openssl/x509.h>
+
 #include "lib/tls/tls.h"
 
 enum { TLS_ALPN_SIZE = 16 };
@@ -37,6 +39,8 @@ void tls_name_print(const X509_NAME *name, char *to, size_t size);
 
 /* A time in a certificate as seconds since 1970; 0 when it cannot be read. */
 int64_t tls_time_s(const ASN1_TIME *t);
+/* A certificate serves only as long as all above it do. 'chain' may be NULL. */
+void tls_identity_end_with(struct tls_identity *id, const STACK_OF(X509) *chain);
 /* "2026-11-21 08:15:20 UTC"; 'to' has at least 32 bytes. */
 void tls_time_print(int64_t s, char *to);
 

@@ -29,8 +29,8 @@ struct tls_set *tls__set_read(const struct tls_files *files, struct err *e) MUST
 void tls__set_free(struct tls_set *set); /* Contexts live on in their connections. */
 
 /* Verifies our own certificate as a peer would. Returns 0 or -EACCES with the reason. 'is_old': it is in force already,
- * so that dates and revocation are logged but are no failure. */
-int tls__set_check_self(const struct tls_set *set, bool is_old, struct err *e) MUST_CHECK;
+ * so that dates and revocation are logged but are no failure. Its end becomes that of its CA, if that is earlier. */
+int tls__set_check_self(struct tls_set *set, bool is_old, struct err *e) MUST_CHECK;
 
 /* The reason for an X509_V_ERR_* of 'cert' (may be NULL), as half a sentence. Returns -EACCES. */
 int tls__verify_text(int error, X509 *cert, struct err *e);

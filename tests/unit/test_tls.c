@@ -593,6 +593,8 @@ static void intermediates_work(void **state)
     assert_int_equal(X509_add1_ext_i2d(root.cert, NID_basic_constraints, &any, 1, X509V3_ADD_REPLACE), 1);
     assert_true(X509_sign(root.cert, root.key, EVP_sha256()) > 0);
     assert_int_equal(X509_set_issuer_name(middle.cert, X509_get_subject_name(root.cert)), 1);
+    int64_t middle_ends_s = s.not_after_s - 60; /* Before the certificate that it signs. */
+    assert_non_null(ASN1_TIME_set(X509_getm_notAfter(middle.cert), (time_t)middle_ends_s));
     assert_true(X509_sign(middle.cert, root.key, EVP_sha256()) > 0);
     fixture_save(fixture_path(&f, "root", ".crt"), pki_cert_pem(root.cert), 0644);
     fixture_save(fixture_path(&f, "middle", ".crt"), pki_cert_pem(middle.cert), 0644);
@@ -613,7 +615,11 @@ static void intermediates_work(void **state)
     struct tls *by_middle = tls_open(&files, &e);
     if (by_middle == NULL) fail_msg("%s", e.text);
     struct meeting m = meet(by_root, by_middle, FRAME_RAFT);
+    struct tls_identity peer;
     assert_true(m.has_accepted && m.has_called);
+    assert_int_equal(tls_peer(m.accepted, &peer, NULL, &e), 0);
+    assert_int_equal(peer.not_after_s, middle_ends_s);
+    assert_int_equal(tls_self(by_root)->not_after_s, middle_ends_s);
     meeting_fini(&m);
     m = meet(by_root, m1, FRAME_RAFT);
     assert_false(m.has_accepted || m.has_called);
