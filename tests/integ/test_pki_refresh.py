@@ -115,6 +115,18 @@ def test_the_operator_has_expired_and_a_new_key_was_not_copied(scene: Scene) -> 
     assert not group.managers[0].lines("event=tls.reload")
 
 
+def test_an_outdated_copy_of_the_ca_is_named_at_once(scene: Scene) -> None:
+    """It can neither renew nor revoke what was issued after it was made."""
+    group = Group(scene, managers_n=1, tls=True)
+    set_apart(group)
+    group.start()
+    index = Path(group.pki.dir, "index")
+    backup = index.read_bytes()
+    assert refresh(group, 0, *ALL_DUE)["manager m1"] == "renewed"
+    index.write_bytes(backup)
+    assert "has not issued" in refresh(group, 1, "--dry-run")["manager m1"]
+
+
 def test_the_end_of_the_ca_is_a_failure_and_no_reason_to_renew(scene: Scene) -> None:
     scene.pki = pki = Pki(scene)
     shutil.rmtree(pki.dir)

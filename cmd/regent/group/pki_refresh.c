@@ -120,7 +120,8 @@ static void refresh_owner(struct refresh *r, const struct owner *o)
     if (rv == 0 && used.name[0] == '\0') return;
     /* Near the end of the CA there is nothing to gain. */
     bool is_due = rv == 0 && used.not_after_s < r->due_s && used.not_after_s + PKI_DAY_S < r->until_s;
-    if (is_due) rv = pki_check_renewable(r->pki, &used, &e);
+    /* Also when it is not due: a CA that was restored from an old backup cannot revoke it either. */
+    if (rv == 0) rv = pki_check_renewable(r->pki, &used, &e);
     if (is_due && rv == 0 && !r->cli->dry_run) rv = renew(r, o, &used, &e);
     if (rv != 0) {
         r->failed_n++;
