@@ -5,6 +5,7 @@
  * lets clients write (S1); REPOINT lets the other replicas follow. Clients wait for each commit, so where the candidate
  * has all, the end of REVOKE lists its reign at once: the short cut. A standby site skips OPEN (G1). */
 #include "fsm/channel.h"
+#include "fsm/fencing.h"
 #include "fsm/fork.h"
 #include "fsm/history.h"
 #include "fsm/kinds/kind_parts.h"
@@ -258,7 +259,9 @@ static void trust_candidate(const struct fsm_step_context *s)
     bool is_lossless = fsm_step_reign(s)->lossless;
     if (s->a->state->version < (is_lossless ? 2 : 3)) return;
     if (s->cluster->durability == DURABILITY_ASYNC) return; /* PROMOTE has not made it durable (A10). */
-    if (s->plan->fence != FENCE_F1_ACKS_REVOKED) return;
+    /* In a lossless reign a lease or a device counts only together with the proof of the ackers (A4). */
+    bool is_stopped = s->a->state->version >= 3 && fsm_fence_stops(s->plan->fence);
+    if (s->plan->fence != FENCE_F1_ACKS_REVOKED && !is_stopped) return;
     if (s->cluster->servers[s->plan->to].relaxed_s != 0) return; /* PROMOTE may lack a privilege to end that (A10). */
     fsm_set trusted = fsm_set_one(s->plan->to) | (s->a->state->version >= 3 && is_lossless ? s->plan->revoked : 0);
     if (!is_lossless) MARK(failover_trusts_lone_candidate);

@@ -313,13 +313,11 @@ static enum fsm_fence fence_besides_acks(const struct work *w, const struct revo
     return r->stop.fence;
 }
 
-/* The fence on which a promotion of 'to' would rest; none: not proven (yet). */
-static enum fsm_fence fence_of(const struct work *w, const struct revoke *r, uint8_t to)
+/* What proves the end of the reigns of other servers than 'to', whatever the cluster file wants besides. */
+static enum fsm_fence proof_of(const struct work *w, const struct revoke *r, uint8_t to)
 {
     enum fsm_fence fence = FENCE_F1_ACKS_REVOKED;
-    bool is_head = fsm_site_stays_closed(w->cluster);
-    if (is_head && to != old_master(w)) return FENCE_NOT_NEEDED;
-    for (uint8_t i = 0; !is_head && i < w->cluster->reigns_n; i++) {
+    for (uint8_t i = 0; !fsm_site_stays_closed(w->cluster) && i < w->cluster->reigns_n; i++) {
         const struct fsm_reign *reign = &w->cluster->reigns[i];
         if (reign->master == to || reign->loss_accepted) continue;
         if (MUTANT(open_unfenced)) continue;
@@ -341,6 +339,15 @@ static enum fsm_fence fence_of(const struct work *w, const struct revoke *r, uin
         MARK(revoke_fence_closed);
         fence = FENCE_F2_CLOSED;
     }
+    return fence;
+}
+
+/* The fence on which a promotion of 'to' would rest; none: not proven (yet). */
+static enum fsm_fence fence_of(const struct work *w, const struct revoke *r, uint8_t to)
+{
+    if (fsm_site_stays_closed(w->cluster) && to != old_master(w)) return FENCE_NOT_NEEDED;
+    enum fsm_fence fence = proof_of(w, r, to);
+    if (fence == fsm_fence_none) return fence;
     if (to != old_master(w)) return fsm_fence_suffices(w->cluster, fence) ? fence : fence_besides_acks(w, r);
     /* The old master holds all that it acknowledged (A4), and continues once it is known to be closed. */
     const struct fsm_reign *own = fsm_reign_current(w->cluster);
@@ -450,12 +457,24 @@ static fsm_set find_lost_with_backlog(const struct work *w, const struct revoke 
     return lost;
 }
 
+/* A closed master is a source where no acker proves the end of its reign; else its last transactions were never
+ * acknowledged. Where the cluster file wants more than that proof, they are still fetched if possible. */
+static bool is_master_a_source(const struct work *w, const struct revoke *r, enum fsm_fence fence, uint8_t to)
+{
+    if (fence != FENCE_F2_CLOSED || !r->is_closed) return false;
+    if (to == old_master(w) || proof_of(w, r, to) != FENCE_F1_ACKS_REVOKED) return true;
+    /* MariaDB: the reign row of an earlier candidate has the number of the first of them. */
+    if (traits_of(w->cluster)->has_gtid_sets || !choose_was_promoted(w, to)) return true;
+    MARK(revoke_leaves_unacknowledged);
+    return false;
+}
+
 /* Ends the step: all evidence is there. */
 static void end_revoke(struct work *w, struct revoke *r, uint8_t to)
 {
     enum fsm_fence fence = fence_of(w, r, to);
     uint8_t holder;
-    if (!revoke_choose_target(w, r, fence, to, &holder)) {
+    if (!revoke_choose_target(w, r, is_master_a_source(w, r, fence, to), to, &holder)) {
         wait_for_target(w, r);
         return;
     }
@@ -684,7 +703,7 @@ static bool is_stopping(struct work *w, struct revoke *r, uint8_t to)
     bool would_continue = fence_of(w, r, to) != fsm_fence_none && is_ready(w, r, to);
     r->stop.fence = fsm_fence_none;
     uint8_t holder;
-    r->is_spared = would_continue && !revoke_choose_target(w, r, FENCE_F3_LEASE, to, &holder);
+    r->is_spared = would_continue && !revoke_choose_target(w, r, false, to, &holder);
     if (would_continue && !r->is_spared) stop_step(w, &r->stop);
     return r->stop.state == STOP_PENDING;
 }

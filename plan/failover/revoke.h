@@ -47,7 +47,7 @@ bool revoke_is_taken(const struct work *w, const struct revoke *r, uint8_t serve
 bool revoke_keeps_backlog(const struct work *w, const struct revoke *r, uint8_t server);
 bool revoke_can_hold(const struct work *w, const struct revoke *r, uint8_t server);
 /* Fills r->target and the holder ('*holder' FSM_SERVER_NONE: the candidate has it all). Returns false when the received
- * positions contradict, so that no server has the union. */
-bool revoke_choose_target(const struct work *w, struct revoke *r, enum fsm_fence fence, uint8_t to, uint8_t *holder);
+ * positions contradict, so that no server has the union. 'with_master': all that the closed master has counts. */
+bool revoke_choose_target(const struct work *w, struct revoke *r, bool with_master, uint8_t to, uint8_t *holder);
 
 #endif

@@ -246,12 +246,10 @@ static fsm_set find_senders(const struct work *w, const struct revoke *r, fsm_se
     return senders;
 }
 
-bool revoke_choose_target(const struct work *w, struct revoke *r, enum fsm_fence fence, uint8_t to, uint8_t *holder)
+bool revoke_choose_target(const struct work *w, struct revoke *r, bool with_master, uint8_t to, uint8_t *holder)
 {
-    /* A closed master is a source only where no acker proves the end of its reign; else its last transactions were
-     * never acknowledged. */
     fsm_set followers = r->done & (~r->errant | r->ackers) & ~r->given_up;
-    fsm_set sources = followers | (fence == FENCE_F2_CLOSED && r->is_closed ? FSM_BIT(old_master(w)) : 0);
+    fsm_set sources = followers | (with_master ? FSM_BIT(old_master(w)) : 0);
     r->set_aside = r->errant;
     if (to == old_master(w)) sources &= ~find_ahead_by_hand(w, r, sources);
     for (uint8_t i = 0; to == old_master(w) && i < w->cluster->servers_n; i++) {
