@@ -4,7 +4,9 @@
  * a second line, and a quote inside a quoted value is escaped, so that the line stays logfmt. */
 #include "lib/log.h"
 
+#include <poll.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -14,7 +16,7 @@
 #include "lib/base/text.h"
 #include "lib/clock.h"
 
-enum { LOG_LINE_SIZE = 4096, LOG_NODE_SIZE = 64 };
+enum { LOG_LINE_SIZE = 4096, LOG_NODE_SIZE = 64, READER_PATIENCE_MS = 100 };
 
 static const char journal_path[] = "/run/systemd/journal/socket";
 static const char *const level_names[] = {"err", "warn", "info", "debug"};
@@ -98,7 +100,7 @@ static bool send_journal(enum log_level level, const char *event, const char *bo
                   sizeof to) >= 0;
 }
 
-static void send_stderr(enum log_level level, const char *body)
+static void write_line(enum log_level level, const char *body)
 {
     char line[LOG_LINE_SIZE + 256], now[32];
     struct text t = TEXT_ON(line);
@@ -111,6 +113,25 @@ static void send_stderr(enum log_level level, const char *body)
     line[t.len++] = '\n'; /* In place of the NUL: the line is written by its length. */
     /* Nothing to be done about a log that cannot be written. */
     if (write(STDERR_FILENO, line, t.len) < 0) return;
+}
+
+/* A stalled reader, such as journald on a failing disk, must not stop a manager or cost a master its lease. */
+static void send_stderr(enum log_level level, const char *body)
+{
+    static atomic_uint dropped_n;
+    struct pollfd out = {.fd = STDERR_FILENO, .events = POLLOUT};
+    char note[96];
+
+    if (poll(&out, 1, dropped_n > 0 ? 0 : READER_PATIENCE_MS) == 0) {
+        dropped_n++;
+        return;
+    }
+    unsigned n = atomic_exchange(&dropped_n, 0);
+    if (n > 0) {
+        TEXT_FORMAT(note, "event=log.dropped lines=%u text=\"the reader of stderr has stalled\"", n);
+        write_line(LOG_LEVEL_WARN, note);
+    }
+    write_line(level, body);
 }
 
 void log_write(enum log_level level, const char *event, const char *format, ...)

@@ -263,6 +263,29 @@ static void without_a_journal_lines_go_to_stderr(void **state)
     expect_line("warn", "a x=1");
 }
 
+static void a_reader_that_stalls_costs_lines_and_stops_nobody(void **state)
+{
+    int ends[2];
+
+    (void)state;
+    assert_int_equal(pipe2(ends, O_CLOEXEC), 0);
+    int size = fcntl(ends[1], F_GETPIPE_SZ);
+    assert_true(size > 0 && (size_t)size < sizeof said);
+    assert_int_equal(write(ends[1], said, (size_t)size), size);
+    said_begin();
+    assert_true(dup2(ends[1], STDERR_FILENO) >= 0);
+    (void)alarm(30);
+    for (int i = 0; i < 1000; i++) log_info("a.b", "n=%d", i);
+    (void)alarm(0);
+    assert_true(dup2(captured, STDERR_FILENO) >= 0);
+    log_info("a.b", "n=%s", "last");
+    said_end();
+    (void)close(ends[0]);
+    (void)close(ends[1]);
+    assert_non_null(strstr(said, "event=log.dropped lines=1000 "));
+    assert_non_null(strstr(said, "event=a.b n=last\n"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -275,6 +298,7 @@ int main(void)
         cmocka_unit_test_setup(a_call_site_is_limited, reset),
         cmocka_unit_test_setup(the_macro_limits_each_call_site_alone, reset),
         cmocka_unit_test_setup(lines_of_threads_do_not_mix, reset),
+        cmocka_unit_test_setup(a_reader_that_stalls_costs_lines_and_stops_nobody, reset),
         cmocka_unit_test_setup(the_journal_gets_fields, reset),
         cmocka_unit_test_setup(without_a_journal_lines_go_to_stderr, reset),
     };
