@@ -387,6 +387,20 @@ static void each_fault_is_a_problem_of_its_own(void **state)
     assert_string_equal(problems(), "archive_lag store_damaged backup_missing proof_failed");
 }
 
+/* Until that day no backup would be due, none would count as missing, and the archive would never be behind. */
+static void a_store_with_dates_in_the_future_is_a_problem(void **state)
+{
+    (void)state;
+    store("monday");
+    archive->to.us = in.wall.us + INT64_C(2000) * HOUR_MS;
+    assert_string_equal(problems(), "store_damaged");
+    archive->backed_up = archive->to;
+    archive->to = in.wall;
+    assert_string_equal(problems(), "store_damaged");
+    in.wall = archive->backed_up;
+    assert_string_equal(problems(), "");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -413,6 +427,7 @@ int main(void)
         TEST(the_preferred_backup_master_returns_only_after_its_backup),
         TEST(an_upload_does_not_keep_a_crashed_server_down),
         TEST(each_fault_is_a_problem_of_its_own),
+        TEST(a_store_with_dates_in_the_future_is_a_problem),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

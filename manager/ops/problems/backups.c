@@ -10,6 +10,7 @@ enum {
     LAG_MAX_MS = 30000,
     LATE_BACKUP_S = 600, /* Until one that is due must have begun. */
     LONG_JOB_S = 86400,  /* Until a backup or a proof that is due must have ended. */
+    HOUR_S = 3600,
 };
 
 static long long since_s(const struct report_cluster *c, struct wall time)
@@ -87,6 +88,18 @@ static bool find_damage(const struct report_cluster *c, const struct host_archiv
     return true;
 }
 
+/* The store keeps them when the clock is corrected. */
+static bool find_future_dates(const struct report_cluster *c, const struct host_archive *a, struct problem *p)
+{
+    long long ahead_s = -since_s(c, a->to.us > a->backed_up.us ? a->to : a->backed_up);
+    if (ahead_s <= HOUR_S) return false;
+    problem_is(p, PROBLEM_STORE_DAMAGED, "The store has dates %lld min in the future: a clock is or was wrong.",
+               ahead_s / 60);
+    problem_doing(p, "Until then Regent may take no scheduled backup, and a restore to a time may lack writes.");
+    problem_next(p, "Correct the clocks. If this lasts, give backups.store a new directory, and keep the old one.");
+    return true;
+}
+
 /* A single failure is no problem: a switchover may cause one. */
 static const struct fsm_server *find_failing(const struct fsm_cluster *cluster, const struct host_archive *a)
 {
@@ -132,7 +145,7 @@ static bool find_unproven(const struct report_cluster *c, const struct host_arch
     /* The first proof is due with the first backup. */
     long long due_s = a->proven.us != 0 ? since_s(c, a->proven) - c->cluster->backup_prove_s : since_s(c, a->from);
     if (due_s <= LONG_JOB_S) return false;
-    problem_is(p, PROBLEM_PROOF_OVERDUE, "The proof of a backup has been due for %lld hours.", due_s / 3600);
+    problem_is(p, PROBLEM_PROOF_OVERDUE, "The proof of a backup has been due for %lld hours.", due_s / HOUR_S);
     problem_doing(p, "Regent deletes nothing that the last proven backup needs, so the store may grow.");
     problem_next(p, "Start a proof, to see what hinders it.");
     TEXT_FORMAT(p->command, "regent backup prove %s", c->cluster->name);
@@ -148,7 +161,7 @@ void problems_of_backups(const struct problem_search *s, const struct report_clu
     if (find_archive_behind(c, &p)) s->found(s->arg, &p);
     bool is_stopped = p.code == PROBLEM_ARCHIVE_STOPPED; /* Then no backup can be taken. */
     if (a != NULL && find_gap(c, a, &p)) s->found(s->arg, &p);
-    if (a != NULL && find_damage(c, a, &p)) s->found(s->arg, &p);
+    if (a != NULL && (find_damage(c, a, &p) || find_future_dates(c, a, &p))) s->found(s->arg, &p);
     if (a != NULL && !is_stopped && find_missing_backup(c, a, &p)) s->found(s->arg, &p);
     if (find_unproven(c, a, &p)) s->found(s->arg, &p);
 }
