@@ -203,6 +203,13 @@ static int expire(const struct retention *r, struct err *e)
     return rv;
 }
 
+struct wall archive_clock_advance(struct archive_clock *clock, struct wall wall, struct mono mono)
+{
+    if (clock->wall.us != 0) wall.us = MIN(wall.us, clock->wall.us + 2 * (mono.us - clock->mono.us));
+    *clock = (struct archive_clock){wall, mono};
+    return wall;
+}
+
 int archive_expire(struct archive *a, struct wall now, uint64_t keep_s, struct err *e)
 {
     struct retention r = {.archive = a};

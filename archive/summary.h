@@ -34,6 +34,14 @@ int archive_summarise(struct archive *a, const struct archive_filter *filter, st
  * count that backup. */
 void archive_check_next_backup(struct archive *a);
 
+/* The time for retention. All zero at first. */
+struct archive_clock {
+    struct wall wall;
+    struct mono mono;
+};
+/* Follows 'wall', but at most twice as fast as time passes: a clock that jumps ahead must not empty the store. */
+struct wall archive_clock_advance(struct archive_clock *clock, struct wall wall, struct mono mono);
+
 /* Deletes what no restore to the last 'keep_s' seconds needs, and the rest of uploads that never ended. It keeps the
  * newest backup, the newest proven one, and the segments since. On any doubt it fails, and deletes nothing. */
 int archive_expire(struct archive *a, struct wall now, uint64_t keep_s, struct err *e) MUST_CHECK;

@@ -739,6 +739,19 @@ TEST(each_kept_second_survives_branches_and_retention)
     SH("test -z \"$(find log -name 0000000)\"");
 }
 
+static void retention_follows_a_jump_of_the_clock_slowly(void **state)
+{
+    struct archive_clock clock = {0};
+    const struct {
+        int64_t passed_s, wall_s, wanted_s;
+    } steps[] = {{1, 100, 100}, {11, 110, 110}, {21, 900, 130}, {31, 910, 150}, {41, 140, 140}, {51, 150, 150}};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+        struct mono mono = {steps[i].passed_s * 1000000};
+        assert_int_equal(archive_clock_advance(&clock, AT(steps[i].wall_s), mono).us, AT(steps[i].wanted_s).us);
+    }
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -748,6 +761,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(what_is_stored_comes_back),
         CASE(a_clock_that_was_ahead_hides_no_segment),
+        cmocka_unit_test(retention_follows_a_jump_of_the_clock_slowly),
         CASE(a_target_takes_the_newest_backup_before_it),
         CASE(wrong_rows_make_the_unproven_backups_of_their_server_suspect),
         CASE(late_segments_of_a_deposed_archiver_do_not_count),
