@@ -71,7 +71,9 @@ static const struct schema_key spec_keys[] = {
 
 static const struct schema_key server_keys[] = {
     SCHEMA_KEY(fsm_server_spec, "", "name", config_type_name, name, NULL, "Its name in commands."),
-    SCHEMA_KEY(fsm_server_spec, "", "address", ADDRESS(3306), address, NULL, "Where managers and replicas reach it."),
+    SCHEMA_KEY(fsm_server_spec, "", "address", ADDRESS(3306), address, NULL,
+               "Where managers and replicas reach it. Use an IP address, or a name in `/etc/hosts`: a failover "
+               "cannot finish while a name is not found."),
     SCHEMA_KEY(fsm_server_spec, "", "role", type_role, role, NULL,
                "Exactly one master. At most one backup master, which acknowledges commits and is promoted first."),
 #define SETTING SERVER_KEY
