@@ -28,6 +28,19 @@ static void imagine_settings(const struct fsm_cluster *c, uint8_t server, struct
     }
 }
 
+/* While the master answers, a replica that is not overdue by its real heartbeats would have heard Regent's. */
+static void imagine_heartbeats(const struct fsm_cluster *c, struct view_manager *manager, uint8_t server)
+{
+    struct view_observation *o = &manager->servers[server];
+    if (!evidence_ok(c, &manager->servers[c->master])) return;
+    for (uint8_t i = 0; i < o->facts.channels_n && i < VIEW_CHANNELS_MAX; i++) {
+        struct view_channel *ch = &o->facts.channels[i];
+        if (ch->io != VIEW_IO_YES || evidence_reports_silence(c, ch)) continue;
+        bool is_overdue = evidence_idle_ms(o, ch) >= (int64_t)ch->heartbeat_period_ms + c->timeout_ms;
+        if (ch->heartbeat_period_ms == 0 || !is_overdue) ch->idle_ms = o->age_ms;
+    }
+}
+
 static bool has_errant(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server), *master = facts_of(w, w->cluster->master);
@@ -61,6 +74,7 @@ static void imagine_server(struct whatif_model *m, uint8_t server)
     s->started_s = is_recorded ? c->watch.baseline.started_s : own->started_s;
     (void)TEXT_COPY(s->identity, s->name);
     for (uint8_t i = 0; i < m->view.managers_n; i++) {
+        imagine_heartbeats(c, &m->view.managers[i], server);
         imagine_settings(c, server, &m->view.managers[i].servers[server].facts);
     }
 }

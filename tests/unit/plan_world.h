@@ -67,6 +67,7 @@ struct world_verb {
 };
 
 struct world {
+    bool is_quiet; /* No replica gets an event or a heartbeat. */
     struct fsm_state *state;
     struct view *view;
     struct plan_update *update;
@@ -293,7 +294,7 @@ static inline void world_look(struct world *w)
     for (uint8_t i = 0; i < w->servers_n; i++) {
         struct world_server *s = &w->servers[i];
         bool hears = s->source >= 0 && s->receiving && world_is_up(s) && world_is_up(&w->servers[s->source]);
-        if (hears) s->heard_at = w->now;
+        if (hears && !w->is_quiet) s->heard_at = w->now;
     }
     for (uint8_t m = 0; m < WORLD_MANAGERS; m++) {
         for (uint8_t i = 0; i < w->servers_n; i++) world_observe(w, m, i);

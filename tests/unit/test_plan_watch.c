@@ -164,6 +164,25 @@ static void a_failover_is_recorded_across_a_change_of_the_leader(void **state)
     assert_has(o[1].why, "not db1: it does not replicate directly");
 }
 
+static void replicas_of_an_idle_master_are_not_cut_off(void **state)
+{
+    (void)state;
+    w->is_quiet = true;
+    run(25000);
+    assert_int_equal(world_cluster(w)->backup, DB2);
+    kill_server(DB1);
+    run(2000);
+    (void)only_opinion(CHOICE_PROMOTE, "db2", "");
+}
+
+static void replicas_that_miss_their_own_heartbeats_are_cut_off(void **state)
+{
+    (void)state;
+    w->is_quiet = true;
+    run(40000);
+    assert_int_equal(world_cluster(w)->backup, FSM_SERVER_NONE);
+}
+
 static void the_loss_of_master_and_backup_is_refused(void **state)
 {
     (void)state;
@@ -447,6 +466,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(a_quiet_cluster_writes_no_log), T(a_failover_is_recorded_across_a_change_of_the_leader),
         T(the_loss_of_master_and_backup_is_refused), T(a_lost_backup_and_a_chained_replica_are_passed_over),
+        T(replicas_of_an_idle_master_are_not_cut_off), T(replicas_that_miss_their_own_heartbeats_are_cut_off),
         T(the_rules_of_the_file_count), T(a_silent_master_names_the_assumption),
         T(a_restarted_master_would_be_reopened), T(a_switchover_is_no_failure), T(a_quicker_tool_is_admitted),
         T(two_that_follow_each_other_change_by_read_only), T(detached_replicas_are_not_followed_by_guess),
