@@ -206,7 +206,8 @@ static int expire(const struct retention *r, struct err *e)
 struct wall archive_clock_advance(struct archive_clock *clock, struct wall wall, struct mono mono)
 {
     if (clock->wall.us != 0) wall.us = MIN(wall.us, clock->wall.us + 2 * (mono.us - clock->mono.us));
-    *clock = (struct archive_clock){wall, mono};
+    clock->wall.us = MAX(clock->wall.us, wall.us); /* The correction of a clock that was behind is no jump. */
+    clock->mono = mono;
     return wall;
 }
 

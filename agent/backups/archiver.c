@@ -174,7 +174,8 @@ static void ask_reader(struct archiver *x, const struct site *site)
 {
     if (mono_is_set(x->reader.asked_at)) return;
     if (!x->is_summary_stale && mono_before(clock_mono(), x->summary_at)) return;
-    const struct archiver_question question = {may_expire(x) ? x->keep_s : 0, site->is_mariadb, site->release};
+    const struct archiver_question question = {may_expire(x) ? x->keep_s : 0, site->is_mariadb, site->release,
+                                               archive_clock_advance(&x->clock, clock_wall(), clock_mono())};
     ask(&x->reader, &question, sizeof question);
     x->is_summary_stale = false;
 }

@@ -6,7 +6,7 @@
 #define REGENT_AGENT_BACKUPS_ARCHIVER_H
 
 #include "agent/site.h"
-#include "archive/archive.h"
+#include "archive/summary.h"
 
 /* From the process that writes segments. */
 struct archiver_status {
@@ -23,6 +23,7 @@ struct archiver_question {
     uint32_t keep_s; /* 0: nothing is to be deleted. */
     bool is_mariadb; /* The server that is installed now: the process may outlive an upgrade. */
     unsigned release;
+    struct wall now; /* For retention. */
 };
 
 /* From that process. */
@@ -47,6 +48,7 @@ struct archiver {
     uint32_t keep_s;       /* This and the next three: of the last order. */
     uint64_t job_token, history_id, branches_n;
     struct mono began_at, ordered_at, summary_at, failed_at;
+    struct archive_clock clock; /* It outlasts the processes. */
     unsigned doublings_n;
     char problem[FSM_TEXT_SIZE];
 };

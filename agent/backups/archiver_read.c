@@ -51,15 +51,15 @@ static int summarise(struct archive *archive, const struct archiver_question *qu
 }
 
 /* '*e' keeps the last error of retention. */
-static void maintain_if_due(struct archive *archive, uint32_t keep_s, struct mono *last_at, struct err *e)
+static void maintain_if_due(struct archive *archive, const struct archiver_question *question, struct mono *last_at,
+                            struct err *e)
 {
-    static struct archive_clock clock;
-    struct wall now = archive_clock_advance(&clock, clock_wall(), clock_mono());
+    uint32_t keep_s = question->keep_s;
     int64_t period_ms = MIN((int64_t)keep_s * 1000 / EXPIRES_IN_KEEP, EXPIRE_MAX_MS);
     if (e->code != 0) period_ms = 0; /* Its alarm is to end with its cause. */
     if (keep_s == 0 || (mono_is_set(*last_at) && mono_since_ms(clock_mono(), *last_at) < period_ms)) return;
     archive_check_next_backup(archive);
-    if (archive_expire(archive, now, keep_s, e) == 0) *e = (struct err){0};
+    if (archive_expire(archive, question->now, keep_s, e) == 0) *e = (struct err){0};
     *last_at = clock_mono();
 }
 
@@ -72,7 +72,7 @@ _Noreturn void archiver_read(const struct site *site, const char *store, int soc
     for (struct archiver_question question; recv(socket, &question, sizeof question, 0) == sizeof question;) {
         struct err e = {0};
         int rv = archive == NULL ? stored_open(&archive, site, store, &e) : 0;
-        if (rv == 0) maintain_if_due(archive, question.keep_s, &expired_at, &expiry);
+        if (rv == 0) maintain_if_due(archive, &question, &expired_at, &expiry);
         if (rv == 0) rv = summarise(archive, &question, &answer, &e);
         if (rv != 0) (void)TEXT_COPY(answer.archive.problem, e.text);
         if (rv == 0 && answer.archive.damage[0] == '\0') (void)TEXT_COPY(answer.archive.damage, expiry.text);

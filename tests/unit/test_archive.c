@@ -744,7 +744,8 @@ static void retention_follows_a_jump_of_the_clock_slowly(void **state)
     struct archive_clock clock = {0};
     const struct {
         int64_t passed_s, wall_s, wanted_s;
-    } steps[] = {{1, 100, 100}, {11, 110, 110}, {21, 900, 130}, {31, 910, 150}, {41, 140, 140}, {51, 150, 150}};
+    } steps[] = {{1, 100, 100}, {11, 110, 110}, {21, 900, 130}, {31, 910, 150}, {41, 140, 140}, {51, 150, 150},
+                 {61, 5, 5},     {71, 170, 170}};
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
         struct mono mono = {steps[i].passed_s * 1000000};
