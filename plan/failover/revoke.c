@@ -458,12 +458,12 @@ static fsm_set find_lost_with_backlog(const struct work *w, const struct revoke 
 }
 
 /* A closed master is a source where no acker proves the end of its reign; else its last transactions were never
- * acknowledged. Where the cluster file wants more than that proof, they are still fetched if possible. */
+ * acknowledged. Where the cluster file wants more than that proof, they are fetched too. */
 static bool is_master_a_source(const struct work *w, const struct revoke *r, enum fsm_fence fence, uint8_t to)
 {
     if (fence != FENCE_F2_CLOSED || !r->is_closed) return false;
     if (to == old_master(w) || proof_of(w, r, to) != FENCE_F1_ACKS_REVOKED) return true;
-    /* MariaDB: the reign row of an earlier candidate has the number of the first of them. */
+    /* Not on MariaDB by an earlier candidate: its reign row may have the number of the first of them. */
     if (traits_of(w->cluster)->has_gtid_sets || !choose_was_promoted(w, to)) return true;
     MARK(revoke_leaves_unacknowledged);
     return false;
