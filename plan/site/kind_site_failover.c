@@ -8,6 +8,7 @@
  * stays, and is opened again if it answers. */
 #include "lib/base/mark.h"
 #include "model/position.h"
+#include "plan/failover/failover.h"
 #include "plan/rules/kind.h"
 #include "plan/site/move.h"
 
@@ -35,6 +36,15 @@ static bool is_being_linked(const struct work *w, const struct work *its)
     return work_step_ms(w) < STILL_MS + WORK_GIVE_UP_MS; /* That end may bear the time of a clock that is ahead. */
 }
 
+/* It may have more than all others, and what is not fetched now is given up for good. */
+static bool has_missed_probe(const struct work *w, const struct work *its)
+{
+    if (its == NULL || work_step_ms(w) >= STILL_MS || !failover_has_missed_probe(its, its->cluster->master))
+        return false;
+    MARK(site_failover_awaits_missed_probe);
+    return true;
+}
+
 /* True when the new primary has executed all that another standby has received, and no more comes. */
 static bool has_nothing_to_give(const struct work *w, uint8_t place, const struct view_channel *link)
 {
@@ -53,7 +63,7 @@ static bool is_catching_up(const struct work *w, const struct fsm_cluster *stand
     char executed[FSM_GTID_SIZE];
     if (standby->epoch == 0) return false;
     const struct work *its = ring_other(w, place, &room);
-    if (!is_current(w, its, standby->master) || is_being_linked(w, its)) return true;
+    if (!is_current(w, its, standby->master) || is_being_linked(w, its) || has_missed_probe(w, its)) return true;
     const struct view_channel *link = move_link(w, place);
     if (link == NULL || !link->applier) return false;
     ring_executed(standby, ring_master(w, place), executed);
