@@ -123,7 +123,7 @@ def test_servers_come_back_however_they_were_left(stage):
     maintenance(stage, "on", "db3")
     db3.sql("STOP SLAVE", "SET GLOBAL replicate_ignore_db = 'billing'", "START SLAVE")
     said = maintenance(stage, "off", "db3", code=1)
-    assert "remove the setting" in said and "regent server rejoin shop db3 --rebuild" in said
+    assert "correct the setting" in said and "regent server rejoin shop db3 --rebuild" in said
     assert stage.finish_undisturbed() == []
 
     twin = [("db1", f"127.0.0.1:{stage.scene.ports.take()}", "master"),

@@ -193,7 +193,7 @@ static void find_other(const struct report_cluster *c, uint8_t server, struct pr
     } else if (phrase_has(s->reason, PHRASE_leaves_data_out)) {
         problem_advise_rebuild(c, server, p);
         if (p->command[0] == '\0') return; /* No rebuild is safe now. */
-        TEXT_FORMAT(p->next, "On %s remove the setting, then rebuild it, and keep its old data.", s->name);
+        TEXT_FORMAT(p->next, "On %s correct the setting, then rebuild it, and keep its old data.", s->name);
     } else if (phrase_has(s->reason, PHRASE_binlog_failed)) {
         problem_advise_rebuild(c, server, p);
         if (p->command[0] == '\0') return; /* Likewise. */
