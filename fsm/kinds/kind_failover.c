@@ -259,8 +259,9 @@ static void trust_candidate(const struct fsm_step_context *s)
     bool is_lossless = fsm_step_reign(s)->lossless;
     if (s->a->state->version < (is_lossless ? 2 : 3)) return;
     if (s->cluster->durability == DURABILITY_ASYNC) return; /* PROMOTE has not made it durable (A10). */
-    /* In a lossless reign a lease or a device counts only together with the proof of the ackers (A4). */
-    bool is_stopped = s->a->state->version >= 3 && fsm_fence_stops(s->plan->fence);
+    /* In a lossless reign a lease, a device or a dead process counts only with the proof of the ackers (A4). */
+    bool is_gone = s->plan->fence == FENCE_F2_CLOSED && !s->plan->found[s->plan->from].set;
+    bool is_stopped = s->a->state->version >= 3 && (fsm_fence_stops(s->plan->fence) || is_gone);
     if (s->plan->fence != FENCE_F1_ACKS_REVOKED && !is_stopped) return;
     if (s->cluster->servers[s->plan->to].relaxed_s != 0) return; /* PROMOTE may lack a privilege to end that (A10). */
     fsm_set trusted = fsm_set_one(s->plan->to) | (s->a->state->version >= 3 && is_lossless ? s->plan->revoked : 0);
