@@ -25,6 +25,7 @@ struct watch_memory {
         uint64_t mark; /* 0: nothing is seen. */
         int64_t since_ms;
     } trouble, choice, roles;
+    uint64_t started_s[FSM_SERVERS_MAX]; /* Of each server while the master last worked; 0: not known. */
 };
 
 /* In place of plan_step(). It proposes only WATCH, and asks for no verb. 'model' is scratch. */

@@ -13,6 +13,7 @@ static void imagine_settings(const struct fsm_cluster *c, uint8_t server, struct
 {
     (void)TEXT_COPY(f->identity, c->servers[server].name);
     f->token = f->fence_epoch = 0; /* It may have been managed before. */
+    f->no_tx = 0;                  /* Regent's semi-sync never times out, as that of another tool may have. */
     f->durable = f->relay_durable = true;
     f->mysql.lacks_semi_sync = f->mysql.admins_write = false;
     f->mysql.drops_relay_log = false; /* Common under other tools, and of no effect on a replica that keeps running. */
@@ -29,10 +30,9 @@ static void imagine_settings(const struct fsm_cluster *c, uint8_t server, struct
 }
 
 /* While the master answers, a replica that is not overdue by its real heartbeats would have heard Regent's. */
-static void imagine_heartbeats(const struct fsm_cluster *c, struct view_manager *manager, uint8_t server)
+static void imagine_heartbeats(const struct fsm_cluster *c, const struct view *view, struct view_observation *o)
 {
-    struct view_observation *o = &manager->servers[server];
-    if (!evidence_ok(c, &manager->servers[c->master])) return;
+    if (evidence_best(c, view, c->master) == NULL) return;
     for (uint8_t i = 0; i < o->facts.channels_n && i < VIEW_CHANNELS_MAX; i++) {
         struct view_channel *ch = &o->facts.channels[i];
         if (ch->io != VIEW_IO_YES || evidence_reports_silence(c, ch)) continue;
@@ -74,7 +74,7 @@ static void imagine_server(struct whatif_model *m, uint8_t server)
     s->started_s = is_recorded ? c->watch.baseline.started_s : own->started_s;
     (void)TEXT_COPY(s->identity, s->name);
     for (uint8_t i = 0; i < m->view.managers_n; i++) {
-        imagine_heartbeats(c, &m->view.managers[i], server);
+        imagine_heartbeats(c, &m->view, &m->view.managers[i].servers[server]);
         imagine_settings(c, server, &m->view.managers[i].servers[server].facts);
     }
 }
@@ -101,6 +101,6 @@ void watch_model_build(const struct plan_input *real, struct whatif_model *m)
         struct view_facts *imagined = &m->view.managers[i].servers[c->master].facts;
         if (seen->wait_sessions == 0) continue;
         imagined->source_enabled = true;
-        if (seen->source_clients > imagined->source_clients) imagined->source_clients = seen->source_clients;
+        if (imagined->source_clients == 0) imagined->source_clients = seen->source_clients;
     }
 }

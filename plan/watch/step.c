@@ -2,7 +2,8 @@
  *
  * While the master works, its baseline is kept current. When it does not, the opinion is recorded: a decision to act at
  * once, as its plan would be; any other when it has lasted. The incident ends when some master has worked for a while.
- * Failure modes: a new leader finds baseline and opinion in the state, and only counts these whiles again. */
+ * Failure modes: a new leader finds baseline and opinion in the state, and only counts these whiles again.
+ * It does not know of a restart of an acker before it led. */
 #include "plan/explain/whatif_model.h"
 #include "plan/watch/private.h"
 
@@ -48,6 +49,22 @@ static int64_t incident_ms(const struct round *r, int64_t least_ms)
     }
     if (ms < r->trouble_ms || r->model.update->diagnosis.row == DIAGNOSIS_OK) ms = r->trouble_ms;
     return ms > least_ms ? ms : least_ms;
+}
+
+static void note_incarnations(struct round *r)
+{
+    for (uint8_t i = 0; i < r->real.cluster->servers_n; i++) {
+        const struct view_observation *o = evidence_best(r->real.cluster, r->real.in->view, i);
+        if (o != NULL) r->memory->started_s[i] = o->facts.started_s;
+    }
+}
+
+/* A4: an acker that has restarted since the master failed proves nothing. */
+static void recall_incarnations(const struct watch_memory *memory, struct fsm_reign *reign)
+{
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
+        if (fsm_set_has(reign->ackers, i) && memory->started_s[i] != 0) reign->started_s[i] = memory->started_s[i];
+    }
 }
 
 static void judge(struct round *r)
@@ -166,10 +183,12 @@ void watch_step(const struct plan_input *real, struct watch_memory *memory, stru
     uint8_t successor = watch_find_successor(&r.real);
     if (successor == FSM_SERVER_NONE && row != DIAGNOSIS_OK) {
         memory->roles.mark = 0;
+        recall_incarnations(memory, &m->state.clusters[0].reigns[0]);
         if (c->watch.baseline.server_id != 0) judge(&r);
         return;
     }
     memory->choice.mark = 0;
+    note_incarnations(&r);
     if (successor != FSM_SERVER_NONE) follow(&r, successor);
     else keep_baseline(&r, m);
 }

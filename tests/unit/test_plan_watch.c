@@ -175,6 +175,40 @@ static void replicas_of_an_idle_master_are_not_cut_off(void **state)
     (void)only_opinion(CHOICE_PROMOTE, "db2", "");
 }
 
+static void nor_are_they_when_only_the_leader_has_lost_it(void **state)
+{
+    (void)state;
+    w->is_quiet = w->servers[DB1].cut[w->view->self] = true;
+    w->servers[DB1].cut_at[w->view->self] = w->now;
+    run(25000);
+    assert_int_equal(world_cluster(w)->backup, DB2);
+}
+
+static void a_restarted_backup_proves_nothing(void **state)
+{
+    (void)state;
+    kill_server(DB1);
+    kill_server(DB2);
+    run(2000);
+    world_restart(&w->servers[DB2]);
+    w->servers[DB2].receiving = w->servers[DB2].applier = true;
+    run(2000);
+    (void)only_opinion(CHOICE_REFUSE, "", "");
+}
+
+static void the_semi_sync_of_another_tool_does_not_count(void **state)
+{
+    static struct whatif_scratch scratch;
+    struct whatif out;
+    (void)state;
+    w->servers[DB1].no_tx = 3;
+    run(500);
+    watch_model_build(&input, &model);
+    const struct whatif_loss loss = {.servers = FSM_BIT(DB2), .keeps_majority = true};
+    whatif_judge(&model.input, &loss, &scratch, &out);
+    if (out.writes != WRITES_PAUSE || out.ackers != FSM_BIT(DB3)) fail_msg("%s", out.text);
+}
+
 static void replicas_that_miss_their_own_heartbeats_are_cut_off(void **state)
 {
     (void)state;
@@ -467,6 +501,8 @@ int main(void)
         T(a_quiet_cluster_writes_no_log), T(a_failover_is_recorded_across_a_change_of_the_leader),
         T(the_loss_of_master_and_backup_is_refused), T(a_lost_backup_and_a_chained_replica_are_passed_over),
         T(replicas_of_an_idle_master_are_not_cut_off), T(replicas_that_miss_their_own_heartbeats_are_cut_off),
+        T(nor_are_they_when_only_the_leader_has_lost_it), T(a_restarted_backup_proves_nothing),
+        T(the_semi_sync_of_another_tool_does_not_count),
         T(the_rules_of_the_file_count), T(a_silent_master_names_the_assumption),
         T(a_restarted_master_would_be_reopened), T(a_switchover_is_no_failure), T(a_quicker_tool_is_admitted),
         T(two_that_follow_each_other_change_by_read_only), T(detached_replicas_are_not_followed_by_guess),
