@@ -32,8 +32,6 @@ void failover_add_returned(const struct work *w, struct text *t);
 bool failover_is_moving(const struct work *w);
 /* True while the applier of 'server' runs and has more to execute, and for some seconds after its last transaction. */
 bool failover_is_busy(const struct work *w, uint8_t server);
-/* True when its last probe has failed, but it was read within FAILOVER_LOST_MS. A busy server does that. */
-bool failover_has_missed_probe(const struct work *w, uint8_t server);
 /* True when the source of 'server' has purged the transactions that it asks for, or never had them: waiting is
  * useless. */
 bool failover_is_refused(const struct work *w, uint8_t server, enum verb_kind kind);

@@ -180,7 +180,7 @@ static bool is_fetching(const struct work *w)
     const struct view_channel *link = view_find_link(facts_of(w, to), VIEW_TAIL_LINK);
     char executed[FSM_GTID_SIZE];
     if (work_outcome(w, to, VERB_DRAIN) == NULL) return false;
-    if (failover_is_moving(w) || failover_has_missed_probe(w, to)) return true;
+    if (failover_is_moving(w) || work_has_missed_probe(w, to)) return true;
     if (!work_reads(w, to) || link == NULL || !link->applier) return false;
     ring_executed(w->cluster, facts_of(w, to), executed);
     return !position_contains(w->cluster->flavour, executed, link->received);

@@ -191,7 +191,7 @@ static bool awaits_holder(const struct work *w)
 {
     /* An operator has accepted only the loss that cannot be avoided. */
     if (!is_holder_needed(w) && !awaits_other_acker(w) && !w->plan->accept_loss) return false;
-    return failover_is_busy(w, w->plan->holder) || failover_has_missed_probe(w, w->plan->holder);
+    return failover_is_busy(w, w->plan->holder) || work_has_missed_probe(w, w->plan->holder);
 }
 
 /* The leader or the candidate could not reach the holder for long, or the holder has sent nothing. */
@@ -199,7 +199,7 @@ static bool is_holder_lost(const struct work *w)
 {
     if (work_is_lost(w, w->plan->holder, FAILOVER_LOST_MS)) return true;
     if (failover_is_busy(w, w->plan->to) || awaits_holder(w)) return false;
-    if (failover_has_missed_probe(w, w->plan->to)) return false; /* It may be fetching. */
+    if (work_has_missed_probe(w, w->plan->to)) return false; /* It may be fetching. */
     return work_step_ms(w) >= WORK_GIVE_UP_MS && !failover_is_moving(w);
 }
 

@@ -26,12 +26,6 @@ bool failover_is_busy(const struct work *w, uint8_t server)
     return f->channels[0].applier && !position_contains(w->cluster->flavour, f->executed, f->channels[0].received);
 }
 
-bool failover_has_missed_probe(const struct work *w, uint8_t server)
-{
-    const struct view_observation *seen = evidence_self(w->in->view, server);
-    return !evidence_ok(w->cluster, seen) && seen->ok_age_ms >= 0 && seen->ok_age_ms < FAILOVER_LOST_MS;
-}
-
 /* True when its source has purged the transactions that it asks for, or never had them: waiting is useless. */
 bool failover_is_refused(const struct work *w, uint8_t server, enum verb_kind kind)
 {

@@ -92,7 +92,7 @@ static enum verb_kind next_verb(const struct work *w, uint8_t server)
 static bool can_answer(const struct work *w, uint8_t server)
 {
     if (stopped_is_spared(w, server)) return false; /* It gets no further verb. */
-    return evidence_reached(w->cluster, w->in->view, server) || failover_has_missed_probe(w, server);
+    return evidence_reached(w->cluster, w->in->view, server) || work_has_missed_probe(w, server);
 }
 
 /* True while it executes what its relay log holds, or is about to: a loss is accepted only after that. */

@@ -97,6 +97,18 @@ bool work_is_lost(const struct work *w, uint8_t server, int64_t after_ms)
     return evidence_fails(w->cluster, o) && o->failing_ms >= after_ms && work_step_ms(w) >= after_ms;
 }
 
+bool work_has_missed_probe(const struct work *w, uint8_t server)
+{
+    enum { MISSED_MS = 3000 };
+    const struct view_observation *seen = evidence_self(w->in->view, server);
+    return !evidence_ok(w->cluster, seen) && seen->ok_age_ms >= 0 && seen->ok_age_ms < MISSED_MS;
+}
+
+bool work_may_answer_soon(const struct work *w, uint8_t server)
+{
+    return work_has_missed_probe(w, server) || evidence_is_untried(evidence_self(w->in->view, server));
+}
+
 fsm_set work_select(const struct work *w, fsm_set among, bool (*test)(const struct work *w, uint8_t server))
 {
     fsm_set selected = 0;

@@ -8,7 +8,6 @@
  * stays, and is opened again if it answers. */
 #include "lib/base/mark.h"
 #include "model/position.h"
-#include "plan/failover/failover.h"
 #include "plan/rules/kind.h"
 #include "plan/site/move.h"
 
@@ -36,11 +35,11 @@ static bool is_being_linked(const struct work *w, const struct work *its)
     return work_step_ms(w) < STILL_MS + WORK_GIVE_UP_MS; /* That end may bear the time of a clock that is ahead. */
 }
 
-/* It may have more than all others, and what is not fetched now is given up for good. */
-static bool has_missed_probe(const struct work *w, const struct work *its)
+static bool may_head_answer_soon(const struct work *w, uint8_t place)
 {
-    if (its == NULL || work_step_ms(w) >= STILL_MS || !failover_has_missed_probe(its, its->cluster->master))
-        return false;
+    struct ring_other room;
+    const struct work *its = ring_other(w, place, &room);
+    if (its == NULL || !work_may_answer_soon(its, its->cluster->master)) return false;
     MARK(site_failover_awaits_missed_probe);
     return true;
 }
@@ -63,7 +62,8 @@ static bool is_catching_up(const struct work *w, const struct fsm_cluster *stand
     char executed[FSM_GTID_SIZE];
     if (standby->epoch == 0) return false;
     const struct work *its = ring_other(w, place, &room);
-    if (!is_current(w, its, standby->master) || is_being_linked(w, its) || has_missed_probe(w, its)) return true;
+    if (!is_current(w, its, standby->master) || is_being_linked(w, its)) return true;
+    if (may_head_answer_soon(w, place)) return true; /* What only it has would be given up for good. */
     const struct view_channel *link = move_link(w, place);
     if (link == NULL || !link->applier) return false;
     ring_executed(standby, ring_master(w, place), executed);
@@ -115,6 +115,7 @@ static void catch_up(struct work *w)
     }
     WORK_WHY(w, "%s", work_doing(w));
     if (ring_master(w, move_target(w)) == NULL) {
+        if (may_head_answer_soon(w, move_target(w))) return;
         if (work_step_ms(w) >= WORK_GIVE_UP_MS) WORK_FAIL(w, needed_lost, w->plan->site);
         return;
     }

@@ -304,7 +304,7 @@ static void a_site_that_could_not_open_does_not_become_primary(void **arg)
     assert_int_equal(fail_over(false), FSM_OK);
     perform(VERB_STATE_DONE);
     observe(WEST, ALL, VIEW_REFUSED);
-    in.try_ms = LATE_MS;
+    in.try_ms = views[WEST].managers[0].servers[MASTER].ok_age_ms = LATE_MS;
     decide();
     assert_has_failed(PHRASE_needed_lost);
     assert_true(fsm_has_unfinished_move(east));
