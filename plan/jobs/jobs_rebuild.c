@@ -107,6 +107,8 @@ static bool is_copy_faster(const struct work *w, uint8_t server, const struct vi
     const struct fsm_job *job = &w->cluster->servers[server].job;
     bool was_restarted = job->kind == JOB_START || (job->kind == JOB_REBUILD && job->state != PLAN_STATE_FINISHED);
     if (!was_restarted || !ch->applier || ch->lag_ms < LAG_MIN_MS || host->gain_ms <= 0) return false;
+    if (ch->delay_s > 0) return false; /* It is meant to lag. */
+    if (jobs_since_ms(w, job->changed) > ch->lag_ms + LAG_MIN_MS) return false; /* This lag has begun later. */
     uint64_t copy_ms = RESTART_MS + host->report.gauges.data_bytes / COPY_BYTES_MS;
     return (uint64_t)(ch->lag_ms / host->gain_ms) > 2 * copy_ms / HOST_GAIN_MS;
 }
@@ -490,6 +492,7 @@ bool rebuild_begin(struct work *w, uint8_t server)
         job.flags = s->job.flags | JOB_IS_RETRY;
         (void)TEXT_COPY(job.backup, s->job.backup);
     } else {
+        if (work_may_answer_soon(w, server)) return false; /* It may be the last candidate. */
         cause = rebuild_find_cause(w, server, &job.flags);
         if (cause == NULL || rebuild_find_hindrance(w, server) != NULL) return false;
     }
@@ -558,6 +561,7 @@ static void set_aside(struct work *w, uint8_t server, enum fsm_job_step next)
     char why[FSM_TEXT_SIZE];
     struct text t = TEXT_ON(why);
     if (!is_calm(w, server) || !follow_has_master(w) || w->cluster->paused) return;
+    if (work_may_answer_soon(w, server)) return; /* It may be the last candidate, or the last acker. */
     bool is_automatic = (s->job.flags & JOB_BY_OPERATOR) == 0;
     bool is_last_acker = acknowledges && are_other_ackers_too_few(w, server) && !attach_has_successor(w, server);
     if (has_recovered(w, server)) {

@@ -347,6 +347,15 @@ static void automatic_rebuilds_take_turns(void **state)
     (void)await_job(DB3, JOB_REBUILD);
 }
 
+static void miss_probes(uint8_t server)
+{
+    w->servers[server].cut[w->view->self] = true;
+    w->servers[server].cut_at[w->view->self] = w->now;
+    run(1500);
+    w->servers[server].cut[w->view->self] = false;
+    run(1000);
+}
+
 static void the_last_candidate_is_not_rebuilt_by_itself(void **state)
 {
     (void)state;
@@ -354,6 +363,7 @@ static void the_last_candidate_is_not_rebuilt_by_itself(void **state)
     world_cluster(w)->servers[DB4].difference = (struct fsm_difference){true, true, "shop.t", ""};
     w->servers[DB2].delay_s = w->servers[DB3].delay_s = 3600;
     run(5000);
+    miss_probes(DB4);
     assert_false(fsm_job_runs(job_of(DB4)));
     w->servers[DB2].delay_s = 0;
     (void)await_job(DB4, JOB_REBUILD);
@@ -363,6 +373,7 @@ static void the_last_candidate_is_not_rebuilt_by_itself(void **state)
     w->servers[DB2].delay_s = 3600;
     report(DB4, PLAN_STATE_FINISHED);
     run(5000);
+    miss_probes(DB4);
     assert_true(fsm_job_runs(job_of(DB4)));
     assert_int_equal(world_cluster(w)->servers[DB4].state, SERVER_MEMBER);
     w->servers[DB3].delay_s = 0;
@@ -436,6 +447,31 @@ static void a_copy_replaces_catching_up_when_it_is_faster(void **state)
     (void)await_job(DB4, JOB_REBUILD);
     assert_non_null(strstr(job_of(DB4)->text, "a copy is faster"));
     assert_false(job_of(DB4)->flags & JOB_KEEPS_OLD);
+}
+
+static void lag_by_load_or_by_a_delay_asks_for_no_copy(void **state)
+{
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    struct plan_input in;
+    uint32_t flags = 0;
+    (void)state;
+    kill_server(DB4);
+    (void)await_job(DB4, JOB_START);
+    world_restart_and_forget(&w->servers[DB4]);
+    report(DB4, PLAN_STATE_FINISHED);
+    w->servers[DB4].delay_s = 3600;
+    lag_ms = 3600000;
+    hosts[DB4].gain_ms = 1000;
+    run(10000);
+    world_input(w, &in, outcomes);
+    in.hosts[DB4] = &hosts[DB4];
+    const struct work work = {.in = &in, .cluster = world_cluster(w), .update = w->update};
+    assert_null(rebuild_find_cause(&work, DB4, &flags));
+
+    w->servers[DB4].delay_s = 0;
+    job_of(DB4)->changed.us -= INT64_C(86400) * 1000000; /* It had caught up in the day since. */
+    run(10000);
+    assert_int_equal(job_of(DB4)->kind, JOB_START);
 }
 
 /* The flags of the rebuild of db4, which the master refuses. The master was promoted at 'target'. */
@@ -839,6 +875,7 @@ int main(void)
         TEST(a_stop_by_hand_prevents_the_swap),
         TEST(a_stop_by_hand_prevents_the_next_try),
         TEST(a_copy_replaces_catching_up_when_it_is_faster),
+        TEST(lag_by_load_or_by_a_delay_asks_for_no_copy),
         TEST(a_refused_replica_keeps_what_it_has_from_before_the_reign),
         TEST(a_replica_at_a_torn_log_is_not_rebuilt_at_once),
         TEST(the_first_copy_of_a_replica_delays_no_rebuild),
