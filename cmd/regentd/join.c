@@ -115,7 +115,7 @@ static void warn_of_unused_token(const struct config *config, const struct join_
     explicit_bzero(t.secret, sizeof t.secret);
     if (t.id == id) return;
     fprintf(stderr, "regentd: warning: the join token is for the id %" PRIu64 ", but %s has the id %" PRIu64
-            ", so the token is not used: to join anew, stop regentd and move that directory away\n", t.id,
+            ", so the token is not used: to join again, stop regentd and move that directory away\n", t.id,
             config->data_dir, id);
 }
 
