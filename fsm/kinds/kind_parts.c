@@ -151,7 +151,12 @@ void fsm_reign_take_over(const struct fsm_step_context *s)
     s->cluster->backup = s->plan->acker;
     s->cluster->epoch = s->plan->epoch;
     fsm_doubt_note_new_master(s->a, s->cluster, old);
-    if (s->plan->from != s->plan->to) fsm_verify_note_promoted(s->a, s->cluster);
+    if (s->plan->from == s->plan->to) return;
+    fsm_verify_note_promoted(s->a, s->cluster);
+    /* The retry would begin when it is replaced one day, and delete what only it has then. */
+    struct fsm_job *job = &s->cluster->servers[s->plan->to].job;
+    bool awaits_retry = job->kind == JOB_REBUILD && job->state == PLAN_STATE_FAILED;
+    if (s->a->state->version >= 3 && awaits_retry) job->flags |= JOB_IS_FINAL;
 }
 
 void fsm_describe_aim(const struct fsm_step_context *s)

@@ -90,6 +90,13 @@ int64_t jobs_since_ms(const struct work *w, struct wall time)
     return time.us <= 0 || time.us > w->in->wall.us + 1000000 ? INT64_MAX : (w->in->wall.us - time.us) / 1000;
 }
 
+uint32_t jobs_count_failed_starts(const struct work *w, uint8_t server)
+{
+    enum { RECENT_MS = 600000 }; /* Far above the longest pause between two starts. */
+    const struct fsm_job *job = &w->cluster->servers[server].job;
+    return job->kind == JOB_START && jobs_since_ms(w, job->changed) < RECENT_MS ? job->failures_n : 0;
+}
+
 bool jobs_may_be_watched(const struct work *w, uint8_t server)
 {
     const struct fsm_job *job = &w->cluster->servers[server].job;
@@ -240,7 +247,7 @@ static bool may_drop_tail(const struct work *w, uint8_t server)
 {
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     if (w->plan != NULL || !follow_has_master(w) || !reign->lossless) return false;
-    return w->cluster->servers[server].job.failures_n == 0 && !fsm_rejoin_is_listed(w->cluster, server, true);
+    return jobs_count_failed_starts(w, server) == 0 && !fsm_rejoin_is_listed(w->cluster, server, true);
 }
 
 static bool is_spare(const struct work *w, uint8_t server)

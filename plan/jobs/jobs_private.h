@@ -27,6 +27,9 @@ const struct host_view *jobs_donor_host(const struct plan_input *input, const ch
 /* Milliseconds since 'time', by the leader's wall clock. A time in the future counts as long ago. */
 int64_t jobs_since_ms(const struct work *w, struct wall time);
 
+/* How many starts in a row have just failed. The record stays when an operator then starts the server. */
+uint32_t jobs_count_failed_starts(const struct work *w, uint8_t server);
+
 /* True while a command may still wait for the result of the server's last job, which the next one would replace. */
 bool jobs_may_be_watched(const struct work *w, uint8_t server);
 

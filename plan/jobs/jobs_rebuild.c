@@ -172,7 +172,7 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
         if (is_copy_faster(w, server, ch)) return "a copy is faster than catching up";
     }
     if (!MUTANT(deletes_own_rows)) *flags |= JOB_KEEPS_OLD;
-    if (s->job.kind == JOB_START && s->job.failures_n >= STARTS_MAX && !w->in->hosts[server]->report.is_running) {
+    if (jobs_count_failed_starts(w, server) >= STARTS_MAX && !w->in->hosts[server]->report.is_running) {
         return "its mysqld does not start";
     }
     if (verify_wants_rebuild(w->cluster, server)) return "a verification has found that its data differs";

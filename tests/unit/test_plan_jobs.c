@@ -213,9 +213,42 @@ static void a_paused_cluster_gets_no_job(void **state)
 static void a_dead_master_is_started_only_after_its_failover(void **state)
 {
     (void)state;
+    /* Its promotion has ended a backup. */
+    *job_of(DB1) = (struct fsm_job){.id = 1, .token = 1, .kind = JOB_BACKUP, .step = JOB_STEP_RUN,
+                                    .state = PLAN_STATE_FAILED, .tries_n = 1, .failures_n = 1};
     kill_server(DB1);
     (void)await_job(DB1, JOB_START);
     assert_int_equal(world_cluster(w)->master, DB2);
+    assert_true(job_of(DB1)->flags & JOB_DROPS_TAIL);
+}
+
+static void starts_that_failed_long_ago_are_no_reason_for_a_rebuild(void **state)
+{
+    (void)state;
+    hosts[DB4].report.may_rebuild = false;
+    kill_server(DB4);
+    for (unsigned n = 0; n < 4; n++) {
+        (void)await_job(DB4, JOB_START);
+        report(DB4, PLAN_STATE_FAILED);
+    }
+    w->now += 3600000; /* It was started by hand, and has just ended again. */
+    hosts[DB4].report.may_rebuild = true;
+    (void)await_job(DB4, JOB_START);
+}
+
+static void a_promotion_ends_the_retries_of_a_rebuild(void **state)
+{
+    (void)state;
+    w->state->version = 3;
+    const struct fsm_cmd_job job = {.act = JOB_ACT_BEGIN, .kind = JOB_REBUILD, .peer = "db3", .flags = JOB_BY_OPERATOR};
+    assert_int_equal(ask(DB2, job), FSM_OK);
+    report(DB2, PLAN_STATE_FAILED);
+    hosts[DB2].is_connected = false;
+    assert_true(jobs_retries(&world_cluster(w)->servers[DB2]));
+    kill_server(DB1);
+    run(5000);
+    assert_int_equal(world_cluster(w)->master, DB2);
+    assert_false(jobs_retries(&world_cluster(w)->servers[DB2]));
 }
 
 static void a_master_that_no_failover_can_replace_is_started_at_once(void **state)
@@ -892,6 +925,8 @@ int main(void)
         TEST(a_proof_runs_on_its_schedule_beside_a_replica),
         TEST(a_failed_proof_marks_no_server_and_a_new_backup_is_proven),
         TEST(the_third_interruption_of_a_proof_is_a_failure),
+        TEST(starts_that_failed_long_ago_are_no_reason_for_a_rebuild),
+        TEST(a_promotion_ends_the_retries_of_a_rebuild),
         TEST(a_scheduled_proof_gives_way),
         TEST(a_proof_needs_a_store_and_a_replica),
         TEST(an_agent_that_is_ahead_of_a_recovered_group_is_still_used),
