@@ -62,6 +62,7 @@ static bool is_overdue(const struct work *w)
 
 static void wait_or_halt(struct work *w, const char *why)
 {
+    if (work_select(w, ~(fsm_set)0, work_has_missed_probe) != 0) return; /* A server that catches up is busy. */
     if (is_overdue(w)) HALT(w, "%s", why);
 }
 

@@ -215,6 +215,12 @@ static void waits_for_a_catch_up_however_long(void **state)
     RUN_UNTIL(shop->servers[DB3].roll_step == ROLL_START);
     scene.lagging = FSM_BIT(DB3);
     run(LONG_MS);
+    w->servers[DB3].cut[w->view->self] = true; /* A busy server misses a probe. */
+    w->servers[DB3].cut_at[w->view->self] = w->now;
+    run(1500);
+    w->servers[DB3].cut[w->view->self] = false;
+    run(1500);
+    assert_true(fsm_roll_runs(shop));
     assert_string_equal(scene.stopped, "3");
     scene.lagging = 0;
     RUN_UNTIL(shop->servers[DB2].maintenance);
