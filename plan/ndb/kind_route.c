@@ -264,7 +264,7 @@ static bool may_run_to_end(const struct work *w, const struct fsm_channel *chann
 static bool drains(const struct work *w, const struct fsm_channel *channel)
 {
     const struct fsm_cluster *from = channel != NULL ? fsm_cluster_find(w->in->state, channel->source.cluster) : NULL;
-    const struct view_facts *sink = ndb_facts(w, w->in->cluster, w->plan->from);
+    const struct view_facts *sink = &ndb_observed(w, w->in->cluster, w->plan->from)->facts; /* It may miss a probe. */
     const struct view_channel *link = view_find_default(sink);
     if (from == NULL) return false;
     /* N2: the loss of a cluster first shows on one of its SQL nodes, while the others still look healthy. */
@@ -294,7 +294,8 @@ static int64_t drop(struct work *w, const struct fsm_channel *channel)
         return -1;
     }
     /* N2: whether its relay log can be executed shows only in a reading, and a new leader may have none yet. */
-    if (ndb_is_source_failure(w->plan->verdict) && !ndb_observed(w, w->in->cluster, server)->facts.set) return -1;
+    bool may_drain = ndb_is_source_failure(w->plan->verdict) || text_equal(w->plan->verdict, NDB_SOURCE_LOST);
+    if (may_drain && !ndb_observed(w, w->in->cluster, server)->facts.set) return -1;
     struct verb *v = work_ask(w, server, VERB_UNROUTE);
     if (v != NULL) v->route.drains = drains(w, channel);
     if (v != NULL && leaves_detour(w, channel)) {

@@ -526,6 +526,23 @@ static bool asks_to_drain(void)
     return update->verbs[0].route.drains;
 }
 
+static void a_missed_probe_drops_no_relay_log_of_a_lost_cluster(void **state)
+{
+    (void)state;
+    set_up_ring("ab", false);
+    route("ab", "no-link", 0);
+    lose("a");
+    x->state->clusters[0].ring.may_drop = true;
+    struct ndb_choice choice = choose("ab");
+    assert_string_equal(choice.verdict, NDB_SOURCE_LOST);
+    begin(&choice);
+    assert_true(asks_to_drain());
+    seen(1, 0)->outcome = VIEW_TIMED_OUT;
+    assert_true(asks_to_drain());
+    memset(seen(1, 0), 0, sizeof(*seen(1, 0)));
+    assert_int_equal(take_step()->verbs_n, 0);
+}
+
 static void the_relay_log_of_a_failed_source_is_executed_before_the_move(void **state)
 {
     (void)state;
@@ -784,6 +801,7 @@ int main(void)
         TEST(a_removed_sql_node_is_read_while_needed_and_leaves_its_id),
         TEST(a_link_begins_behind_the_statements_that_have_run),
         TEST(the_largest_ring_fits_into_a_request),
+        TEST(a_missed_probe_drops_no_relay_log_of_a_lost_cluster),
         TEST(bad_files_get_one_clear_error),
         TEST(only_a_stop_by_a_failed_plan_is_ended),
     };
