@@ -63,7 +63,6 @@ static bool is_catching_up(const struct work *w, const struct fsm_cluster *stand
     if (standby->epoch == 0) return false;
     const struct work *its = ring_other(w, place, &room);
     if (!is_current(w, its, standby->master) || is_being_linked(w, its)) return true;
-    if (may_head_answer_soon(w, place)) return true; /* What only it has would be given up for good. */
     const struct view_channel *link = move_link(w, place);
     if (link == NULL || !link->applier) return false;
     ring_executed(standby, ring_master(w, place), executed);
@@ -127,6 +126,9 @@ static void catch_up(struct work *w)
         return;
     }
     FOR_EACH_STANDBY(w->in->state, w->cluster, standby) {
+        /* What only it has would be given up for good. */
+        bool is_in_time = standby->epoch != 0 && work_step_ms(w) < MOVING_MS + WORK_GIVE_UP_MS;
+        if (is_in_time && may_head_answer_soon(w, fsm_cluster_index(w->in->state, standby))) return;
         if (work_step_ms(w) >= MOVING_MS || !is_catching_up(w, standby)) continue;
         if (work_step_ms(w) >= STILL_MS) say_backlog(w, standby);
         return;
