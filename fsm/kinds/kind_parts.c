@@ -1,5 +1,6 @@
 /* Shared by several kinds of plans. PURE. */
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/job.h"
 #include "fsm/site.h"
 
 #include <string.h>
@@ -153,10 +154,9 @@ void fsm_reign_take_over(const struct fsm_step_context *s)
     fsm_doubt_note_new_master(s->a, s->cluster, old);
     if (s->plan->from == s->plan->to) return;
     fsm_verify_note_promoted(s->a, s->cluster);
-    /* The retry would begin when it is replaced one day, and delete what only it has then. */
+    /* A retry of its rebuild would begin when it is replaced one day, and delete what only it has then. */
     struct fsm_job *job = &s->cluster->servers[s->plan->to].job;
-    bool awaits_retry = job->kind == JOB_REBUILD && job->state == PLAN_STATE_FAILED;
-    if (s->a->state->version >= 3 && awaits_retry) job->flags |= JOB_IS_FINAL;
+    if (s->a->state->version >= 3 && fsm_job_is_unfinished_rebuild(job)) job->flags |= JOB_IS_FINAL;
 }
 
 void fsm_describe_aim(const struct fsm_step_context *s)
