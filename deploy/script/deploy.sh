@@ -8,7 +8,7 @@ on_ca() {
 
 # On a host: a server is initialised only where nothing was before.
 check_data() {
-    if is_marked owner; then check_no_databases; else check_bare; fi
+    if ! is_marked owner; then check_bare; else check_taken; fi
 }
 
 check_unchanged() { # MARK NOW

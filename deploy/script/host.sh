@@ -2,6 +2,7 @@
 
 # The marks in STATE say what must never be done again:
 #   owner          "CLUSTER HOST": the host was bare when this deployment took it
+#   empty          the data directory that was found empty, and its file system
 #   initialised    the data directory is whole, and from then on the user's; it names the answers that must stay
 #   bootstrapped   its manager has a data directory; it names the group
 #   group-started  the managers have run, so a manager that loses its data must join as a new one

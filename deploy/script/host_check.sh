@@ -78,21 +78,41 @@ directory away"
     done
 }
 
+check_empty() { # DIRECTORY
+    [ -z "$(entries_of "$1")" ] || danger "$1 is not empty, and is never initialised over: it may hold accounts or \
+logs. If nothing there is needed: systemctl stop $UNIT; mv $1 $1.old"
+}
+
+# The data directory, or the nearest one above it that exists.
+existing_part() {
+    local dir=$DATA_DIR
+    while [ ! -d "$dir" ]; do dir=$(dirname "$dir"); done
+    echo "$dir"
+}
+
+describe_data_directory() {
+    echo "$DATA_DIR on $(findmnt -n -o TARGET -T "$(existing_part)" | tail -n 1)"
+}
+
+# An interrupted run may have left files of its own, but not in another directory, or on a disk that was mounted since.
+check_taken() {
+    check_no_databases
+    [ $WORST != "$REFUSED" ] && is_marked empty || return 0
+    [ "$(cat $STATE/empty)" = "$(describe_data_directory)" ] || check_empty "$DATA_DIR"
+}
+
 check_bare() {
     local dir
     check_no_databases
     [ $WORST != "$REFUSED" ] || return 0
-    for dir in $(data_directories); do
-        [ -z "$(entries_of "$dir")" ] || danger "$dir is not empty, and is never initialised over: it may hold \
-accounts or logs. If nothing there is needed: systemctl stop $UNIT; mv $dir $dir.old"
-    done
+    for dir in $(data_directories); do check_empty "$dir"; done
     [ $WORST = "$REFUSED" ] || ! grep -qsx 'mysqld\|mariadbd' /proc/[0-9]*/comm ||
         danger "a database server runs there, and the installation would disturb it"
 }
 
 check_room() {
-    local dir=$DATA_DIR free_mb memory_mb
-    while [ ! -d "$dir" ]; do dir=$(dirname "$dir"); done
+    local dir free_mb memory_mb
+    dir=$(existing_part)
     free_mb=$(df -m --output=avail "$dir" | tail -n 1 | tr -d ' ')
     memory_mb=$(awk '$1 == "MemTotal:" { print int($2 / 1024) }' /proc/meminfo)
     if [ "$free_mb" -lt "$DISK_MB" ]; then

@@ -78,6 +78,7 @@ END
 }
 
 host_install() {
+    ! has_server || is_marked initialised || describe_data_directory | write_file "$STATE/empty" 644
     host_mark owner "$CLUSTER $HOST"
     ! has_server || prepare_unit
     install_packages

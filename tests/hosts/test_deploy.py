@@ -129,6 +129,18 @@ class TestMariadb:
         assert "The hosts are ready" in deploy(hosts, package, "--dry-run")
         assert hosts.shell("db1", "ls -d /var/lib/regent* 2>/dev/null || true") == ""
 
+    def test_repeat_takes_no_directory_that_it_has_not_found_empty(self, hosts, package, answers):
+        command = hosts.scene.spawn("begun", hosts.deploy_command(package))
+        wait_for("db3 is taken", 600, Path(hosts.site.dir, "db3/root/var/lib/regent-deploy/owner").exists)
+        hosts.scene.end(command, signal.SIGKILL)
+        hosts.shell("db3", f"mkdir -p /data {DATA_DIR}; mount -t tmpfs disk {DATA_DIR}; touch /data/x {DATA_DIR}/x")
+        try:
+            assert f"db3: {DATA_DIR} is not empty" in deploy(hosts, package, code=5)
+            elsewhere = configure(hosts, "elsewhere", answers.replace(DATA_DIR, "/data"))
+            assert "db3: /data is not empty" in deploy(hosts, elsewhere, code=5)
+        finally:
+            hosts.shell("db3", f"umount {DATA_DIR}")
+
     def test_interrupted_in_each_step(self, hosts, package):
         """The command is killed, and every second time all hosts lose their power, too."""
         seed = int(os.environ.get("SEED") or 1)
