@@ -70,10 +70,10 @@ describe_model() {
     on "$1" host_describe >"$WORK/$1.facts"
 }
 
-find_ca() {
+find_keeper() { # COMMAND... that succeeds there
     local manager
     for manager in "${MANAGERS[@]}"; do
-        if on "$manager" test -e "$PKI/ca.key" 2>/dev/null; then
+        if on "$manager" "$@" 2>/dev/null; then
             KEEPER=$manager
             return 0
         fi
@@ -107,7 +107,7 @@ step_preflight() {
     each check_fit "$NEW"
     each check_passwords "${MANAGERS[@]}"
     [ -z "$CA_DIR" ] || [ -r "$CA_DIR/ca.key" ] || stop 2 "$CA_DIR has no readable ca.key: --dir wants the CA"
-    [ -n "$CA_DIR" ] || find_ca || has "$NEW" agent-certificate ||
+    [ -n "$CA_DIR" ] || find_keeper test -e "$PKI/ca.key" || has "$NEW" agent-certificate ||
         stop 1 "no manager that answers by SSH has the CA in $PKI: name its directory on this machine with --dir"
 }
 
@@ -170,9 +170,20 @@ print_cluster_file() {
     done
 }
 
+# It may have been away while another manager drew one, and must not draw a second for that account.
+gather_passwords() {
+    local manager passwords
+    for manager in "${MANAGERS[@]}"; do
+        [ "$manager" != "$KEEPER" ] && passwords=$(on "$manager" cat "$ACCOUNTS" 2>/dev/null) || continue
+        printf '%s\n' "$passwords" | send "$KEEPER" my.cnf
+        on "$KEEPER" host_take_passwords
+    done
+}
+
 create_account() {
     print_cluster_file | send "$KEEPER" cluster.yaml
     on "$KEEPER" test -s "$ACCOUNTS" || fail "the passwords of Regent are not in $ACCOUNTS on $KEEPER"
+    gather_passwords
     on "$KEEPER" host_draw_passwords
     on "$KEEPER" host_print_accounts | grep '^CREATE USER\|^GRANT REPLICATION SLAVE ON\|^GRANT BACKUP_ADMIN ON' |
         send "$1" accounts.sql
@@ -183,10 +194,12 @@ try_passwords() { try "$1" share_passwords "$LEFT_OUT"; }
 
 # With an account of its own a lost acker can be locked out. Only a deployment is known to let root in for that.
 step_account() {
+    local KEEPER=$KEEPER
     if ! has "$MODEL" deployed; then
         echo "    $NEW will use the shared account: regent cluster accounts gives it its own"
         return 0
     fi
+    find_keeper test -s "$ACCOUNTS" || true # The first manager may be the host that is lost.
     each create_account "$MASTER"
     each try_passwords "${MANAGERS[@]}"
 }

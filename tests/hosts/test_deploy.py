@@ -6,6 +6,7 @@ import json
 import os
 import random
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -236,6 +237,21 @@ class TestMariadb:
         wait_verified(hosts)
         assert hosts.sql("db5", "SELECT @@innodb_buffer_pool_size >> 20, @@server_id") == "128\t1001"
         wait_for("db5 has its own account", 60, lambda: "replication-db5" in hosts.sql("db5", "SHOW SLAVE STATUS"), 1)
+
+    def test_host_is_added_without_the_first_manager(self, hosts):
+        boot_for_admin(hosts, "db6")
+        word = "db6=" + hosts.addresses["db6"]
+        hosts.site.call("kill", "db3")
+        try:
+            wait_for("db3 is lost", 60, lambda: "db3 is unreachable" in hosts.shell("ops", "regent status || true"), 1)
+            ca = shutil.copytree(f"{hosts.site.dir}/db3/root/etc/regent/pki", hosts.scene.path("ca"))
+            assert "db3: left out" in host_add(f"{word} --dir {ca}")
+        finally:
+            hosts.boot("db3")
+        wait_for("db3 is back", 180, lambda: hosts.status()["state"] == "ok", 1)
+        host_add(word)
+        password = "grep -A2 -F '[regent-replication-db6]' /etc/regent/my.cnf"
+        assert hosts.shell("db3", password) == hosts.shell("ops", password)
 
     def test_host_that_has_lost_its_disk(self, hosts, package):
         hosts.site.call("down", "db1")
