@@ -3,6 +3,7 @@
 # The package has no files for a host that came by `regent host add`. It gets those of its model again.
 
 ADDED=()
+LEFT_HOSTS= # Each name has a blank before it.
 
 # --- on the hosts ---
 
@@ -20,14 +21,16 @@ host_print_servers() {
     done
 }
 
-# Those with which the group began, and at whose address it has no member now.
+# Those with which the group began, and that have left or moved. Their ids were their places; a successor has another.
 host_print_removed_managers() {
-    local addresses first manager
-    addresses=$(ask_leader member list | awk -F '"' '/^      "address":/ { print $4 }' |
+    local members first manager id=0
+    members=$(ask_leader member list |
+        awk -F '"' '/^      "id":/ { gsub(/[^0-9]/, ""); id = $0 } /^      "address":/ { print id, $4 }' |
         sed 's/:[0-9]*$//' | tr -d '[]')
     first=$(cat $STATE/bootstrapped 2>/dev/null || true)
     for manager in $first; do
-        grep -qxF "${manager#*=}" <<<"$addresses" || echo "${manager%%=*}"
+        id=$((id + 1))
+        grep -qxF "$id ${manager#*=}" <<<"$members" || echo "${manager%%=*}"
     done
 }
 
@@ -55,14 +58,23 @@ is_listed() { # HOST
         "$WORK/servers"
 }
 
+# A host that came by `host add` has its name now. Another address alone may be a second one of the same host.
+has_successor() { # SERVER
+    local address
+    address=$(awk -v name="$1" '$1 == name { print $2 }' "$WORK/servers")
+    [ -n "$address" ] && [ "$address" != "$(address_of "$1")" ] || return 1
+    [[ $(HOSTS=("$1") ADDRESSES=("$address") && on "$1" host_describe_added 2>/dev/null) = *added* ]]
+}
+
 # One that is only new in the answers has not left: check_history refuses it.
 has_left() { # SERVER
+    ! has_successor "$1" || return 0
     ! is_listed "$1" && on "$KEEPER" grep -qF "{name: $1," $STATE/placed/cluster.yaml
 }
 
 # Such a host may be switched off, or serve another purpose by now.
 leave_out_removed() {
-    local host hosts=() addresses=() servers=() managers=("$KEEPER")
+    local host hosts=() addresses=() servers=() managers=("$KEEPER") left=""
     on "$KEEPER" regent cluster show "$CLUSTER" >/dev/null 2>&1 || return 0 # Not yet, or the managers are stopped.
     each list_servers "$KEEPER"
     for host in "${SERVERS[@]}"; do has_left "$host" || servers+=("$host"); done
@@ -73,11 +85,14 @@ leave_out_removed() {
     for host in "${HOSTS[@]}"; do
         if is_among "$host" "${servers[@]}" "${MANAGERS[@]}"; then
             hosts+=("$host") addresses+=("$(address_of "$host")")
+            ! is_among "$host" "${SERVERS[@]}" || is_among "$host" "${servers[@]}" || left+=" $host"
         else
+            LEFT_HOSTS+=" $host"
             echo "    $host: is no longer in the cluster, and is left out"
         fi
     done
     HOSTS=("${hosts[@]}") ADDRESSES=("${addresses[@]}") SERVERS=("${servers[@]}")
+    FOUND+=("LEFT_SERVERS=$left")
 }
 
 is_in_package() { # ADDRESS

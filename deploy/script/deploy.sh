@@ -19,7 +19,7 @@ check_unchanged() { # MARK NOW
 }
 
 check_answers() {
-    check_unchanged initialised "$(! has_server || describe_server)"
+    is_server_removed || check_unchanged initialised "$(! has_server || describe_server)"
     check_unchanged bootstrapped "$(! has_manager || describe_group)"
 }
 
@@ -139,7 +139,7 @@ render() {
 }
 
 step_render() {
-    read_file hosts.txt >"$WORK/hosts"
+    read_file hosts.txt | awk -v left="$LEFT_HOSTS " '!index(left, " " $2 " ")' >"$WORK/hosts"
     each write_names "${HOSTS[@]}"
     each render "${SERVERS[@]}"
 }

@@ -127,7 +127,13 @@ place_in() { # WORD...: that of this host, from 1
     done
 }
 
+# Its server has left the cluster, and its manager stays.
+is_server_removed() {
+    [[ " ${LEFT_SERVERS:-} " = *" $HOST "* ]]
+}
+
 has_server() {
+    ! is_server_removed || return 1
     is_among "$HOST" "${SERVERS[@]}" || is_marked initialised
 }
 

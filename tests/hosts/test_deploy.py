@@ -397,9 +397,26 @@ class TestAllAnswers:
         regent(f"upgrade {newer}")
         assert all(hosts.shell(name, "dpkg-query -W regent").endswith("+1") for name in hosts.addresses)
 
+    def test_manager_is_replaced_at_its_address(self, hosts, package):
+        address = hosts.addresses["ops"]
+        hosts.shell("ops", "systemctl stop regentd; rm -r /var/lib/regent/* /var/lib/regent-deploy")
+        token = hosts.shell("db1", f"for i in $(seq 30); do regent member replace ops ops2 {address}:7401 2>/dev/null "
+                                   "&& exit; sleep 1; done; exit 1").splitlines()[-1]
+        hosts.shell("db1", f"regent pki issue manager ops2 --id {token.split()[2]} --host {address}")
+        for end in "crt", "key":
+            text = hosts.shell("db1", f"cat /etc/regent/pki/ops2.{end}")
+            hosts.shell("ops", f"echo '{text}' >/etc/regent/tls/ops.{end}")
+        hosts.shell("ops", f"cd /etc/regent; echo {token} >token; "
+                           "sed -i 's/^node: ops/&2/; /^group:/d; /^ *- {name:/d' regentd.yaml; "
+                           f"sed -i 's/0.0.0.0:7401/{address}:7401/' regentd.yaml; "
+                           "echo 'REGENTD_OPTIONS=--join 10.77.0.1:7401 --token-file /etc/regent/token' "
+                           ">/etc/default/regentd; systemctl start regentd")
+        assert "ops2" in regent("member list")
+        assert "ops: is no longer in the cluster" in deploy(hosts, package, "--dry-run")
+
     def test_host_that_has_left_is_left_out(self, hosts, package):
         regent("server remove shop db3 --yes")
-        regent("member remove ops")
+        regent("member remove ops2")
         hosts.site.call("down", "db3")
         hosts.site.call("down", "ops")
         said = deploy(hosts, package)
@@ -408,6 +425,20 @@ class TestAllAnswers:
         assert hosts.shell("db4", "dpkg-query -W regent").endswith("+1")
         hosts.application.write(50)
         assert hosts.application.finish("db1") == []
+
+    def test_server_moves_to_another_host(self, hosts, package):
+        hosts.boot("new", f"--bind={hosts.scene.path('store')}:{STORE}")
+        address = hosts.addresses["new"]
+        host_add(f"db3={address}")
+        assert "setup done" in regent(f"server add shop db3 {address}:3306 --zone b")
+        assert "db3: came by host add" in deploy(hosts, package)
+        assert hosts.shell("db1", "getent hosts db3").split() == [address, "db3"]
+
+    def test_removed_server_is_not_installed_again_beside_its_manager(self, hosts, package):
+        regent("server remove shop db2 --yes")
+        hosts.shell("db2", "systemctl disable --now regent-agent mariadb; dpkg -r mariadb-server")
+        deploy(hosts, package)
+        assert "ii" not in hosts.shell("db2", "dpkg-query -W -f '${db:Status-Abbrev}' mariadb-server")
 
 
 class TestMysql:
