@@ -235,6 +235,18 @@ void execute_cancel_cluster(struct execute *execute, uint8_t cluster)
     for (uint8_t i = 0; slots && i < slots->slots_n; i++) slot_forget(&slots->slots[i]);
 }
 
+void execute_cancel_openings(struct execute *execute, uint8_t cluster, uint64_t token)
+{
+    struct cluster_slots *slots = execute->clusters[cluster];
+    for (uint8_t i = 0; slots && i < slots->slots_n; i++) {
+        const struct verb *v = &slots->slots[i].task.verb;
+        if (!slot_is_busy(&slots->slots[i]) || v->token == token) continue;
+        if (v->kind != VERB_THAW && v->kind != VERB_OPEN) continue;
+        MARK(verb_opening_is_overtaken);
+        slot_forget(&slots->slots[i]);
+    }
+}
+
 void execute_cancel_all(struct execute *execute)
 {
     for (uint8_t c = 0; c < FSM_CLUSTERS_MAX; c++) execute_cancel_cluster(execute, c);
