@@ -169,7 +169,7 @@ void orders_take(struct agent *a, const struct host_order *order)
     if (order->token != 0 && order->token < a->report.token) {
         log_limited(LOG_LEVEL_WARN, "agent.stale_order", "token=%llu held=%llu text=\"an older order is refused\"",
                     (unsigned long long)order->token, (unsigned long long)a->report.token);
-        a->order.writes = TRAFFIC_UNSURE; /* As without a leader: the last answer would else stand for ever. */
+        a->order.writes = TRAFFIC_UNSURE; /* As without a leader; otherwise the last order would hold for ever. */
         return;
     }
     if (order->is_master != a->order.is_master) note_new_role(a);

@@ -43,7 +43,7 @@ void execute_cancel_all(struct execute *execute);
 /* The same for one cluster. */
 void execute_cancel_cluster(struct execute *execute, uint8_t cluster);
 
-/* Stops the verbs of other plans than this one that would make a server writable. */
+/* Stops each running OPEN or THAW, unless it belongs to the plan with this token. */
 void execute_cancel_openings(struct execute *execute, uint8_t cluster, uint64_t token);
 
 /* Outcomes of a cluster's servers with ages as of now: [FSM_SERVERS_MAX]; borrowed until the next call. */

@@ -170,7 +170,7 @@ print_cluster_file() {
     done
 }
 
-# It may have been away while another manager drew one, and must not draw a second for that account.
+# The keeper may have been down while another manager drew a password, and must not draw a second for that account.
 gather_passwords() {
     local manager passwords
     for manager in "${MANAGERS[@]}"; do

@@ -154,7 +154,7 @@ void fsm_reign_take_over(const struct fsm_step_context *s)
     fsm_doubt_note_new_master(s->a, s->cluster, old);
     if (s->plan->from == s->plan->to) return;
     fsm_verify_note_promoted(s->a, s->cluster);
-    /* A retry of its rebuild would begin when it is replaced one day, and delete what only it has then. */
+    /* Otherwise its rebuild is retried after the next failover, and deletes writes that no other server has. */
     struct fsm_job *job = &s->cluster->servers[s->plan->to].job;
     if (s->a->state->version >= 3 && fsm_job_is_unfinished_rebuild(job)) job->flags |= JOB_IS_FINAL;
 }

@@ -463,7 +463,7 @@ static bool is_master_a_source(const struct work *w, const struct revoke *r, enu
 {
     if (fence != FENCE_F2_CLOSED || !r->is_closed) return false;
     if (to == old_master(w) || proof_of(w, r, to) != FENCE_F1_ACKS_REVOKED) return true;
-    /* Not on MariaDB by an earlier candidate: its reign row may have the number of the first of them. */
+    /* On MariaDB an earlier candidate cannot fetch them: the first may have the number of its own reign row. */
     if (traits_of(w->cluster)->has_gtid_sets || !choose_was_promoted(w, to)) return true;
     MARK(revoke_leaves_unacknowledged);
     return false;

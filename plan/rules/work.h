@@ -55,7 +55,7 @@ bool work_is_read_after(const struct work *w, uint8_t server, int64_t since_ms);
 bool work_is_lost(const struct work *w, uint8_t server, int64_t after_ms);
 /* True when its last probe has failed, but it was read within 3 s. A busy server does that. */
 bool work_has_missed_probe(const struct work *w, uint8_t server);
-/* That, or this manager's first probe is still under way. Nothing final may be decided as if it were gone. */
+/* True after a missed probe, and before the first has ended. No final decision may treat the server as gone. */
 bool work_may_answer_soon(const struct work *w, uint8_t server);
 /* Those of 'among' for which the test is true. */
 fsm_set work_select(const struct work *w, fsm_set among, bool (*test)(const struct work *w, uint8_t server));

@@ -421,7 +421,7 @@ def test_mail_keeps_text_in_its_body(scene):
     smtp.server.codes += [250, 550]
     code, said = notify(*mail, "dba@example.com, left@example.com")
     assert code == 1 and "sent, but not to all: 550" in said and len(smtp.got) == 2
-    smtp.server.codes += [550, 450]  # Nobody has it, and one of them can get it later.
+    smtp.server.codes += [550, 450]  # Both are refused, the second only for now, so a retry repeats no mail.
     assert notify(*mail, "left@example.com, dba@example.com")[0] == 75
     code, said = notify(*mail, "a@example.com", "--login-file", scene.write("login", "user:secret\n"))
     assert code == 1 and "STARTTLS" in said  # The password is not sent in the clear.

@@ -88,7 +88,7 @@ static bool find_damage(const struct report_cluster *c, const struct host_archiv
     return true;
 }
 
-/* The store keeps them when the clock is corrected. */
+/* Wrong dates stay in the store after the clock is corrected. */
 static bool find_future_dates(const struct report_cluster *c, const struct host_archive *a, struct problem *p)
 {
     long long ahead_s = -since_s(c, a->to.us > a->backed_up.us ? a->to : a->backed_up);
