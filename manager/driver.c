@@ -380,10 +380,8 @@ static void take_decision(struct driver *d, struct driver_cluster *dc, struct mo
 
 static void manage(struct driver *d, struct driver_cluster *dc, const struct plan_input *input, struct mono now)
 {
-    /* A verb outlives its plan, and a failover asks nothing else of a frozen master. When that wakes up, the undo of a
-     * switchover would open it beside its successor. */
     const struct fsm_plan *plan = fsm_plan_find(input->state, input->state->clusters[dc->cluster].plan);
-    if (plan != NULL && fsm_plan_moves_master(plan)) execute_cancel_openings(d->execute, dc->cluster, plan->token);
+    if (plan != NULL) execute_cancel_overtaken(d->execute, dc->cluster, plan);
     if (dc->decision.broken != NULL) plan_step_broken(input, dc->decision.broken, &d->update);
     else plan_step(input, &d->update);
     (void)ask_gate(d, &d->update);

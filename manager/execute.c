@@ -9,6 +9,7 @@
 #include "manager/execute_party.h"
 #include "manager/observe.h"
 #include "manager/sparse.h"
+#include "plan/plan.h"
 
 enum { EXECUTE_PAUSE_MIN_MS = 20, EXECUTE_PAUSE_MAX_MS = 500 };
 
@@ -235,14 +236,12 @@ void execute_cancel_cluster(struct execute *execute, uint8_t cluster)
     for (uint8_t i = 0; slots && i < slots->slots_n; i++) slot_forget(&slots->slots[i]);
 }
 
-void execute_cancel_openings(struct execute *execute, uint8_t cluster, uint64_t token)
+void execute_cancel_overtaken(struct execute *execute, uint8_t cluster, const struct fsm_plan *plan)
 {
     struct cluster_slots *slots = execute->clusters[cluster];
     for (uint8_t i = 0; slots && i < slots->slots_n; i++) {
-        const struct verb *v = &slots->slots[i].task.verb;
-        if (!slot_is_busy(&slots->slots[i]) || v->token == token) continue;
-        if (v->kind != VERB_THAW && v->kind != VERB_OPEN) continue;
-        MARK(verb_opening_is_overtaken);
+        if (!slot_is_busy(&slots->slots[i]) || !plan_overtakes(plan, &slots->slots[i].task.verb)) continue;
+        MARK(verb_is_overtaken);
         slot_forget(&slots->slots[i]);
     }
 }

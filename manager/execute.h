@@ -43,8 +43,8 @@ void execute_cancel_all(struct execute *execute);
 /* The same for one cluster. */
 void execute_cancel_cluster(struct execute *execute, uint8_t cluster);
 
-/* Stops each running OPEN or THAW, unless it belongs to the plan with this token. */
-void execute_cancel_openings(struct execute *execute, uint8_t cluster, uint64_t token);
+/* Stops the verbs of earlier plans that would work against the running one (plan_overtakes()). */
+void execute_cancel_overtaken(struct execute *execute, uint8_t cluster, const struct fsm_plan *plan);
 
 /* Outcomes of a cluster's servers with ages as of now: [FSM_SERVERS_MAX]; borrowed until the next call. */
 const struct verb_outcome *execute_outcomes(struct execute *execute, uint8_t cluster);

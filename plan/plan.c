@@ -252,3 +252,17 @@ void plan_step_broken(const struct plan_input *input, const char *rule, struct p
         update->command.u.plan_begin.removals = cluster->removals;
     }
 }
+
+/* A plan asks nothing of a server that does not answer, so there no new verb replaces the old one. */
+bool plan_overtakes(const struct fsm_plan *plan, const struct verb *verb)
+{
+    bool replaces_master = fsm_plan_moves_master(plan) || plan->kind == PLAN_SITE_FAILOVER;
+    if (verb->token == plan->token) return false;
+    /* The old master would be writable beside its successor. */
+    if (verb->kind == VERB_OPEN || verb->kind == VERB_THAW) return replaces_master;
+    /* With semi-sync off it would answer commits that its successor never gets. */
+    if (verb->kind == VERB_ATTACHED && verb->k == 0) return replaces_master;
+    /* A2: when its own account is locked, it would go on acknowledging by the shared one. */
+    if (verb->kind == VERB_FOLLOW && verb->is_acker) return plan->kind == PLAN_DETACH && plan->from == verb->server;
+    return false;
+}

@@ -56,6 +56,9 @@ struct plan_update {
 
 void plan_step(const struct plan_input *input, struct plan_update *update);
 
+/* True when 'verb' is left from an earlier plan, and must end since 'plan' runs. The others may finish their work. */
+bool plan_overtakes(const struct fsm_plan *plan, const struct verb *verb);
+
 /* The possible loss of a failover now, when no acker proves what the master committed last. */
 struct plan_loss {
     bool is_possible;      /* False: all that was acknowledged is proven to be on an acker. */

@@ -211,6 +211,35 @@ static void cancelling_forgets_everything(void **state)
     assert_int_equal(fake_open(f, 1, PORT_CONTROL), 0);
 }
 
+static bool is_ended_by(enum fsm_plan_kind kind, uint8_t from, struct verb v)
+{
+    struct fsm_plan plan = {.kind = kind, .token = 21, .from = from, .to = 2};
+    execute_cancel_all(x);
+    for (uint8_t i = 0; i < 3; i++) (void)fake_fail(f, i, PORT_CONTROL, FAKE_LOST);
+    ask(v);
+    assert_int_equal(outcome(v.server)->state, VERB_STATE_RUNNING);
+    execute_cancel_overtaken(x, 0, &plan);
+    return outcome(v.server)->state == VERB_STATE_IDLE;
+}
+
+static void a_plan_ends_the_earlier_verbs_that_work_against_it(void **state)
+{
+    struct verb follow = verb_of(VERB_FOLLOW, 1, 20), attached = verb_of(VERB_ATTACHED, 0, 20);
+    (void)state;
+    assert_true(is_ended_by(PLAN_FAILOVER, 0, verb_of(VERB_THAW, 0, 20)));
+    assert_true(is_ended_by(PLAN_SITE_FAILOVER, 0, verb_of(VERB_OPEN, 0, 20)));
+    assert_false(is_ended_by(PLAN_FAILOVER, 0, verb_of(VERB_OPEN, 2, 21)));
+    assert_false(is_ended_by(PLAN_DETACH, 1, verb_of(VERB_THAW, 0, 20)));
+    assert_true(is_ended_by(PLAN_FAILOVER, 0, attached));
+    attached.k = 1;
+    assert_false(is_ended_by(PLAN_FAILOVER, 0, attached));
+    assert_false(is_ended_by(PLAN_DETACH, 1, follow));
+    follow.is_acker = true;
+    assert_true(is_ended_by(PLAN_DETACH, 1, follow));
+    assert_false(is_ended_by(PLAN_DETACH, 0, follow));
+    assert_false(is_ended_by(PLAN_FOLLOW, 1, follow));
+}
+
 /* Answers all that is asked of server 1 as a replica whose receiver is stopped and that holds 'token'. Returns how
  * often the control session was taken over. */
 static unsigned play(const char *token)
@@ -557,6 +586,7 @@ int main(void)
         T(a_request_carries_no_more_time_than_the_verb_has_left),
         T(the_reign_row_has_its_own_session),
         T(cancelling_forgets_everything),
+        T(a_plan_ends_the_earlier_verbs_that_work_against_it),
         T(a_reading_enters_the_view_and_outlasts_its_server),
         T(the_lock_of_a_plan_serves_its_next_verb),
         T(a_fresh_answer_serves_the_next_verb),
