@@ -63,6 +63,15 @@ static bool may_fetch(const struct work *w, uint8_t server)
     return position_contains(w->cluster->flavour, facts_of(w, w->plan->from)->executed, choose_received(w, server));
 }
 
+/* True for one that is behind, as far as is known, and has only missed a probe. */
+static bool may_fetch_soon(const struct work *w, uint8_t server)
+{
+    if (server == w->cluster->master || server == w->plan->from || !work_may_touch(w, server)) return false;
+    if (!work_has_missed_probe(w, server) || !is_behind(w, server)) return false;
+    MARK(neutralise_awaits_missed_probe);
+    return true;
+}
+
 static void fetch(struct work *w, uint8_t server)
 {
     struct verb *v = work_ask(w, server, VERB_CATCH_UP);
@@ -98,6 +107,11 @@ bool neutralise_serves_others(struct work *w)
         if (!fsm_set_has(behind, i) || !may_fetch(w, i)) continue;
         fetch(w, i);
         is_fetching = true;
+    }
+    for (uint8_t i = 0; !is_fetching && work_step_ms(w) < FETCH_MS && i < w->cluster->servers_n; i++) {
+        if (!may_fetch_soon(w, i)) continue;
+        WORK_WHY(w, "waiting for %s, which needs the binary log of %s", work_name(w, i), work_name(w, w->plan->from));
+        return true;
     }
     if (is_needed && !is_fetching) keep_log(w, behind);
     return is_needed || is_fetching;
