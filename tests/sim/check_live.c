@@ -25,6 +25,7 @@ enum {
     FLOWS_US = 2 * SIM_S,   /* A commit was answered this recently: they succeed. */
     PLACE_US = 30 * SIM_S,  /* L2 */
     STEP_US = 45 * SIM_S,   /* L3: no step takes longer. */
+    BACKLOG_US = 75 * SIM_S, /* L3: but a site failover gives the backlog of a head a minute. */
     TRY_US = 12 * SIM_S,    /* L3: for one leader (10 s before it gives a step up). */
     LEAD_US = 2900 * SIM_MS, /* L3: no leader gives a candidate up sooner (3 s). */
 };
@@ -241,6 +242,20 @@ static bool is_excused(const struct check_site *cs, const struct fsm_cluster *c,
     return waits_for_acker(cs, c, plan) || waits_for_stranger(cs, plan);
 }
 
+/* True while a site failover waits for a head whose applier is blocked: its backlog may be the last copy (G4). */
+static bool waits_for_head(const struct check_site *cs, const struct fsm_plan *plan)
+{
+    if (plan->kind != PLAN_SITE_FAILOVER || plan->step != STEP_CATCH_UP) return false;
+    for (unsigned i = 0; i < cs->check->world->sites_n; i++) {
+        const struct check_site *other = &cs->check->sites[i];
+        if (other == cs || other->master >= other->site->servers_n) continue;
+        if (!mysqld_is_applier_held(other->site->servers[other->master])) continue;
+        MARK(sim_waits_for_held_head);
+        return true;
+    }
+    return false;
+}
+
 /* The time of a step is counted for each leader separately. */
 static bool is_young_leader(const struct check_site *cs)
 {
@@ -254,6 +269,7 @@ static void check_plan(struct check_site *cs, const struct fsm_state *state, con
     if (since_us < healed_us) since_us = healed_us;
     if (!plan || sim_now_us(sim_of(cs)) - since_us < STEP_US || is_excused(cs, c, plan)) return;
     if (is_young_leader(cs)) return;
+    if (sim_now_us(sim_of(cs)) - since_us < BACKLOG_US && waits_for_head(cs, plan)) return;
     struct word word;
     (void)ask(cs, &word);
     world_break(cs->site->world, WORLD_LIVENESS, "L3: plan %llu of %s is stuck at step %s: %s",
@@ -506,6 +522,7 @@ static void check_master_opens(struct check_site *cs, const struct fsm_state *st
     bool is_amiss = c->epoch != 0 && !has_open_master(cs, c) && !waits && (plan || could_have_master(cs, c));
     if (c->epoch == 0) is_amiss = could_be_enrolled(cs);
     if (!lasts(cs, &cs->no_master_since_us, is_amiss, MASTER_US) || (plan && is_young_leader(cs))) return;
+    if (plan && waits_for_head(cs, plan)) return; /* L3 limits that wait. */
     struct word word;
     if (ask(cs, &word))
         world_break(cs->site->world, WORLD_LIVENESS, "L1: %s has no open master, and could have one: %s (%s: %s)",
