@@ -277,8 +277,8 @@ static bool has_master_continued(const struct work *w, const struct fsm_plan *fa
 }
 
 /* True when the last failover failed with this candidate before it was asked to open: it applied nothing, could not
- * fetch from a server that is newer or must not be promoted, or no acker attached to it. Other candidates are tried
- * first, then this one again. */
+ * fetch from a server that is still there, or no acker attached to it. Other candidates are tried first, then this one
+ * again. */
 static bool has_failed(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
@@ -286,7 +286,11 @@ static bool has_failed(const struct work *w, uint8_t server)
     if (last->epoch <= w->cluster->epoch || has_master_continued(w, last)) return false; /* That was another outage. */
     if (last->step != STEP_CATCH_UP) return last->step == STEP_APPLY || last->step == STEP_ESTABLISH;
     if (last->holder != FSM_SERVER_NONE && choose_rule_problem(w, last->holder, false) != NULL) return true;
-    return series_is_older(w->in->view, server, last->holder);
+    if (series_is_older(w->in->view, server, last->holder)) return true;
+    if (last->holder == FSM_SERVER_NONE || last->holder == last->from) return false;
+    if (!work_reads(w, last->holder) || choose_problem(w, last->holder) != NULL) return false;
+    MARK(choose_tries_holder); /* That one needs to fetch nothing. */
+    return true;
 }
 
 /* How long it would take to execute its relay log. 0: that is too short to choose by. */
