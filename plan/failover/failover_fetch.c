@@ -203,13 +203,35 @@ static bool is_holder_lost(const struct work *w)
     return work_step_ms(w) >= WORK_GIVE_UP_MS && !failover_is_moving(w);
 }
 
-/* True when the holder is not needed, and its backlog takes, or has stalled, longer than it would be waited for. */
-static bool is_holder_too_slow(const struct work *w)
+/* Its backlog takes, or has stalled, longer than a holder is waited for. */
+static bool is_slow(const struct work *w, uint8_t server)
 {
-    if (!failover_is_applying(w, w->plan->holder) || awaits_holder(w)) return false;
-    const struct view_facts *f = facts_of(w, w->plan->holder);
+    const struct view_facts *f = facts_of(w, server);
+    if (!work_reads(w, server) || position_contains(w->cluster->flavour, f->executed, choose_received(w, server)))
+        return false;
     bool is_stalled = f->unmoved_ms > WORK_GIVE_UP_MS && f->backlog.age_ms > WORK_GIVE_UP_MS;
     return is_stalled || f->backlog.least_ms > WORK_GIVE_UP_MS;
+}
+
+fsm_set failover_slow_replicas(const struct work *w, uint8_t to)
+{
+    bool is_ended = w->plan->step != STEP_REVOKE;
+    const struct fsm_reign *reign = is_ended ? w->plan->ended_reigns : w->cluster->reigns;
+    if ((is_ended ? w->plan->ended_reigns_n : w->cluster->reigns_n) != 1) return 0;
+    if (fsm_set_count(reign->ackers) < 2) return 0; /* A single acker is the candidate: fsm_holder_is_dispensable(). */
+    if (!reign->lossless || w->plan->accept_loss) return 0; /* Any replica may have the last copy of a write. */
+    if (!fsm_fences_by_acks(w->cluster, reign->master)) return 0; /* Likewise. */
+    fsm_set slow = work_select(w, ~(reign->ackers | FSM_BIT(reign->master) | FSM_BIT(to)), is_slow);
+    return ackers_are_too_few(w, to, slow | choose_given_up(w)) ? 0 : slow;
+}
+
+static bool is_holder_too_slow(const struct work *w)
+{
+    if (!failover_is_applying(w, w->plan->holder) || !is_slow(w, w->plan->holder)) return false;
+    if (!awaits_holder(w)) return true;
+    if (w->plan->by_operator || work_step_ms(w) < FAILOVER_LOST_MS) return false; /* It is not repeated; L3. */
+    /* It has stalled since REVOKE. The plan fails, and the next one leaves it behind. */
+    return fsm_set_has(failover_slow_replicas(w, w->plan->to), w->plan->holder);
 }
 
 /* MariaDB refuses a replica that has executed more than its source, with the error of purged logs. */

@@ -6,6 +6,7 @@
 #include "model/relay_log.h"
 #include "plan/doubt.h"
 #include "plan/evidence.h"
+#include "plan/failover/failover.h"
 #include "plan/failover/revoke.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
@@ -246,6 +247,19 @@ static fsm_set find_senders(const struct work *w, const struct revoke *r, fsm_se
     return senders;
 }
 
+/* True when it has chosen a target without the replicas for whose backlog clients would wait. */
+static bool leaves_slow_holder(const struct work *w, struct revoke *r, fsm_set sources, uint8_t to, uint8_t *holder)
+{
+    fsm_set slow = failover_slow_replicas(w, to) & sources, set_aside = r->set_aside;
+    if (slow == 0 || !choose_among(w, r, sources, to, holder) || !fsm_set_has(slow, *holder)) return false;
+    if (keep_only(w, r, sources, sources & ~slow) && choose_among(w, r, sources & ~slow, to, holder)) {
+        MARK(revoke_leaves_slow_holder);
+        return true;
+    }
+    r->set_aside = set_aside;
+    return false;
+}
+
 bool revoke_choose_target(const struct work *w, struct revoke *r, bool with_master, uint8_t to, uint8_t *holder)
 {
     fsm_set followers = r->done & (~r->errant | r->ackers) & ~r->given_up;
@@ -261,7 +275,7 @@ bool revoke_choose_target(const struct work *w, struct revoke *r, bool with_mast
         r->set_aside |= FSM_BIT(i);
     }
     if (MUTANT(target_own)) sources = FSM_BIT(to);
-    if (choose_among(w, r, sources, to, holder)) return true;
+    if (leaves_slow_holder(w, r, sources, to, holder) || choose_among(w, r, sources, to, holder)) return true;
 
     MARK(revoke_contradiction);
     /* No server can send the union. Followers that prove nothing are left behind: first those that cannot send what
