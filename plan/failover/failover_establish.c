@@ -22,6 +22,7 @@ enum {
     ACKER_LOST_MS = 200,   /* Instead of both, when its process is known to be gone. */
     NO_ACKER_MS = 8000,    /* Before a reign begins without one, where that is allowed. */
     UNFOLLOWED_MS = 20000, /* Of ackers that fail to attach one after the other, until another candidate is tried. */
+    ALONE_MS = 30000,      /* Of waiting for a lost acker that no server can replace. */
     BACKLOG_MS = 15000,    /* Of waiting for the backlog of an acker, until the old master may continue instead. */
     FOLLOW_MS = 100,       /* Of an acker that is being pointed at the candidate, before that one is polled too. */
     OWN_MS = 1000,         /* A leader elected this long before the step drove all of it. */
@@ -407,6 +408,17 @@ static bool fail_unfollowed(struct work *w)
     return true;
 }
 
+/* The acker may be gone for good. While a plan runs, no replica can be added, and the durability cannot be changed. */
+static bool fail_alone(struct work *w)
+{
+    uint8_t to = w->plan->to, acker = awaited_acker(w);
+    if (!needs_acker(w) || acker == FSM_SERVER_NONE || !work_is_lost(w, acker, ALONE_MS)) return false;
+    if (!ackers_are_too_few(w, to, choose_given_up(w))) return false;
+    MARK(candidate_stays_alone);
+    WORK_FAIL(w, no_acker, ackers_lack(w), work_name(w, to));
+    return true;
+}
+
 static bool has_long_backlog(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -515,7 +527,7 @@ void failover_establish(struct work *w)
         if (MUTANT(act_uncommitted)) failover_ask_open(w);
         return;
     }
-    if (failover_fail_restarted(w) || fail_lagging_ackers(w) || fail_unfollowed(w)) return;
+    if (failover_fail_restarted(w) || fail_lagging_ackers(w) || fail_unfollowed(w) || fail_alone(w)) return;
     revoke_replaced(w);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(fsm_plan_ackers(w->plan), i)) ask_acker(w, i);

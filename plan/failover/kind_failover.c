@@ -113,6 +113,7 @@ void failover_add_returned(const struct work *w, struct text *t)
         text_add(t, ": apply prefer-lossless until it has rejoined.");
         return;
     }
+    text_add(t, " If none can return, apply prefer-lossless: commits are then unprotected.");
 }
 
 /* Begins the replacement of the master by another server, or says why not. True when it proposed a plan. */

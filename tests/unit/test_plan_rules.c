@@ -306,6 +306,29 @@ static void test_hopeless_ackers_end(void **state)
     assert_false(w->servers[DB2].read_only);
 }
 
+/* While the plan ran, the cluster could neither get another replica nor another durability. */
+static void test_a_failover_ends_when_its_last_acker_stays_lost(void **state)
+{
+    (void)state;
+    world_cluster(w)->durability = DURABILITY_LOSSLESS;
+    down(DB4, false);
+    world_run(w, 1000);
+    down(DB1, false);
+    w->servers[DB3].never_attaches = true;
+    run_until(STEP_ESTABLISH);
+    down(DB3, false);
+    world_run(w, 25000);
+    assert_non_null(running());
+    world_run(w, 20000);
+    assert_null(running());
+    assert_true(w->servers[DB2].read_only);
+    assert_non_null(strstr(w->update->why, "prefer-lossless"));
+    world_cluster(w)->durability = DURABILITY_PREFER_LOSSLESS;
+    world_run(w, 10000);
+    assert_int_equal(world_cluster(w)->master, DB2);
+    assert_false(w->servers[DB2].read_only);
+}
+
 /* The new master has purged what both lack: that is known at once, and clients do not wait for it to change. */
 static void test_ackers_that_get_nothing_are_not_waited_for(void **state)
 {
@@ -813,6 +836,7 @@ int main(void)
         T(test_newest_reading_of_the_master_counts),
         T(test_long_transaction_is_awaited),
         T(test_hopeless_ackers_end),
+        T(test_a_failover_ends_when_its_last_acker_stays_lost),
         T(test_ackers_that_get_nothing_are_not_waited_for),
         T(test_each_acker_has_its_turn),
         T(test_unfollowed_candidate_is_left),
