@@ -171,10 +171,24 @@ static bool is_untried(const struct work *w, uint8_t server)
     return evidence_is_untried(evidence_self(w->in->view, server));
 }
 
+/* What it acknowledges stays in its relay log, from which a failover cannot fetch it. */
+static bool is_broken(const struct work *w, uint8_t server)
+{
+    const struct view_channel *ch = repair_receiver(w, server);
+    if (ch == NULL || passing_applier_problem(facts_of(w, server), ch) == NULL) return false;
+    return !neutralise_spares(w, server); /* That cures it in its place. */
+}
+
+fsm_set attach_sound_ackers(const struct work *w)
+{
+    fsm_set working = ackers_working(w);
+    return working & ~work_select(w, working, is_broken);
+}
+
 /* A replica to join A while fewer than 'wanted' ackers work. Members of A are brought back by plans FOLLOW. */
 static uint8_t choose_further(const struct work *w, unsigned wanted)
 {
-    if (fsm_set_count(ackers_working(w)) >= wanted) return FSM_SERVER_NONE;
+    if (fsm_set_count(attach_sound_ackers(w)) >= wanted) return FSM_SERVER_NONE;
     if (work_select(w, work_reign(w)->ackers, is_untried) != 0) return FSM_SERVER_NONE; /* It may work, too. */
     if (evidence_has_older(w->cluster, w->in->view, work_ended_ms(w))) return FSM_SERVER_NONE;
     return choose_backup(w, ~work_reign(w)->ackers);
@@ -290,14 +304,6 @@ static bool may_return(const struct work *w, uint8_t server)
     /* A copy that is still compared may be promoted, but does not displace a backup that is in no doubt. */
     if (fsm_doubt_next_check(doubt) == CHECK_ALL && doubt_problem(w, w->cluster->backup) == NULL) return false;
     return !repair_pauses(w, PLAN_ATTACH, server, RETURN_MS, false) && choose_backup(w, FSM_BIT(server)) == server;
-}
-
-/* What it acknowledges stays in its relay log, from which a failover cannot fetch it. */
-static bool is_broken(const struct work *w, uint8_t server)
-{
-    const struct view_channel *ch = repair_receiver(w, server);
-    if (ch == NULL || passing_applier_problem(facts_of(w, server), ch) == NULL) return false;
-    return !neutralise_spares(w, server); /* That cures it in its place. */
 }
 
 static const char *find_verdict(const struct work *w, uint8_t next, uint8_t backup)

@@ -63,7 +63,7 @@ static bool is_one_too_many(const struct work *w, const struct fsm_reign *reign,
                       stopped_applier_by_hand(w, server) || repair_stays_cut_off(w, server);
     fsm_set misplaced = ackers_misplaced(w), quarantined = ackers_left_without(w, server) & ~ackers_attached(w);
     if (misplaced != 0 && fsm_set_has(ackers_working(w) & ~misplaced, server)) return false; /* Those leave first. */
-    fsm_set others = ackers_working(w) & ~FSM_BIT(server);
+    fsm_set others = attach_sound_ackers(w) & ~FSM_BIT(server);
     if (quarantined != 0 && returning_is_being_rebuilt(s)) { /* Else each of the two would wait for the other. */
         MARK(detach_leaves_quarantined);
         others |= quarantined;

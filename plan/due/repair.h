@@ -49,6 +49,8 @@ bool detach_begin(struct work *w);
 
 /* True when the backup, or an acker that commits wait for, is lost, and another replica can take its place. */
 bool attach_is_urgent(const struct work *w);
+/* The ackers that work, without those whose applier has stopped on an error. */
+fsm_set attach_sound_ackers(const struct work *w);
 /* True when the replicas other than 'server' that are fit to acknowledge are k, and one at least. */
 bool attach_has_successor(const struct work *w, uint8_t server);
 /* The replica that would take the place of 'server' as backup or acker; FSM_SERVER_NONE: none. */

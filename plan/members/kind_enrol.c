@@ -301,7 +301,7 @@ static void verify_step(struct work *w)
     bool is_lossless = needs_proof(w);
     const char *problem = lossless_problem(w, w->plan->to, w->plan->acker);
     struct proof proof;
-    bool is_proven = problem == NULL && proof_find(w, w->plan->to, fsm_plan_ackers(w->plan), &proof);
+    bool is_proven = problem == NULL && proof_find(w, w->plan->to, fsm_plan_ackers(w->plan), 0, &proof);
     const char *missing = problem != NULL ? problem : "the backup master was not seen to have received all";
     move_acks(w);
     if (is_proven || w->cluster->durability == DURABILITY_ASYNC) {

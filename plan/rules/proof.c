@@ -206,12 +206,13 @@ static bool is_ahead(const struct work *w, uint8_t master, const struct view_obs
     return ch != NULL && position_is_ahead_of(w->cluster->flavour, ch->received, &m->facts);
 }
 
-bool proof_find(const struct work *w, uint8_t master, fsm_set ackers, struct proof *proof)
+bool proof_find(const struct work *w, uint8_t master, fsm_set ackers, unsigned spares_n, struct proof *proof)
 {
     const struct view_observation *m[2];
     if (ackers == 0 || !read_twice(w, master, fsm_set_count(ackers), m)) return false;
     const struct fsm_reign *reign = reign_of(w, master);
     if (proof_stranger(w, master, reign->k > 1 ? reign->ackers : ackers) != NULL) return false;
+    unsigned lagging_n = 0;
     *proof = (struct proof){.since = m[0]->facts.binlog, .no_tx = m[1]->facts.no_tx};
     proof->started_s[master] = m[1]->facts.started_s;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -220,12 +221,13 @@ bool proof_find(const struct work *w, uint8_t master, fsm_set ackers, struct pro
         const struct view_observation *last = best_reading(w, i), *o = reading_between(w, i, m);
         if (last == NULL || o == NULL || last->facts.started_s != o->facts.started_s) return false;
         if (!last->facts.replica_enabled || !last->facts.replica_on || !o->facts.replica_on) return false;
-        if (!has_received(w, master, &o->facts, proof->since) || is_ahead(w, master, o, m[1])) return false;
+        if (is_ahead(w, master, o, m[1])) return false;
         /* It was started by hand after a power cut, and cannot execute what it acknowledges (A10). */
         if (last->facts.channels[0].sql_errno == RELAY_LOG_MYSQL_UNREADABLE) return false;
-        proof->started_s[i] = o->facts.started_s;
+        if (has_received(w, master, &o->facts, proof->since)) proof->started_s[i] = o->facts.started_s;
+        else lagging_n++;
     }
-    return true;
+    return lagging_n <= spares_n;
 }
 
 bool proof_has_caught_up(const struct work *w, uint8_t master, fsm_set ackers, int64_t within_ms)
@@ -403,11 +405,24 @@ bool proof_withdraw_before_leaving(struct work *w, uint8_t leaving)
     return true;
 }
 
+/* One that was away when the proof was given has no incarnation in it. A single acker is detached then; one of several
+ * stays, and a failover would need it. */
+static bool has_unknown_acker(const struct work *w, const struct fsm_reign *reign)
+{
+    if (!ackers_are_several(w) || ackers_attached(w) != reign->ackers) return false;
+    if (fsm_reign_intact(reign, reign->started_s) == reign->ackers) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (agreed_trouble(w, reign, i) != NULL) return false; /* The proof is withdrawn first. */
+    }
+    MARK(proof_has_unknown_acker);
+    return true;
+}
+
 /* The ackers for a new proof; none: no proof is due. Where k is above 1, k of them are enough, and a proof that has
  * outlasted the restart of one is renewed, so that this one counts again. */
 static fsm_set find_provers(const struct work *w, const struct fsm_reign *reign)
 {
-    if (reign->k < 2) return reign->lossless ? 0 : reign->ackers;
+    if (reign->k < 2) return !reign->lossless || has_unknown_acker(w, reign) ? reign->ackers : 0;
     fsm_set attached = ackers_attached(w);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(reign->ackers, i) && w->cluster->servers[i].state != SERVER_MEMBER) return 0;
@@ -424,7 +439,9 @@ bool proof_restore(struct work *w)
     if (reign == NULL || reign->k == 0 || w->cluster->durability == DURABILITY_ASYNC) return false;
     fsm_set provers = find_provers(w, reign);
     if (provers == 0 || is_settling(w, "reign.unproven", work_ended_ms(w))) return false;
-    if (!proof_find(w, reign->master, provers, &proof)) return false;
+    /* No commit waits for a spare acker, so it may lag for good. It joins the proof when that is renewed. */
+    unsigned spares_n = reign->k > 1 && !reign->lossless ? fsm_set_count(provers) - reign->k : 0;
+    if (!proof_find(w, reign->master, provers, spares_n, &proof)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         /* The proof would be withdrawn at once, for restarted ackers that are not attached yet. */
         const struct view_observation *o = fsm_set_has(reign->ackers & ~provers, i) ? best_reading(w, i) : NULL;

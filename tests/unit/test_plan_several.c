@@ -103,6 +103,37 @@ static void untried_acker_is_not_replaced(void **state)
     assert_int_equal(w->state->index, index);
 }
 
+/* What it acknowledges stays in its relay log, from which no failover could fetch it. */
+static void acker_with_a_broken_applier_is_replaced(void **state)
+{
+    (void)state;
+    begin(5, DURABILITY_LOSSLESS);
+    w->servers[DB3].applier = false;
+    w->servers[DB3].sql_errno = 1114;
+    run(20000);
+    assert_reign(DB1, 2, A2 | A4 | A5);
+}
+
+static void slow_spare_does_not_hold_back_the_proof(void **state)
+{
+    (void)state;
+    begin(4, DURABILITY_LOSSLESS);
+    w->servers[DB4].is_starved = true;
+    world_write(&w->servers[DB1], 5);
+    world_cluster(w)->reigns[0].lossless = false;
+    world_cluster(w)->reigns[0].since[0] = '\0';
+    world_cluster(w)->reigns[0].started_s[DB4] = 0;
+    run(3000);
+    assert_true(reign()->lossless);
+    assert_int_equal(reign()->started_s[DB4], 0);
+    uint64_t index = w->state->index;
+    run(1000);
+    assert_int_equal(w->state->index, index);
+    w->servers[DB4].is_starved = false;
+    run(3000);
+    assert_int_equal(reign()->started_s[DB4], w->servers[DB4].started);
+}
+
 static unsigned events(const char *kind)
 {
     unsigned n = 0;
@@ -536,6 +567,8 @@ int main(void)
         T(partner_takes_the_place_of_the_first_acker),
         T(restarted_master_gets_its_count_again),
         T(untried_acker_is_not_replaced),
+        T(acker_with_a_broken_applier_is_replaced),
+        T(slow_spare_does_not_hold_back_the_proof),
         T(switchover_keeps_k),
         T(switchover_is_undone_when_a_partner_lacks_writes),
     };
