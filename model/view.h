@@ -144,6 +144,7 @@ struct view_mysql {
     bool lacks_semi_sync;      /* One of the two plugins is not loaded. */
     bool has_master_plugin, has_slave_plugin; /* The older plugins, whose settings have other names. */
     bool lacks_guards;         /* It is enrolled, and a stored procedure of Regent is missing. */
+    bool has_scheduler;        /* event_scheduler. In this manager's own view only. */
     bool is_offline;           /* offline_mode, from which the account of the probe is exempt. */
 };
 

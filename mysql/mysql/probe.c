@@ -179,8 +179,9 @@ static bool read_variables(const struct db_result *result, struct view_facts *fa
     facts->sessions_max = db_read_u32(&in, 0, "connections_max");
     facts->resolves_names = !facts_is_on(db_text(&in, 0, "skip_name_resolve"));
     facts_add_filter(&filters, "replica_skip_errors", db_text(&in, 0, "skip_errors"), "OFF");
+    facts->mysql.has_scheduler = facts_is_on(db_text(&in, 0, "scheduler"));
     /* The scheduler counts as running while it waits for the next event. */
-    if (facts_is_on(db_text(&in, 0, "scheduler")) && facts->running_n > 1) facts->running_n--;
+    if (facts->mysql.has_scheduler && facts->running_n > 1) facts->running_n--;
     return is_whole;
 }
 

@@ -355,6 +355,10 @@ static enum verb_next open_server(struct script *s)
         script_signal_unless(s, condition, GUARD_NO_ACKER);
     }
     script_set_global(s, "read_only", "0");
+    /* It has ended if an event was due while the server was closed. Later versions start it again by themselves. */
+    if (s->facts->mysql.has_scheduler && words_version(s->facts->version) < 80026) {
+        script_set_global(s, "event_scheduler", "ON");
+    }
     return script_send(s);
 }
 
