@@ -24,15 +24,16 @@ static const char table_users[] =
 
 /* The time of an applier counts whole seconds, from the start of its transaction on the master. */
 static const char applier_wait[] =
-    "SELECT GREATEST(MAX(TIME) - 1, 0) * 1000 AS waited_ms FROM information_schema.PROCESSLIST WHERE USER ="
-    " 'system user' AND (STATE LIKE 'Waiting for%lock' OR STATE = 'Waiting for table flush' OR ID IN (SELECT"
-    " trx_mysql_thread_id FROM information_schema.INNODB_TRX WHERE trx_state = 'LOCK WAIT'))";
+    "SELECT GREATEST(MAX(TIME) - 1, 0) * 1000 AS waited_ms FROM information_schema.PROCESSLIST WHERE (USER ="
+    " 'system user' OR ID IN " MY_APPLIERS ") AND (STATE LIKE 'Waiting for%lock' OR STATE = 'Waiting for table flush'"
+    " OR ID IN (SELECT trx_mysql_thread_id FROM information_schema.INNODB_TRX WHERE trx_state = 'LOCK WAIT'))";
 
 void my_search_holder(struct text *sql, bool is_own)
 {
     text_addf(sql, "SELECT ID AS holder_id, USER AS holder_user, HOST AS holder_host, COMMAND AS holder_command, TIME"
                    " AS holder_s, LEFT(IFNULL(INFO, ''), 60) AS holder_info, waited_ms FROM"
                    " information_schema.PROCESSLIST JOIN (%s) AS w WHERE waited_ms IS NOT NULL AND " MY_CLIENTS
+                   " AND ID NOT IN " MY_APPLIERS
                    " AND USER <> SUBSTRING_INDEX(USER(), '@', 1) AND (IFNULL(STATE, '') NOT LIKE 'Waiting for%%' OR"
                    " INFO LIKE 'FLUSH%%') AND IF(@@performance_schema, ID IN (%s UNION %s), TIME >= 1)"
                    " ORDER BY COMMAND = 'Killed' DESC, IFNULL(INFO, '') RLIKE '^(FLUSH|LOCK|SELECT /[*]!40001)' DESC,"

@@ -85,7 +85,9 @@ static enum verb_next end_clients(struct script *s)
 {
     /* The applier of a link writes like a client, and super_read_only does not stop it. */
     bool ends_link = view_first_link(s->facts) != NULL && !s->run->verb.keeps_link;
-    const char *older = ends_link ? OLDER "(USER = 'system user' OR " MY_CLIENTS ")" : OLDER MY_CLIENTS;
+    const char *older = OLDER MY_CLIENTS;
+    if (ends_link) older = OLDER "(USER = 'system user' OR " MY_CLIENTS ")";
+    else if (s->facts->channels_n + s->facts->outside_n > 0) older = OLDER MY_CLIENTS " AND ID NOT IN " MY_APPLIERS;
     unsigned long long last_id = is_closed(s->facts) ? s->run->mark[MARK_LAST_ID] : 0;
 
     s->dialect->need(s, "SELECT 'PROCESS' AS p UNION SELECT 'CONNECTION_ADMIN' UNION SELECT 'SYSTEM_USER'");

@@ -6,6 +6,10 @@
 
 #define MY_CLIENTS                                                                                                    \
     "USER NOT IN ('system user', 'event_scheduler') AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID', 'Daemon')"
+/* With PRIVILEGE_CHECKS_USER, the process list shows appliers under that account. */
+#define MY_APPLIERS                                                                                                   \
+    "(SELECT IFNULL(PROCESSLIST_ID, 0) FROM performance_schema.threads WHERE NAME RLIKE"                              \
+    " '/(slave|replica)_(sql|worker)$')"
 #define MY_NOT_COMMITTING                                                                                             \
     "IFNULL(STATE, '') NOT IN ('waiting for handler commit', 'Waiting for semi-sync ACK from replica',"               \
     " 'Waiting for semi-sync ACK from slave')"

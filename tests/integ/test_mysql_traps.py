@@ -410,6 +410,29 @@ def test_backup_lock_on_the_candidate_is_ended(pair):
 
 
 @pytest.mark.mysql_in_full
+def test_an_applier_with_an_account_is_no_client(pair):
+    """With PRIVILEGE_CHECKS_USER the process list shows that account instead of "system user"."""
+    old, new = set_up(pair)
+    old.sql("CREATE USER applier", "GRANT ALL ON *.* TO applier")
+    pair.cluster.wait_caught_up(old, [new])
+    with pair.group.paused():
+        new.sql("STOP SLAVE", "CHANGE MASTER TO PRIVILEGE_CHECKS_USER = applier", "START SLAVE")
+    pair.wait_whole(old, new, 60)
+    appliers = "SELECT ID FROM information_schema.PROCESSLIST WHERE USER = 'applier' ORDER BY ID"
+    pair.write(20)
+    before = new.sql(appliers)
+    new.sql("SET GLOBAL read_only = 0")
+    wait_for("the replica is closed again", 20,
+             lambda: any(e["kind"] == "plan.done" and e["text"].startswith("close") for e in pair.group.events()))
+    assert before and new.sql(appliers) == before
+    job = new.connect()
+    assert error_of(job, "LOCK TABLES shop.writes READ") == 0
+    pair.write(20)
+    pair.fault("kill")
+    end_failover(pair)
+
+
+@pytest.mark.mysql_in_full
 def test_probe_inside_its_procedure_is_no_control_session(pair):
     """It was ended as one, and the failover passed over a backup that the leader could not read for a moment."""
     old, new = set_up(pair)

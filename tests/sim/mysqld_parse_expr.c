@@ -439,6 +439,14 @@ static void parse_in(struct parser *x, bool is_not)
     unsigned n = 0;
     uint32_t first = x->p->n;
     parse_expect(x, "(");
+    if (parse_accept_all(x, "SELECT IFNULL ( PROCESSLIST_ID ,")) { /* MY_APPLIERS: here all are the system user. */
+        while (!parse_accept(x, "RLIKE")) x->t++;
+        (void)parse_literal(x, TOKEN_TEXT);
+        parse_expect(x, ")");
+        emit(x, OP_DROP, 0, 0, 0);
+        emit(x, OP_CALL, CALL_CONSTANT, is_not, 0);
+        return;
+    }
     do {
         parse_sum(x);
         n++;
