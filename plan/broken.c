@@ -19,8 +19,8 @@ void broken_add_next_step(const struct fsm_state *state, const struct fsm_cluste
         text_addf(t, "remove its channels, so that it can be added again: regent channel remove %s",
                   channel->spec.name);
     } else {
-        text_addf(t, "keep its file (regent cluster show %s), then regent cluster remove %s, and add it again",
-                  cluster->name, cluster->name);
+        text_addf(t, "keep its file (regent cluster show %s), then regent cluster remove %s, and add it again without "
+                     "its lost and quarantined servers", cluster->name, cluster->name);
     }
 }
 

@@ -131,7 +131,8 @@ static void describe(const struct work *w, const struct failover_request *reques
     if (is_reached)
         text_addf(dry, DRY_STEP(close) "end all sessions of clients on %s, make it read-only; uncommitted work is "
                        "rolled back, an ALTER TABLE that runs there, too\n", from);
-    else text_addf(dry, DRY_STEP(close) "%s cannot be reached, so it is not made read-only\n", from);
+    else text_addf(dry, DRY_STEP(close) "%s cannot be reached, so it is not made read-only%s\n", from,
+                   request->is_proven ? "" : "; stop its host first, or it may take writes beside the new master");
     text_add(dry, DRY_STEP(revoke) "stop the IO threads of ");
     work_names(dry, w->cluster, choose_ackers(w->cluster));
     text_add(dry, choose_ackers(w->cluster) != 0 ? " and of all other replicas" : "all replicas");

@@ -643,7 +643,7 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
     } else if (!fsm_reign_is_revoked(w->cluster, r, r->ackers, r->started_s)) {
         MARK(unprovable_not_lossless);
         text_addf(t, "epoch %llu of %s was not lossless, so its replicas may lack writes: bring back %s (last resort: "
-                     "regent failover %s --accept-loss)",
+                     "stop its host, then regent failover %s --accept-loss)",
                   (unsigned long long)r->epoch, master, master, w->cluster->name);
     } else if (work_select(w, missing & choose_reached(w), has_too_many_channels) != 0) {
         work_names(t, w->cluster, work_select(w, missing, has_too_many_channels));

@@ -404,19 +404,21 @@ bool errant_release_harmless(struct work *w)
 
 /* --- telling --- */
 
-/* A master that replicas still hear may be taking writes. */
+/* A master that replicas still hear, or that answers with errors, may be taking writes. A pause hides that verdict. */
 static bool is_master_lost(const struct work *w)
 {
+    struct fsm_cluster resumed = *w->cluster;
     struct diagnosis d;
-    diagnose_verdict(w->cluster, w->in->view, &d);
-    return d.row != DIAGNOSIS_RECEIVERS_ALIVE && d.row != DIAGNOSIS_MINORITY;
+    resumed.paused = false;
+    diagnose_verdict(&resumed, w->in->view, &d);
+    return d.row == DIAGNOSIS_GONE || d.row == DIAGNOSIS_SILENT || d.row == DIAGNOSIS_WAITING;
 }
 
 static void add_ways(const struct work *w, uint8_t server, struct text *t)
 {
     const char *cluster = w->cluster->name, *name = work_name(w, server), *master = work_name(w, w->cluster->master);
     if (read_master(w) == NULL && !is_master_lost(w)) {
-        text_addf(t, "leave it as it is, and check the network between the managers and %s", master);
+        text_addf(t, "leave it as it is, and find out why the managers cannot read %s", master);
         return;
     }
     if (read_master(w) == NULL) {
@@ -424,11 +426,11 @@ static void add_ways(const struct work *w, uint8_t server, struct text *t)
             neutralise_add_outlook(w, server, t);
             text_add(t, ". Else ");
         }
-        text_addf(t, "bring back %s; or, to keep them: ", master);
+        text_addf(t, "bring back %s; or, to keep them: make sure that it stays down, ", master);
         if (w->cluster->servers[server].state != SERVER_MEMBER) {
             text_addf(t, "regent server trust %s %s, ", cluster, name);
         }
-        text_addf(t, "promote it by hand, then regent accept-promotion %s", cluster);
+        text_addf(t, "promote %s by hand, then regent accept-promotion %s", name, cluster);
         return;
     }
     if (neutralise_is_pending(w, server)) {

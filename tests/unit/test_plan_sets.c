@@ -270,7 +270,7 @@ static void write_that_only_an_errant_acker_has_is_not_given_up(void **arg)
     assert_int_equal(c->master, 0);
     assert_has(PHRASE_SHOWN(first_plan(PLAN_FAILOVER)->reason),
                "cannot be fetched from db2: its errant ones would come too");
-    assert_has(report(1), "promote it by hand, then regent accept-promotion shop");
+    assert_has(report(1), "stays down, promote db2 by hand, then regent accept-promotion shop");
 
     w->servers[1].read_only = w->servers[1].applier = false;
     run(100);
@@ -278,6 +278,17 @@ static void write_that_only_an_errant_acker_has_is_not_given_up(void **arg)
     run(200);
     assert_int_equal(c->master, 1);
     assert_false(position_contains(FLAVOUR_MYSQL, first_plan(PLAN_ADOPT)->target, errants[0]));
+}
+
+static void no_promotion_by_hand_is_advised_beside_a_master_that_refuses_logins(void **arg)
+{
+    (void)arg;
+    (void)begin(true);
+    more[3].written = errants[2];
+    run(100);
+    w->servers[0].login_refused = true;
+    run(600);
+    assert_has(report(3), "leave it as it is");
 }
 
 static void errant_server_is_trusted_only_without_a_master(void **arg)
@@ -704,6 +715,7 @@ int main(void)
         cmocka_unit_test_teardown(last_write_of_the_master_counts_under_any_uuid, end),
         cmocka_unit_test_teardown(write_that_only_an_errant_acker_has_is_not_given_up, end),
         cmocka_unit_test_teardown(errant_server_is_trusted_only_without_a_master, end),
+        cmocka_unit_test_teardown(no_promotion_by_hand_is_advised_beside_a_master_that_refuses_logins, end),
         cmocka_unit_test_teardown(switchover_to_an_errant_candidate_is_undone, end),
         cmocka_unit_test_teardown(channel_from_outside_hides_only_its_own, end),
         cmocka_unit_test_teardown(lost_master_without_a_confirmed_unit_needs_an_operator, end),

@@ -96,6 +96,16 @@ static void old_master_powered_off_and_successor_not_open(void)
     HANDMADE_FACTS(h, DB1, f->read_only = true);
 }
 
+/* The standby lacks its channel, which also shows the advice for an internal fault. */
+static void primary_site_down(void)
+{
+    struct fsm_cluster *west = &h->state.clusters[1];
+    TEXT_COPY(shop->site.primary, "shop");
+    *west = *shop;
+    TEXT_COPY(west->name, "west");
+    for (uint8_t i = DB1; i <= DB4; i++) handmade_fails(h, i, VIEW_REFUSED);
+}
+
 static void old_master_with_agent(void)
 {
     old_master();
@@ -547,7 +557,7 @@ static void situations(void **unused)
         ROW(errant_undone), ROW(failover_has_stopped_io_threads), ROW(stalled_while_replica_is_reconnected),
         ROW(disk_full_under_one_commit), ROW(advice), ROW(advice_and_manager_down), ROW(advice_and_rare_finding),
         ROW(semi_sync_replica_down), ROW(lossless_with_one_replica), ROW(rotation_unfinished),
-        ROW(old_master_powered_off), ROW(old_master_powered_off_and_successor_not_open),
+        ROW(primary_site_down), ROW(old_master_powered_off), ROW(old_master_powered_off_and_successor_not_open),
         ROW(stalled_with_one_of_two_acknowledgements), ROW(stalled_with_none_of_two_acknowledgements),
         ROW(agent_lacks_a_moved_manager), ROW(quarantined_under_a_master_that_differs),
         ROW(master_with_wrong_data_from_its_source), ROW(binlog_failed), ROW(binlog_failed_at_version_2),

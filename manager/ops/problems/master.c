@@ -98,14 +98,21 @@ static void add_unread(const struct report_cluster *c, struct text *text)
     }
 }
 
-/* Replaces the next step when no server can be read, and the store has a backup. */
-static void advise_restore(const struct report_cluster *c, struct problem *p)
+/* Replaces the next step when no server can be read, and a standby site or the store has the data. */
+static void advise_other_copy(const struct report_cluster *c, struct problem *p)
 {
-    const struct host_archive *archive = c->input != NULL && c->view != NULL ? backups_archive(c->input) : NULL;
-    if (archive == NULL || archive->backed_up.us == 0) return;
+    if (c->input == NULL || c->view == NULL || fsm_site_is_standby(c->cluster)) return;
     for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
         if (report_facts(c->view, i) != NULL) return;
     }
+    const struct fsm_cluster *standby = fsm_site_next_standby(c->state, c->cluster, NULL);
+    if (standby != NULL && standby->epoch != 0) { /* It is newer than the store, and a restore would empty it. */
+        problem_next(p, "Bring the servers back. If you cannot, see what a site failover would lose.");
+        TEXT_FORMAT(p->command, "regent site failover --to %s --dry-run", standby->name);
+        return;
+    }
+    const struct host_archive *archive = backups_archive(c->input);
+    if (archive == NULL || archive->backed_up.us == 0) return;
     problem_next(p, "Bring the servers back. Only if all have lost their data, see what the store can restore.");
     TEXT_FORMAT(p->command, "regent restore %s --dry-run", c->cluster->name);
 }
@@ -124,7 +131,7 @@ static void find_unregistered(const struct report_cluster *c, struct problem *p,
     problem_is(p, PROBLEM_NOT_REGISTERED, "The cluster is %s.", detail->base);
     problem_doing(p, "Regent registers it as soon as its servers are ready.");
     if (is_refused || detail->len > begun) problem_next(p, "Correct that.");
-    advise_restore(c, p);
+    advise_other_copy(c, p);
 }
 
 static bool is_failover_near(const struct report_cluster *c)
@@ -173,7 +180,7 @@ static void find_down(const struct report_cluster *c, struct problem *p)
     problem_doing(p, "Regent fails over as soon as that is safe, but cannot now%s.", buffer);
     problem_refer(p, "Bring the master back: that loses nothing. If you cannot, read what blocks the failover.",
                   c->cluster);
-    advise_restore(c, p);
+    advise_other_copy(c, p);
 }
 
 static void find_read_only(const struct report_cluster *c, struct problem *p)
