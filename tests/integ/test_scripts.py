@@ -142,6 +142,20 @@ def test_next_script_sees_the_stop(scene):
 
 
 @pytest.mark.mariadb_in_full
+@pytest.mark.only_in_full
+def test_stop_that_has_no_effect_is_an_error(scene):
+    stage = set_up(scene)
+    master, _, replica = stage.cluster.servers
+    with stage.group.paused():
+        replica.sql("STOP SLAVE", "RESET SLAVE ALL",
+                    f"CHANGE MASTER 'own' TO MASTER_HOST = '{master.host}', MASTER_PORT = {master.port}, "
+                    f"MASTER_USER = '{stage.cluster.secrets['replication']}', MASTER_USE_GTID = slave_pos, "
+                    f"MASTER_PASSWORD = '{stage.cluster.secrets['replication_password']}'", "START SLAVE 'own'")
+    stage.group.wait_cluster(lambda c: c["state"] == "ok" and not c["plan"], "the cluster is whole", 60)
+    assert "db3 still replicates" in run(stage, "stop-repl.sh -m db1 -s db3", code=1)
+
+
+@pytest.mark.mariadb_in_full
 def test_start_succeeds_while_the_replica_lags(scene):
     stage = set_up(scene)
     master, backup, replica = stage.cluster.servers

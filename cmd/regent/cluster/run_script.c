@@ -350,15 +350,16 @@ static enum client_code start_repl(struct target *t)
     return start_following(t, t->server, master);
 }
 
-/* The next script decides by the status, which shows the stop only after the next probe. The stop itself is done, so
- * this cannot fail. */
-static void await_stop_in_status(struct target *t)
+/* The next script decides by the status, which shows the stop only after the next probe. False: it still replicates,
+ * since the agent stops only the channel without a name. */
+static bool await_stop_in_status(struct target *t)
 {
     struct mono began = clock_mono();
     while (target_read(t) == CLIENT_OK && replicates(target_server(t, t->server))) {
-        if (mono_since_ms(clock_mono(), began) > FOLLOW_MS) return;
+        if (mono_since_ms(clock_mono(), began) > FOLLOW_MS) return false;
         (void)usleep(POLL_US);
     }
+    return true;
 }
 
 static enum client_code stop_repl(struct target *t)
@@ -373,7 +374,9 @@ static enum client_code stop_repl(struct target *t)
     printf("stopping replication between %s --> %s\n", master, t->server);
     code = run_job(t, JOB_PAUSE, NULL);
     if (code != CLIENT_OK) return code;
-    await_stop_in_status(t);
+    if (!await_stop_in_status(t)) {
+        return refuse(CLIENT_FAILED, "%s still replicates: if its channel has a name, stop that one there", t->server);
+    }
     printf("replication [stopped] %s --> %s\n", master, t->server);
     return CLIENT_OK;
 }
