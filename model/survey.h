@@ -69,6 +69,7 @@ struct survey {
     uint32_t anonymous_n; /* MySQL: transactions without a GTID that run now. */
     char admin_client[VIEW_USER_SIZE]; /* MySQL: a user at work in a schema whom read_only does not stop. */
     char applier_account[VIEW_USER_SIZE]; /* MySQL: PRIVILEGE_CHECKS_USER of a channel. */
+    char filters[VIEW_FILTERS_SIZE];      /* The replication filters that a new channel would get. */
     uint32_t retries_n;   /* MySQL: attempts of its only receiver to connect; 0: no limit, or not known. */
     bool is_managed;      /* It was enrolled, and no `cluster remove` has released it. */
     struct view_privileged privileged;

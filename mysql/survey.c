@@ -62,6 +62,18 @@ static void read_replicas(const struct db_result *result, struct survey *survey)
     }
 }
 
+static void read_filters(const struct db_result *result, struct survey *survey)
+{
+    struct db_reader in = db_reader_of(result, "filter_name");
+    struct text filters = TEXT_ON(survey->filters);
+
+    for (uint32_t r = 0; in.set != NULL && r < in.set->rows_n; r++) {
+        const char *name = db_text(&in, r, "filter_name");
+        const char *none = text_equal(name, "replicate_wild_do_table") ? "%.%" : "";
+        facts_add_filter(&filters, name, db_text(&in, r, "filter_value"), none);
+    }
+}
+
 static bool read_sets(const struct db_result *result, const struct view_facts *facts, struct survey *survey)
 {
     struct db_reader now = db_reader_of(result, "survey_now"), in = db_reader_of(result, "setting_name");
@@ -77,6 +89,7 @@ static bool read_sets(const struct db_result *result, const struct view_facts *f
     struct db_reader appliers = db_reader_of(result, "applier_account");
     (void)TEXT_COPY(survey->applier_account, db_text(&appliers, 0, "applier_account"));
     read_replicas(result, survey);
+    read_filters(result, survey);
     return true;
 }
 

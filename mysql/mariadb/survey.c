@@ -9,6 +9,8 @@ void survey_mariadb_write(const struct view_facts *facts, struct text *sql)
              "SELECT VARIABLE_NAME AS setting_name, GLOBAL_VALUE AS setting_value, GLOBAL_VALUE_ORIGIN AS"
              " setting_origin, GLOBAL_VALUE_PATH AS setting_path FROM information_schema.SYSTEM_VARIABLES");
     survey_end_settings(facts, ONLY_MYSQL | HIDDEN_BY_MARIADB, sql);
+    text_add(sql, "SELECT LOWER(VARIABLE_NAME) AS filter_name, VARIABLE_VALUE AS filter_value FROM"
+                  " information_schema.GLOBAL_VARIABLES WHERE VARIABLE_NAME RLIKE '^REPLICATE_.*_(DB|TABLE)$';\n");
     text_add(sql, SURVEY_ASK_HOSTS);
     text_add(sql, "BEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR 1227 BEGIN END; SHOW SLAVE HOSTS; END");
 }

@@ -24,9 +24,11 @@ void survey_mysql_write(const struct view_facts *facts, struct text *sql)
                   "SELECT IF(COUNT(*) = 1, MIN(CONNECTION_RETRY_COUNT), 0) AS retries_n FROM"
                   " performance_schema.replication_connection_configuration;\n" SURVEY_ASK_HOSTS);
     text_add(sql, words_for(facts, WORD_SHOW_REPLICAS));
-    /* Only an administrator may read this table. */
+    /* Only an administrator may read these tables. */
     text_add(sql, ";\nSELECT MIN(PRIVILEGE_CHECKS_USER) AS applier_account FROM"
-                  " performance_schema.replication_applier_configuration");
+                  " performance_schema.replication_applier_configuration;\n"
+                  "SELECT LOWER(FILTER_NAME) AS filter_name, FILTER_RULE AS filter_value FROM"
+                  " performance_schema.replication_applier_global_filters");
 }
 
 const char survey_mysql_tables[] = SURVEY_ASK_TABLES("SELECT /*+ MAX_EXECUTION_TIME(3000) */");

@@ -1,5 +1,6 @@
 /* Findings that only a survey knows: what a server does by itself after a start (A3), the accounts, and settings that
  * are recommended, though no failover rests on them. See check.h and findings.h. PURE. */
+#include "fsm/filters.h"
 #include "model/advice.h"
 #include "plan/check/findings.h"
 #include "plan/evidence.h"
@@ -9,6 +10,18 @@ enum { CLOCK_MS = 1000 }; /* Clocks may differ by this much. */
 static bool is_on(const struct survey_value *v)
 {
     return text_equal(v->value, "ON") || text_equal(v->value, "1");
+}
+
+/* A probe sees filters only in a channel, and a master has none. */
+static void judge_unused_filters(const struct checked *c, uint8_t server)
+{
+    struct check_finding f = {.server = server, .level = CHECK_YOU, .point = "replication filter", .should = "none",
+                              .why = "as a replica, after a switchover or a failover, it would leave those rows out and "
+                                     "need a rebuild: remove the filter from its option file, and restart it"};
+    const char *filters = c->surveys[server].filters;
+    if (findings_facts(c, server)->channels_n > 0 || fsm_filters_allow(c->w->cluster->filters, filters)) return;
+    (void)TEXT_COPY(f.is, filters);
+    c->each(c->arg, &f);
 }
 
 /* --- after a start (A3) --- */
@@ -87,6 +100,7 @@ void recommend_boot(const struct checked *c, uint8_t server)
     const struct view_facts *facts = findings_facts(c, server);
     if (findings_survey(c, server) == NULL) return;
     recommend_for_mysql(c, server);
+    judge_unused_filters(c, server);
     judge_boots_open(c, server);
     bool is_left_on = c->is_free || findings_is_managed(c, server) || c->w->cluster->acks_n > 1 || !awaits;
     if (server == c->backup || server == c->master || is_left_on) { /* For the others, see check.c. */

@@ -1,9 +1,12 @@
 """Servers that leave data out: neither acker nor candidate, told in `status`, and back by an operator's word only."""
+import json
+import subprocess
+
 import pytest
 from jepsen.stage.cluster import Cluster
 from jepsen.stage.managers import Group
 from jepsen.stage.outside import Api
-from jepsen.stage.scene import wait_for
+from jepsen.stage.scene import binary, wait_for
 
 pytestmark = pytest.mark.both_in_full
 
@@ -45,6 +48,26 @@ def test_backup_with_a_filter_is_passed_over(scene):
     lab.master.kill()
     lab.wait_promoted(lab.db3)
     assert lab.db3.value("(SELECT COUNT(*) FROM billing.t)") == 10
+
+
+@pytest.mark.only_in_full
+def test_check_names_a_replication_filter_of_the_master(scene):
+    """It has no channel that would show it, and would leave rows out after a switchover."""
+    lab = Lab(scene, {"db1": "replicate_ignore_db=billing\nreplicate_wild_do_table=%.%"})
+    lab.master.sql("CREATE USER dba IDENTIFIED BY 'x'", "GRANT ALL ON *.* TO dba")
+    admin = lab.cluster.write_defaults("admin.cnf", probe="dba", probe_password="x")
+
+    path = lab.cluster.file(defaults_file=admin)
+
+    def found():
+        done = subprocess.run([binary("regent"), "--json", "cluster", "check", path], capture_output=True, text=True,
+                              timeout=60, check=False)
+        return [(f["server"], f["is"]) for f in json.loads(done.stdout)["findings"]
+                if f["point"] == "replication filter" and f["level"] == "needs_you"]
+    assert found() == [("db1", "replicate_ignore_db=billing")]
+    with open(path, "a") as f:
+        f.write("filters: replicate_ignore_db=billing\n")
+    assert found() == []
 
 
 @pytest.mark.parametrize("setting", ["replicate_ignore_db=billing", "slave_skip_errors=1062"])
