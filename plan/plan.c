@@ -262,7 +262,7 @@ bool plan_overtakes(const struct fsm_plan *plan, const struct verb *verb)
     if (verb->kind == VERB_OPEN || verb->kind == VERB_THAW) return replaces_master;
     /* With semi-sync off it would answer commits that its successor never gets. */
     if (verb->kind == VERB_ATTACHED && verb->k == 0) return replaces_master;
-    /* A2: when its own account is locked, it would go on acknowledging by the shared one. */
+    /* A2: when its own account is locked, it would acknowledge by the shared one. */
     if (verb->kind == VERB_FOLLOW && verb->is_acker) return plan->kind == PLAN_DETACH && plan->from == verb->server;
     return false;
 }

@@ -16,8 +16,8 @@ static bool is_on(const struct survey_value *v)
 static void judge_unused_filters(const struct checked *c, uint8_t server)
 {
     struct check_finding f = {.server = server, .level = CHECK_YOU, .point = "replication filter", .should = "none",
-                              .why = "as a replica, after a switchover or a failover, it would leave those rows out and "
-                                     "need a rebuild: remove the filter from its option file, and restart it"};
+                              .why = "as a replica, after a switchover or a failover, it would leave those rows out "
+                                     "and need a rebuild: remove the filter from its option file, and restart it"};
     const char *filters = c->surveys[server].filters;
     if (findings_facts(c, server)->channels_n > 0 || fsm_filters_allow(c->w->cluster->filters, filters)) return;
     (void)TEXT_COPY(f.is, filters);
