@@ -62,8 +62,10 @@ static bool is_one_too_many(const struct work *w, const struct fsm_reign *reign,
     bool is_useless = s->state != SERVER_MEMBER || fsm_server_steps_down(s) || repair_is_lost(w, server) ||
                       stopped_applier_by_hand(w, server) || repair_stays_cut_off(w, server);
     fsm_set misplaced = ackers_misplaced(w), quarantined = ackers_left_without(w, server) & ~ackers_attached(w);
-    if (misplaced != 0 && fsm_set_has(ackers_working(w) & ~misplaced, server)) return false; /* Those leave first. */
-    fsm_set others = attach_sound_ackers(w) & ~FSM_BIT(server);
+    fsm_set sound = attach_sound_ackers(w);
+    if (misplaced != 0 && fsm_set_has(sound & ~misplaced, server)) return false; /* Those leave first. */
+    /* One with a broken applier still acknowledges, but is no reason to let a sound one go. */
+    fsm_set others = (is_useless ? ackers_working(w) : sound) & ~FSM_BIT(server);
     if (quarantined != 0 && returning_is_being_rebuilt(s)) { /* Else each of the two would wait for the other. */
         MARK(detach_leaves_quarantined);
         others |= quarantined;

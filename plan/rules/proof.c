@@ -443,6 +443,9 @@ bool proof_restore(struct work *w)
     unsigned spares_n = reign->k > 1 && !reign->lossless ? fsm_set_count(provers) - reign->k : 0;
     if (!proof_find(w, reign->master, provers, spares_n, &proof)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (proof.started_s[i] == 0) provers &= ~FSM_BIT(i);
+    }
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         /* The proof would be withdrawn at once, for restarted ackers that are not attached yet. */
         const struct view_observation *o = fsm_set_has(reign->ackers & ~provers, i) ? best_reading(w, i) : NULL;
         bool are_too_few = fsm_set_count(provers) + reign->k <= fsm_set_count(reign->ackers);

@@ -114,6 +114,18 @@ static void acker_with_a_broken_applier_is_replaced(void **state)
     assert_reign(DB1, 2, A2 | A4 | A5);
 }
 
+static void quarantined_acker_leaves_beside_a_broken_one(void **state)
+{
+    (void)state;
+    begin(4, DURABILITY_LOSSLESS);
+    w->servers[DB4].applier = false;
+    w->servers[DB4].sql_errno = 1114;
+    world_cluster(w)->servers[DB3].state = SERVER_QUARANTINED;
+    (void)TEXT_COPY(world_cluster(w)->servers[DB3].reason, "by hand");
+    run(20000);
+    assert_reign(DB1, 2, A2 | A4);
+}
+
 static void slow_spare_does_not_hold_back_the_proof(void **state)
 {
     (void)state;
@@ -568,6 +580,7 @@ int main(void)
         T(restarted_master_gets_its_count_again),
         T(untried_acker_is_not_replaced),
         T(acker_with_a_broken_applier_is_replaced),
+        T(quarantined_acker_leaves_beside_a_broken_one),
         T(slow_spare_does_not_hold_back_the_proof),
         T(switchover_keeps_k),
         T(switchover_is_undone_when_a_partner_lacks_writes),
