@@ -286,6 +286,22 @@ static bool is_declared(const struct fsm_cluster *cluster, const struct fsm_clus
     return true;
 }
 
+/* A lossless failover waits for an acker, which may be gone for good. It cannot be aborted then, and to end it would
+ * cost the proof of the old reign. So a file that only gives up that wait is accepted while the plan runs. */
+static bool ends_wait_for_acker(const struct fsm_apply *a, const struct fsm_cluster *cluster,
+                                struct fsm_cluster_spec *spec)
+{
+    const struct fsm_plan *plan = fsm_plan_find(a->state, cluster->plan);
+
+    if (a->state->version < 3 || plan == NULL || plan->kind != PLAN_FAILOVER) return false;
+    if (plan->step != STEP_ESTABLISH || cluster->durability != DURABILITY_LOSSLESS) return false;
+    if (spec->durability != DURABILITY_PREFER_LOSSLESS) return false;
+    spec->durability = DURABILITY_LOSSLESS;
+    bool is_all = is_declared(cluster, spec);
+    spec->durability = DURABILITY_PREFER_LOSSLESS;
+    return is_all;
+}
+
 static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *file)
 {
     struct fsm_cluster_spec copy = *file, *spec = &copy;
@@ -300,7 +316,7 @@ static enum fsm_code change(struct fsm_apply *a, const struct fsm_cluster_spec *
         FSM_TEXT_SET(a->result->text, "nothing is new");
         return FSM_OK;
     }
-    if (cluster->plan != 0) return fsm_refuse_busy(a, cluster);
+    if (cluster->plan != 0 && !ends_wait_for_acker(a, cluster, spec)) return fsm_refuse_busy(a, cluster);
     code = check_change(a, cluster, spec);
     if (code != FSM_OK) return code;
     bool is_same = is_in_force(cluster, spec), has_new_roles = false;

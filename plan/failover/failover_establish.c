@@ -22,7 +22,6 @@ enum {
     ACKER_LOST_MS = 200,   /* Instead of both, when its process is known to be gone. */
     NO_ACKER_MS = 8000,    /* Before a reign begins without one, where that is allowed. */
     UNFOLLOWED_MS = 20000, /* Of ackers that fail to attach one after the other, until another candidate is tried. */
-    ALONE_MS = 30000,      /* Of waiting for a lost acker that no server can replace. */
     BACKLOG_MS = 15000,    /* Of waiting for the backlog of an acker, until the old master may continue instead. */
     FOLLOW_MS = 100,       /* Of an acker that is being pointed at the candidate, before that one is polled too. */
     OWN_MS = 1000,         /* A leader elected this long before the step drove all of it. */
@@ -366,6 +365,20 @@ static bool has_other_candidate(const struct work *w)
     return false;
 }
 
+/* The next plan has to prove the ended reigns again, which ackers cannot that are lost or have restarted (A4). */
+static bool would_have_proof(const struct work *w)
+{
+    uint64_t started_s[FSM_SERVERS_MAX] = {0};
+    if (work_reads(w, w->plan->from)) return true; /* It may prove its own reign. */
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) started_s[i] = work_reads(w, i) ? facts_of(w, i)->started_s : 0;
+    for (const struct fsm_reign *r = w->plan->ended_reigns; r < w->plan->ended_reigns + w->plan->ended_reigns_n; r++) {
+        if (!r->lossless || r->loss_accepted || fsm_reign_is_revoked(w->cluster, r, r->ackers, started_s)) continue;
+        MARK(candidate_keeps_proof);
+        return false;
+    }
+    return true;
+}
+
 /* The old master is back, and could continue with this candidate as its acker. */
 static bool is_master_back(const struct work *w)
 {
@@ -398,24 +411,13 @@ static bool fail_unfollowed(struct work *w)
     if (w->plan->by_operator && !reopen_may_begin(w)) return false;
     if (w->plan->from == w->plan->to || w->plan->step_at[STEP_PROMOTE].us == 0) return false;
     bool has_other = !w->plan->by_operator && has_other_candidate(w); /* An operator's choice yields to no replica. */
-    if (!has_other && !is_master_back(w)) return false;
+    if (!(has_other && would_have_proof(w)) && !is_master_back(w)) return false;
     /* This leader may reach ackers that the last one did not (L3). */
     if (w->in->led_ms < 2 * FAILOVER_ACKER_MS) return false;
     MARK(candidate_unfollowed);
     if (w->plan->by_operator) MARK(operator_candidate_unfollowed);
     uint8_t acker = awaited_acker(w);
     WORK_FAIL(w, none_attaches, work_name(w, w->plan->to), work_name(w, acker), work_error(w, acker, VERB_FOLLOW));
-    return true;
-}
-
-/* The acker may be gone for good. While a plan runs, no replica can be added, and the durability cannot be changed. */
-static bool fail_alone(struct work *w)
-{
-    uint8_t to = w->plan->to, acker = awaited_acker(w);
-    if (!needs_acker(w) || acker == FSM_SERVER_NONE || !work_is_lost(w, acker, ALONE_MS)) return false;
-    if (!ackers_are_too_few(w, to, choose_given_up(w))) return false;
-    MARK(candidate_stays_alone);
-    WORK_FAIL(w, no_acker, ackers_lack(w), work_name(w, to));
     return true;
 }
 
@@ -468,6 +470,12 @@ static void wait_for_acker(struct work *w, enum verb_kind kind)
 {
     uint8_t to = w->plan->to, acker = awaited_acker(w);
     work_wait_for(w, to, kind);
+    if (needs_acker(w) && acker != FSM_SERVER_NONE && work_is_lost(w, acker, UNFOLLOWED_MS)) {
+        MARK(candidate_stays_alone);
+        WORK_WHY(w, "%s needs %s as semi-sync replica: bring it back. If it cannot return, apply prefer-lossless: "
+                    "commits are then unprotected", work_name(w, to), work_name(w, acker));
+        return;
+    }
     const struct verb_outcome *o = work_outcome(w, acker, VERB_FOLLOW);
     if (o == NULL) return;
     if (o->error[0] == '\0') {
@@ -527,7 +535,7 @@ void failover_establish(struct work *w)
         if (MUTANT(act_uncommitted)) failover_ask_open(w);
         return;
     }
-    if (failover_fail_restarted(w) || fail_lagging_ackers(w) || fail_unfollowed(w) || fail_alone(w)) return;
+    if (failover_fail_restarted(w) || fail_lagging_ackers(w) || fail_unfollowed(w)) return;
     revoke_replaced(w);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(fsm_plan_ackers(w->plan), i)) ask_acker(w, i);

@@ -113,6 +113,7 @@ void failover_add_returned(const struct work *w, struct text *t)
         text_add(t, ": apply prefer-lossless until it has rejoined.");
         return;
     }
+    if (w->cluster->acks_n > 1) return; /* Fewer `ackers` lose less. */
     text_add(t, " If none can return, apply prefer-lossless: commits are then unprotected.");
 }
 

@@ -306,26 +306,43 @@ static void test_hopeless_ackers_end(void **state)
     assert_false(w->servers[DB2].read_only);
 }
 
-/* While the plan ran, the cluster could neither get another replica nor another durability. */
-static void test_a_failover_ends_when_its_last_acker_stays_lost(void **state)
+static enum fsm_code apply_durability(enum fsm_durability durability, uint32_t timeout_ms)
+{
+    static struct fsm_command command = {.kind = CMD_CLUSTER_SET};
+    const struct fsm_cluster *cluster = world_cluster(w);
+    struct fsm_cluster_spec *spec = &command.u.cluster_set.spec;
+    fsm_settings_get(cluster, spec);
+    spec->servers_n = cluster->servers_n;
+    for (uint8_t i = 0; i < cluster->servers_n; i++) fsm_server_settings_get(&cluster->servers[i], &spec->servers[i]);
+    spec->durability = durability;
+    spec->timeout_ms = timeout_ms;
+    enum fsm_code code = world_propose(w, &command);
+    w->refused_n -= code != FSM_OK;
+    return code;
+}
+
+static void test_a_failover_without_an_acker_can_be_made_to_open(void **state)
 {
     (void)state;
+    uint32_t timeout_ms = world_cluster(w)->timeout_ms;
+    w->state->version = 3;
+    w->state->version_since = w->state->index;
     world_cluster(w)->durability = DURABILITY_LOSSLESS;
     down(DB4, false);
     world_run(w, 1000);
     down(DB1, false);
     w->servers[DB3].never_attaches = true;
     run_until(STEP_ESTABLISH);
+    uint64_t token = running()->token;
     down(DB3, false);
-    world_run(w, 25000);
-    assert_non_null(running());
-    world_run(w, 20000);
-    assert_null(running());
+    world_run(w, 45000);
     assert_true(w->servers[DB2].read_only);
-    assert_non_null(strstr(w->update->why, "prefer-lossless"));
-    world_cluster(w)->durability = DURABILITY_PREFER_LOSSLESS;
-    world_run(w, 10000);
-    assert_int_equal(world_cluster(w)->master, DB2);
+    assert_non_null(strstr(w->update->why, "apply prefer-lossless"));
+    assert_int_equal(apply_durability(DURABILITY_ASYNC, timeout_ms), FSM_BUSY);
+    assert_int_equal(apply_durability(DURABILITY_PREFER_LOSSLESS, timeout_ms + 1000), FSM_BUSY);
+    assert_int_equal(apply_durability(DURABILITY_PREFER_LOSSLESS, timeout_ms), FSM_OK);
+    world_run(w, 20000);
+    assert_int_equal(fsm_plan_find(w->state, token)->state, PLAN_STATE_FINISHED);
     assert_false(w->servers[DB2].read_only);
 }
 
@@ -836,7 +853,7 @@ int main(void)
         T(test_newest_reading_of_the_master_counts),
         T(test_long_transaction_is_awaited),
         T(test_hopeless_ackers_end),
-        T(test_a_failover_ends_when_its_last_acker_stays_lost),
+        T(test_a_failover_without_an_acker_can_be_made_to_open),
         T(test_ackers_that_get_nothing_are_not_waited_for),
         T(test_each_acker_has_its_turn),
         T(test_unfollowed_candidate_is_left),
