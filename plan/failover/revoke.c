@@ -680,7 +680,8 @@ static bool waits_for_salvage(const struct work *w, const struct revoke *r)
     bool has_other_way = r->is_closed && w->plan->to != old_master(w);
     if (work_select(w, ~(fsm_set)0, is_reporting) != 0) return true;
     if ((salvaging(w) & r->ackers) != 0 && !has_other_way) return true;
-    return salvaging(w) != 0 && (w->plan->by_operator || work_step_ms(w) < SALVAGE_MS);
+    bool is_last_plan = w->plan->by_operator && !(has_other_way && reopen_may_begin(w));
+    return salvaging(w) != 0 && (is_last_plan || work_step_ms(w) < SALVAGE_MS);
 }
 
 static void say_salvaging(struct work *w)
