@@ -228,6 +228,7 @@ static const struct mark {
     [PHRASE_none_attaches] = {.begins = "no acker attaches to "},
     [PHRASE_master_is_back] = {.contains = " is back: "},
     [PHRASE_candidate_is_slow] = {.contains = " is back, and is tried next"},
+    [PHRASE_cannot_fetch] = {.contains = " cannot fetch what only "},
     [PHRASE_no_account] = {.contains = " does not get its own replication account"},
     [PHRASE_holder_unfit] = {.contains = "the acknowledged transactions cannot be fetched from "},
     [PHRASE_positions_contradict] = {.begins = "the received positions of the followers contradict"},

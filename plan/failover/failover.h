@@ -27,8 +27,8 @@ void failover_repoint_end(struct work *w);
 /* For a refusal for lack of ackers: says so if a former master is back, which the operator may take for one. */
 void failover_add_returned(const struct work *w, struct text *t);
 
-/* Where several servers acknowledge: the other replicas whose backlog is too long for a failover to 'to' to fetch from
- * them. What only they have was never acknowledged (A4). */
+/* The replicas outside A from which a failover to 'to' fetches nothing, since their backlog is too long, or that has
+ * failed before. What only they have was never acknowledged (A4). */
 fsm_set failover_slow_replicas(const struct work *w, uint8_t to);
 
 /* --- waiting (failover_wait.c) --- */

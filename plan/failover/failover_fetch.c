@@ -136,11 +136,20 @@ static bool has_hung_up(struct work *w)
     return false;
 }
 
+/* MariaDB refuses a replica that has more than its source, so it could not acknowledge. */
+static bool would_be_refused(const struct work *w, uint8_t server)
+{
+    const struct fsm_finding *found = w->plan->found;
+    if (!traits_of(w->cluster)->refuses_replica_ahead || !found[server].set) return false;
+    return !position_contains(w->cluster->flavour, found[w->plan->to].received, found[server].received);
+}
+
 /* A holder that is left behind is quarantined, and a lossless cluster does not open without ackers. */
 static bool is_holder_needed(const struct work *w)
 {
     if (!fsm_holder_is_dispensable(w->cluster, w->plan)) return true;
-    if (!ackers_are_too_few(w, w->plan->to, FSM_BIT(w->plan->holder) | choose_given_up(w))) return false;
+    fsm_set left = FSM_BIT(w->plan->holder) | work_select(w, ~(fsm_set)0, would_be_refused);
+    if (!ackers_are_too_few(w, w->plan->to, left | choose_given_up(w))) return false;
     MARK(holder_is_next_acker);
     return true;
 }
@@ -213,16 +222,28 @@ static bool is_slow(const struct work *w, uint8_t server)
     return is_stalled || f->backlog.least_ms > WORK_GIVE_UP_MS;
 }
 
+static bool has_sent_nothing(const struct work *w, uint8_t server)
+{
+    return choose_last_failed_fetch(w, server) != 0;
+}
+
 fsm_set failover_slow_replicas(const struct work *w, uint8_t to)
 {
     bool is_ended = w->plan->step != STEP_REVOKE;
     const struct fsm_reign *reign = is_ended ? w->plan->ended_reigns : w->cluster->reigns;
     if ((is_ended ? w->plan->ended_reigns_n : w->cluster->reigns_n) != 1) return 0;
-    if (fsm_set_count(reign->ackers) < 2) return 0; /* A single acker is the candidate: fsm_holder_is_dispensable(). */
+    if (reign->ackers == FSM_BIT(to)) return 0; /* CATCH_UP itself leaves them: fsm_holder_is_dispensable(). */
     if (!reign->lossless || w->plan->accept_loss) return 0; /* Any replica may have the last copy of a write. */
     if (!fsm_fences_by_acks(w->cluster, reign->master)) return 0; /* Likewise. */
-    fsm_set slow = work_select(w, ~(reign->ackers | FSM_BIT(reign->master) | FSM_BIT(to)), is_slow);
+    fsm_set others = ~(reign->ackers | FSM_BIT(reign->master) | FSM_BIT(to));
+    fsm_set slow = work_select(w, others, is_slow) | (is_ended ? 0 : work_select(w, others, has_sent_nothing));
     return ackers_are_too_few(w, to, slow | choose_given_up(w)) ? 0 : slow;
+}
+
+static bool could_send_at_once(const struct work *w, uint8_t server)
+{
+    if (server == w->plan->to || server == w->plan->from || choose_problem_of_holder(w, server) != NULL) return false;
+    return position_contains(w->cluster->flavour, facts_of(w, server)->executed, w->plan->target);
 }
 
 static bool is_holder_too_slow(const struct work *w)
@@ -230,7 +251,8 @@ static bool is_holder_too_slow(const struct work *w)
     if (!failover_is_applying(w, w->plan->holder) || !is_slow(w, w->plan->holder)) return false;
     if (!awaits_holder(w)) return true;
     if (w->plan->by_operator || work_step_ms(w) < FAILOVER_LOST_MS) return false; /* It is not repeated; L3. */
-    /* It has stalled since REVOKE. The plan fails, and the next one leaves it behind. */
+    /* It has stalled since REVOKE. The plan fails, and the next one fetches from another, or leaves it behind. */
+    if (is_holder_needed(w) && work_select(w, ~FSM_BIT(w->plan->holder), could_send_at_once) != 0) return true;
     return fsm_set_has(failover_slow_replicas(w, w->plan->to), w->plan->holder);
 }
 

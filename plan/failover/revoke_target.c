@@ -147,14 +147,22 @@ static uint8_t find_other_holder(const struct work *w, struct revoke *r, uint8_t
     return FSM_SERVER_NONE;
 }
 
-/* The server from which the candidate can fetch the target: best a server that has already executed all of it. */
+/* After a failure the others get their turn. Else the best is one that has already executed all of the target. */
+static bool is_better_holder(const struct work *w, const struct revoke *r, uint8_t server, uint8_t than)
+{
+    uint64_t its = choose_last_failed_fetch(w, server), others = choose_last_failed_fetch(w, than);
+    if (its == others) return has_executed_target(w, r, server) && !has_executed_target(w, r, than);
+    MARK(revoke_tries_other_holder);
+    return its < others;
+}
+
+/* The server from which the candidate can fetch the target. */
 static uint8_t find_holder(const struct work *w, struct revoke *r, uint8_t to, fsm_set among)
 {
     uint8_t holder = FSM_SERVER_NONE;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == to || !fsm_set_has(among, i) || !revoke_can_hold(w, r, i)) continue;
-        if (has_executed_target(w, r, i)) return i;
-        if (holder == FSM_SERVER_NONE) holder = i;
+        if (holder == FSM_SERVER_NONE || is_better_holder(w, r, i, holder)) holder = i;
     }
     return holder != FSM_SERVER_NONE ? holder : find_other_holder(w, r, to);
 }
@@ -247,7 +255,7 @@ static fsm_set find_senders(const struct work *w, const struct revoke *r, fsm_se
     return senders;
 }
 
-/* True when it has chosen a target without the replicas for whose backlog clients would wait. */
+/* True when it has chosen a target without the replicas that would keep clients waiting. */
 static bool leaves_slow_holder(const struct work *w, struct revoke *r, fsm_set sources, uint8_t to, uint8_t *holder)
 {
     fsm_set slow = failover_slow_replicas(w, to) & sources, set_aside = r->set_aside;

@@ -83,7 +83,8 @@ static void older_groups_decide_by_what_is_written_for_them(void **arg)
                                  PHRASE_leaves_data_out, PHRASE_stays_master, PHRASE_none_attaches,
                                  PHRASE_master_is_back, PHRASE_candidate_is_slow, PHRASE_not_fetched,
                                  PHRASE_skipped_own, PHRASE_binlog_failed, PHRASE_has_discarded, PHRASE_no_account,
-                                 PHRASE_positions_contradict, PHRASE_master_is_apart, PHRASE_holder_unfit};
+                                 PHRASE_positions_contradict, PHRASE_master_is_apart, PHRASE_holder_unfit,
+                                 PHRASE_cannot_fetch};
     (void)arg;
     for (size_t i = 0; i < ARRAY_LEN(codes); i++) {
         for (size_t k = 0; k < ARRAY_LEN(codes); k++)
