@@ -51,6 +51,8 @@ bool attach_is_fit(const struct work *w, uint8_t server)
     if (ch == NULL) ch = channel_from_backup(w, server);
     if (ch == NULL || !ch->applier) return false;
     if (fsm_server_steps_down(&w->cluster->servers[server])) return false; /* It is about to leave. */
+    /* It would join A, and could then neither be detached nor revoked. */
+    if (evidence_self(w->in->view, server)->refuses_control) return false;
     if (repair_is_lost(w, server)) { /* Only this leader reaches it, so no other could revoke it. */
         MARK(attach_needs_other_managers);
         return false;

@@ -55,6 +55,7 @@ struct world_server {
     bool cut[WORLD_MANAGERS];
     const char *version; /* NULL: the usual one. */
     bool login_refused;
+    bool refuses_control; /* Told only. */
     int64_t cut_at[WORLD_MANAGERS];
 };
 
@@ -282,6 +283,7 @@ static inline void world_observe(struct world *w, uint8_t m, uint8_t i)
         world_fail(o, VIEW_UNSUPPORTED, 0, 2);
     } else {
         o->outcome = VIEW_OK;
+        o->refuses_control = s->refuses_control;
         o->age_ms = o->ok_age_ms = o->alive_age_ms = is_late ? age + since : age;
         o->failing_ms = o->refused_n = 0;
         world_facts(w, i, &o->facts);
