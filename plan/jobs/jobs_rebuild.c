@@ -354,12 +354,23 @@ bool rebuild_lacks_former_sites(const struct work *w, uint8_t donor)
     return is_behind(w, donor, facts_of(w, w->cluster->master), w->cluster->site.due);
 }
 
+/* The link between the two may be the cause, and there are only three tries. */
+static bool has_just_failed(const struct work *w, uint8_t donor, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    if (!jobs_retries(s) || s->job.step != JOB_STEP_COPY || !text_equal(s->job.peer, work_name(w, donor))) return false;
+    MARK(job_tries_other_donor);
+    return true;
+}
+
 static uint8_t choose_donor(const struct work *w, uint8_t server, bool may_dump)
 {
+    enum { LAST_RANK = 10 };
     uint8_t best = FSM_SERVER_NONE;
     unsigned best_rank = 0;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         unsigned rank = i != server ? rank_donor(w, i) : 0;
+        if (rank != 0 && has_just_failed(w, i, server)) rank = LAST_RANK;
         if (rank == 0 || (best_rank != 0 && rank >= best_rank)) continue;
         if (!may_dump && rebuild_needs_dump(w, i, server)) continue;
         if (may_lack_writes_of(w, i, server)) continue;
