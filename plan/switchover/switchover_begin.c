@@ -3,6 +3,7 @@
 
 #include "fsm/filters.h"
 #include "fsm/kind.h"
+#include "lib/base/mark.h"
 #include "model/advice.h"
 #include "model/position.h"
 #include "plan/dry_run.h"
@@ -85,6 +86,21 @@ static fsm_set find_unready(const struct work *w)
     return except;
 }
 
+/* The ackers of recent switchovers to that candidate that ended while they were to attach. */
+static fsm_set find_unattached(const struct work *w, uint8_t to)
+{
+    enum { LATELY_MS = 600000 };
+    fsm_set failed = 0;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_SWITCHOVER || p->state != PLAN_STATE_FAILED || p->to != to) continue;
+        if (p->step_at[STEP_PREPARE].us == 0 || p->step_at[STEP_HOLD].us != 0) continue;
+        if (p->step_at[STEP_FREEZE].us != 0 || work_since_ms(w, p) >= LATELY_MS) continue;
+        MARK(switchover_passes_over_failed_acker);
+        failed |= fsm_set_one(p->acker);
+    }
+    return failed;
+}
+
 /* A replica that the old reign can spare attaches in advance. Without one the old master does, while writes wait; so it
  * does beside partners, for which writes wait anyway. */
 static uint8_t choose_next_acker(const struct work *w, uint8_t to)
@@ -94,6 +110,7 @@ static uint8_t choose_next_acker(const struct work *w, uint8_t to)
     /* Below the candidate a replica would not get the positions of what that leaves out. */
     bool may_attach_early = !fsm_filters_leave_gaps(w->cluster->filters, w->cluster->flavour);
     fsm_set old = choose_ackers(w->cluster), unready = find_unready(w), allowed = zones_allowed_ackers(w->cluster, to);
+    if (switchover_can_old_master_ack(w)) unready |= find_unattached(w, to);
     uint8_t spare = may_attach_early ? choose_acker(w, to, old | unready) : FSM_SERVER_NONE;
     if (fsm_set_has(allowed, spare)) return spare;
     if (fsm_set_has(allowed, w->cluster->master) && switchover_can_old_master_ack(w)) return w->cluster->master;
