@@ -185,6 +185,7 @@ static const struct meaning causes[] = {
     {"link-failed", "its IO thread has an error"},
     {"receiver-failed", "its IO thread has an error"},
     {"source-lags", "its usual source lags"},
+    {"source-silent", "its usual source sends nothing"},
     {"source-refuses", "its usual source lacks the binary log that it needs"},
     {"link-missing", "it is not set up on this server"},
     {"link-stopped", "it is stopped"},

@@ -59,7 +59,7 @@ static void note_change(struct observe *o, uint8_t c)
 static void note_receive_marks(struct observe_server *s, const struct view_facts *facts, struct mono now)
 {
     for (uint8_t i = 0; i < VIEW_CHANNELS_MAX; i++) {
-        bool exists = i < facts->channels_n;
+        bool exists = i < (unsigned)facts->channels_n + facts->outside_n;
         uint64_t mark = exists ? facts->channels[i].receive_mark : 0;
         if (mono_is_set(s->mark_at[i]) && mark == s->mark[i]) continue;
         s->mark[i] = mark;

@@ -163,7 +163,7 @@ static void fill_own_ages(struct observe_cluster *cl, struct mono now)
         v->facts.unmoved_ms = age_of(now, s->moved_at);
         v->facts.held_up_ms = age_of(now, s->held_up_since);
         v->facts.unfed_ms = age_of(now, s->fed_at);
-        for (uint8_t c = 0; c < v->facts.channels_n && c < VIEW_CHANNELS_MAX; c++)
+        for (uint8_t c = 0; c < v->facts.channels_n + v->facts.outside_n && c < VIEW_CHANNELS_MAX; c++)
             v->facts.channels[c].idle_ms = idle_of(s, c, now);
     }
 }

@@ -138,7 +138,7 @@ static uint8_t replace_if_unfit(struct choosing *c, const struct work *f, uint8_
         return server;
     }
     server = link_avoid_lag(c->w, f, now, best, senders);
-    if (server != best && server != now) c->stand_in = LINK_SOURCE_LAGS;
+    if (server != best && server != now) c->stand_in = link_is_cut_off(c->w) ? LINK_SOURCE_SILENT : LINK_SOURCE_LAGS;
     return server;
 }
 

@@ -1,7 +1,8 @@
 /* A standby site keeps receiving while a server lags: link_lag.h. PURE. G5.
  *
  * What it has not received is lost with the primary site. An acker sends only what it has executed, so the master
- * stands in for one that lags. A head gets a new source only after its whole relay log, so one that lags keeps the old.
+ * stands in for one that lags, or that the head does not reach. A head gets a new source only after its whole relay
+ * log, so one that lags keeps the old.
  * A ring does neither: there a failover has to wait for a reader of the master (R2). */
 #include "plan/due/link_lag.h"
 
@@ -15,6 +16,7 @@ enum {
     LAG_MS = 5000,    /* Of a source that is left. */
     CLOSE_MS = 1000,  /* Of a server that has caught up. */
     AGAIN_MS = 30000, /* Between two moves to the master, which may refuse the head or be out of its reach. */
+    SILENT_MS = 10000, /* Beyond the timeout, of a source to which the head does not get a connection. */
 };
 
 bool link_is_ahead_of(const struct work *w, const struct work *from, uint8_t source)
@@ -42,9 +44,32 @@ static bool has_tried_master(const struct work *w)
 {
     FOR_EACH_PLAN(w, p) {
         if (p->kind != PLAN_LINK || p->state == PLAN_STATE_RUNNING || p->step_at[STEP_REPOINT].us == 0) continue;
-        if (text_equal(p->verdict, LINK_SOURCE_LAGS) && work_since_ms(w, p) < AGAIN_MS) return true;
+        bool is_move = text_equal(p->verdict, LINK_SOURCE_LAGS) || text_equal(p->verdict, LINK_SOURCE_SILENT);
+        if (is_move && work_since_ms(w, p) < AGAIN_MS) return true;
     }
     return false;
+}
+
+bool link_is_cut_off(const struct work *w)
+{
+    const struct view_channel *link = ring_link(ring_master(w, w->in->cluster), fsm_site_channel(w->cluster));
+    if (link == NULL || link->io != VIEW_IO_CONNECTING || !link->applier) return false;
+    return link->idle_ms >= (int64_t)w->cluster->timeout_ms + SILENT_MS;
+}
+
+/* Each try of a source that is out of reach stops the head for some seconds, so the pauses grow. */
+static bool has_left_unreachable_lately(const struct work *w)
+{
+    enum { LATELY_MS = 600000, DOUBLINGS_MAX = 4 };
+    int64_t newest_ms = LATELY_MS;
+    unsigned n = 0;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_LINK || p->state != PLAN_STATE_FINISHED) continue;
+        if (!text_equal(p->verdict, LINK_SOURCE_SILENT) || work_since_ms(w, p) >= LATELY_MS) continue;
+        if (work_since_ms(w, p) < newest_ms) newest_ms = work_since_ms(w, p);
+        if (n <= DOUBLINGS_MAX) n++;
+    }
+    return n > 0 && newest_ms < (int64_t)AGAIN_MS << (n - 1);
 }
 
 /* A new source would start it. A running plan has stopped the receiver itself. */
@@ -73,7 +98,12 @@ uint8_t link_avoid_lag(const struct work *w, const struct work *from, uint8_t no
     }
     if (works && lags(from, best, CLOSE_MS) && (!lags(from, now, lag_limit_ms(from)) || is_stopped(w, link)))
         return now;
+    if (works && now == master && !link_is_cut_off(w) && has_left_unreachable_lately(w)) return now;
     if (now == master || !fsm_set_has(senders, master) || has_tried_master(w)) return best;
+    if (now == best && link_is_cut_off(w)) {
+        MARK(standby_leaves_unreachable_acker);
+        return master;
+    }
     bool is_refused = now == best && link != NULL && passing_source_refuses(link->io_errno);
     if (is_refused ? !link_is_ahead_of(w, from, best) : !lags(from, best, lag_limit_ms(from))) return best;
     MARK(standby_passes_lagging_acker);
