@@ -24,8 +24,8 @@ void failover_repoint(struct work *w);
 bool failover_repoint_others(struct work *w);
 void failover_repoint_end(struct work *w);
 
-/* For a refusal for lack of ackers: says so if a former master is back, which the operator may take for one. */
-void failover_add_returned(const struct work *w, struct text *t);
+/* Ends a refusal for lack of ackers for 'to': what is wrong with each server, and the way out. */
+void failover_add_lack(const struct work *w, uint8_t to, struct text *t);
 
 /* The replicas outside A from which a failover to 'to' fetches nothing, since their backlog is too long, or that has
  * failed before. What only they have was never acknowledged (A4). */

@@ -222,9 +222,10 @@ static bool is_slow(const struct work *w, uint8_t server)
     return is_stalled || f->backlog.least_ms > WORK_GIVE_UP_MS;
 }
 
+/* The first failure may have been the fault of the candidate. */
 static bool has_sent_nothing(const struct work *w, uint8_t server)
 {
-    return choose_last_failed_fetch(w, server) != 0;
+    return choose_failed_fetches_n(w, server) >= 2;
 }
 
 fsm_set failover_slow_replicas(const struct work *w, uint8_t to)
@@ -237,6 +238,10 @@ fsm_set failover_slow_replicas(const struct work *w, uint8_t to)
     if (!fsm_fences_by_acks(w->cluster, reign->master)) return 0; /* Likewise. */
     fsm_set others = ~(reign->ackers | FSM_BIT(reign->master) | FSM_BIT(to));
     fsm_set slow = work_select(w, others, is_slow) | (is_ended ? 0 : work_select(w, others, has_sent_nothing));
+    if (slow != 0 && fsm_site_stays_closed(w->cluster)) { /* G4: it may have the last copy of the primary's writes. */
+        MARK(standby_awaits_slow_replica);
+        return 0;
+    }
     return ackers_are_too_few(w, to, slow | choose_given_up(w)) ? 0 : slow;
 }
 
@@ -251,6 +256,7 @@ static bool is_holder_too_slow(const struct work *w)
     if (!failover_is_applying(w, w->plan->holder) || !is_slow(w, w->plan->holder)) return false;
     if (!awaits_holder(w)) return true;
     if (w->plan->by_operator || work_step_ms(w) < FAILOVER_LOST_MS) return false; /* It is not repeated; L3. */
+    if (choose_failed_fetches_n(w, w->plan->holder) > 0) return false; /* REVOKE has found no way around it. */
     /* It has stalled since REVOKE. The plan fails, and the next one fetches from another, or leaves it behind. */
     if (is_holder_needed(w) && work_select(w, ~FSM_BIT(w->plan->holder), could_send_at_once) != 0) return true;
     return fsm_set_has(failover_slow_replicas(w, w->plan->to), w->plan->holder);

@@ -97,7 +97,8 @@ static bool waits_for_head(struct work *w)
     return true;
 }
 
-void failover_add_returned(const struct work *w, struct text *t)
+/* True when a former master is back, which the operator may take for an acker. */
+static bool add_returned(const struct work *w, struct text *t)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!returning_is_back(w, i)) continue;
@@ -111,10 +112,18 @@ void failover_add_returned(const struct work *w, struct text *t)
         else if (problem != NULL) text_addf(t, ", but cannot follow %s (%s)", work_name(w, source), problem);
         else text_add(t, ", and Regent tries to make it that replica. If that fails");
         text_add(t, ": apply prefer-lossless until it has rejoined.");
-        return;
+        return true;
     }
-    if (w->cluster->acks_n > 1) return; /* Fewer `ackers` lose less. */
-    text_add(t, " If none can return, apply prefer-lossless: commits are then unprotected.");
+    return false;
+}
+
+void failover_add_lack(const struct work *w, uint8_t to, struct text *t)
+{
+    static const char way_out[] = ". If none can return, apply prefer-lossless: commits are then unprotected";
+    bool has_way = add_returned(w, t) || w->cluster->acks_n > 1; /* Fewer `ackers` lose less. */
+    choose_add_problems(w, to, t);
+    if (has_way || t->len + sizeof way_out > t->size) return;
+    text_add(t, way_out + (t->base[t->len - 1] == '.'));
 }
 
 /* Begins the replacement of the master by another server, or says why not. True when it proposed a plan. */
@@ -158,8 +167,7 @@ static bool replace_master(struct work *w)
         text_addf(&why, "%s could be promoted, but %s could acknowledge for it, and the cluster is lossless: "
                         "bring one back.", work_name(w, to), ackers_lack(w));
         if (acker != FSM_SERVER_NONE) text_add(&why, " Or lower `ackers`, and regent cluster apply: no write is lost.");
-        failover_add_returned(w, &why);
-        choose_add_problems(w, to, &why);
+        failover_add_lack(w, to, &why);
         w->update->about_why.brief = "too few replicas are left to acknowledge the commits of a new master";
         return false;
     }

@@ -96,8 +96,7 @@ static enum fsm_code check_safety(const struct work *w, struct failover_request 
         MARK(operator_no_acker);
         text_addf(dry, "%s could acknowledge for %s, and %s is lossless: bring one back.", ackers_lack(w),
                   work_name(w, request->to), w->cluster->name);
-        failover_add_returned(w, dry);
-        choose_add_problems(w, request->to, dry);
+        failover_add_lack(w, request->to, dry);
         return refuse(dry, FSM_UNSAFE);
     }
     return FSM_OK;

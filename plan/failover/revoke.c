@@ -378,9 +378,10 @@ static void add_evidence(const struct work *w, const struct revoke *r, struct fs
         errant_add_reason(w, step->set_aside, &reason);
         return;
     }
+    bool is_impatient = async_is_unprotected(w->cluster) || step->set_aside == r->too_slow;
     if (r->unsaved != 0) WORK_SAY(w, &reason, relay_log_unsaved);
     else if ((step->set_aside & r->ackers & ~r->errant) != 0) WORK_SAY(w, &reason, ahead_of_master);
-    else if (async_is_unprotected(w->cluster)) WORK_SAY(w, &reason, not_fetched, work_name(w, step->to));
+    else if (is_impatient) WORK_SAY(w, &reason, not_fetched, work_name(w, step->to));
     else WORK_SAY(w, &reason, ahead_of_ackers);
 }
 
@@ -673,6 +674,12 @@ static void end_locks_of_needed(struct work *w, const struct revoke *r, uint8_t 
     }
 }
 
+static bool would_master_continue(const struct work *w)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    return reopen_may_begin(w) && reopen_is_fit(w, old_master(w)) && reign != NULL && choose_master_proves(w, reign);
+}
+
 /* Executing a relay log may take long. That of an acker is awaited without limit, unless the old master has come back:
  * the next plan may let it continue. */
 static bool waits_for_salvage(const struct work *w, const struct revoke *r)
@@ -680,7 +687,7 @@ static bool waits_for_salvage(const struct work *w, const struct revoke *r)
     bool has_other_way = r->is_closed && w->plan->to != old_master(w);
     if (work_select(w, ~(fsm_set)0, is_reporting) != 0) return true;
     if ((salvaging(w) & r->ackers) != 0 && !has_other_way) return true;
-    bool is_last_plan = w->plan->by_operator && !(has_other_way && reopen_may_begin(w));
+    bool is_last_plan = w->plan->by_operator && !(has_other_way && would_master_continue(w));
     return salvaging(w) != 0 && (is_last_plan || work_step_ms(w) < SALVAGE_MS);
 }
 

@@ -26,6 +26,7 @@ struct revoke {
     struct fsm_finding found[FSM_SERVERS_MAX];
     char target[FSM_GTID_SIZE];
     fsm_set set_aside;
+    fsm_set too_slow; /* Those of them that are only not waited for. */
 };
 
 static inline uint8_t old_master(const struct work *w)

@@ -150,7 +150,7 @@ static uint8_t find_other_holder(const struct work *w, struct revoke *r, uint8_t
 /* After a failure the others get their turn. Else the best is one that has already executed all of the target. */
 static bool is_better_holder(const struct work *w, const struct revoke *r, uint8_t server, uint8_t than)
 {
-    uint64_t its = choose_last_failed_fetch(w, server), others = choose_last_failed_fetch(w, than);
+    unsigned its = choose_failed_fetches_n(w, server), others = choose_failed_fetches_n(w, than);
     if (its == others) return has_executed_target(w, r, server) && !has_executed_target(w, r, than);
     MARK(revoke_tries_other_holder);
     return its < others;
@@ -262,6 +262,7 @@ static bool leaves_slow_holder(const struct work *w, struct revoke *r, fsm_set s
     if (slow == 0 || !choose_among(w, r, sources, to, holder) || !fsm_set_has(slow, *holder)) return false;
     if (keep_only(w, r, sources, sources & ~slow) && choose_among(w, r, sources & ~slow, to, holder)) {
         MARK(revoke_leaves_slow_holder);
+        r->too_slow = r->set_aside & ~set_aside;
         return true;
     }
     r->set_aside = set_aside;

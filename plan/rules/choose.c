@@ -293,15 +293,15 @@ static bool has_failed(const struct work *w, uint8_t server)
     return true;
 }
 
-uint64_t choose_last_failed_fetch(const struct work *w, uint8_t holder)
+unsigned choose_failed_fetches_n(const struct work *w, uint8_t holder)
 {
-    uint64_t token = 0;
+    unsigned n = 0;
     FOR_EACH_PLAN(w, p) {
         if (p->kind != PLAN_FAILOVER || p->state != PLAN_STATE_FAILED || p->holder != holder) continue;
         if (p->epoch <= w->cluster->epoch || has_master_continued(w, p)) continue; /* That was another outage. */
-        if (phrase_has(p->reason, PHRASE_cannot_fetch) && p->token > token) token = p->token;
+        n += phrase_has(p->reason, PHRASE_cannot_fetch);
     }
-    return token;
+    return n;
 }
 
 /* How long it would take to execute its relay log. 0: that is too short to choose by. */

@@ -10,8 +10,8 @@ const char *choose_problem(const struct work *w, uint8_t server);
 /* Its two parts: what is wrong with the server, and what the cluster file has against it (plan/zones.h). */
 const char *choose_fitness_problem(const struct work *w, uint8_t server);
 const char *choose_rule_problem(const struct work *w, uint8_t server, bool is_named);
-/* The newest failover of this outage whose candidate could not fetch from that server; 0: none. */
-uint64_t choose_last_failed_fetch(const struct work *w, uint8_t holder);
+/* How many failovers of this outage could not fetch from that server. */
+unsigned choose_failed_fetches_n(const struct work *w, uint8_t holder);
 /* Both for a server that an operator chose. Otherwise a delayed replica (MASTER_DELAY) is neither candidate nor
  * acker; an operator can have it promoted once its source is gone and it has executed all that it received. */
 const char *choose_problem_of_named(const struct work *w, uint8_t server, bool accepts_loss);
