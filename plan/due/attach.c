@@ -51,8 +51,6 @@ bool attach_is_fit(const struct work *w, uint8_t server)
     if (ch == NULL) ch = channel_from_backup(w, server);
     if (ch == NULL || !ch->applier) return false;
     if (fsm_server_steps_down(&w->cluster->servers[server])) return false; /* It is about to leave. */
-    /* It would join A, and could then neither be detached nor revoked. */
-    if (evidence_self(w->in->view, server)->refuses_control) return false;
     if (repair_is_lost(w, server)) { /* Only this leader reaches it, so no other could revoke it. */
         MARK(attach_needs_other_managers);
         return false;
@@ -75,6 +73,11 @@ static bool is_backup_unlisted(const struct work *w)
     return !is_async(w) && !fsm_set_has(work_reign(w)->ackers, w->cluster->backup);
 }
 
+bool attach_is_refused(const struct work *w, uint8_t server)
+{
+    return evidence_self(w->in->view, server)->refuses_control;
+}
+
 /* The best replica of 'among' to become the backup; FSM_SERVER_NONE: none can. */
 static uint8_t choose_backup(const struct work *w, fsm_set among)
 {
@@ -85,6 +88,11 @@ static uint8_t choose_backup(const struct work *w, fsm_set among)
         const struct fsm_job *job = &w->cluster->servers[i].job;
         if (fsm_job_runs(job) && (job->kind == JOB_DONATE || job->kind == JOB_BACKUP)) copying |= FSM_BIT(i);
     }
+    /* Such a one could join A, and then neither be detached nor revoked. But a session that is open may still work. */
+    fsm_set refusing = work_select(w, ~except, attach_is_refused);
+    bool do_commits_wait = w->update != NULL && w->update->diagnosis.row == DIAGNOSIS_BLOCKED;
+    bool is_needed = do_commits_wait && choose_acker(w, w->cluster->master, except | refusing) == FSM_SERVER_NONE;
+    if (!is_needed) except |= refusing;
     uint8_t idle = choose_acker(w, w->cluster->master, except | copying); /* A copy is given up, or slows it. */
     fsm_set allowed = zones_allowed_ackers(w->cluster, w->cluster->master);
     if (fsm_set_has(allowed, idle)) return idle;

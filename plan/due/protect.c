@@ -26,7 +26,7 @@ bool protect_is_ready(const struct work *w, uint8_t server)
     const struct view_observation *o = evidence_self(w->in->view, server);
     const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->cluster->master);
     if (!evidence_reached(w->cluster, w->in->view, server) || ch == NULL || o->facts.channels_n != 1) return false;
-    if (evidence_lacks_plugin(w->cluster, &o->facts) || o->refuses_control) return false;
+    if (evidence_lacks_plugin(w->cluster, &o->facts)) return false;
     if (ch->io != VIEW_IO_YES) return false; /* Commits would hang. */
     if (repair_is_cut_off(w, server)) {      /* Likewise, before its receiver notices that. */
         MARK(protect_awaits_heartbeat);
@@ -73,10 +73,10 @@ static uint8_t choose_new(const struct work *w)
     return choose_ready(w, ~(fsm_set)0);
 }
 
-static bool has_failed_lately(const struct work *w, uint8_t server)
+static bool is_likely_to_fail(const struct work *w, uint8_t server)
 {
     enum { FAILED_MS = 10000 }; /* Longer than the pause between two plans. */
-    return repair_pauses(w, PLAN_PROTECT, server, FAILED_MS, true);
+    return attach_is_refused(w, server) || repair_pauses(w, PLAN_PROTECT, server, FAILED_MS, true);
 }
 
 bool protect_begin(struct work *w)
@@ -92,7 +92,7 @@ bool protect_begin(struct work *w)
     fsm_set allowed = zones_allowed_ackers(w->cluster, w->cluster->master);
     if (!fsm_set_has(allowed, acker) && choose_ready(w, allowed) != FSM_SERVER_NONE) acker = choose_ready(w, allowed);
     uint8_t other = FSM_SERVER_NONE;
-    if (has_failed_lately(w, acker)) other = choose_ready(w, ~work_select(w, ~(fsm_set)0, has_failed_lately));
+    if (is_likely_to_fail(w, acker)) other = choose_ready(w, ~work_select(w, ~(fsm_set)0, is_likely_to_fail));
     if (other != FSM_SERVER_NONE) {
         MARK(protect_passes_over_failed);
         acker = other;

@@ -49,6 +49,8 @@ bool detach_begin(struct work *w);
 
 /* True when the backup, or an acker that commits wait for, is lost, and another replica can take its place. */
 bool attach_is_urgent(const struct work *w);
+/* True when the last login of the control account there has failed. */
+bool attach_is_refused(const struct work *w, uint8_t server);
 /* The ackers that work, without those whose applier has stopped on an error. */
 fsm_set attach_sound_ackers(const struct work *w);
 /* True when the replicas other than 'server' that are fit to acknowledge are k, and one at least. */

@@ -126,8 +126,8 @@ static void quarantined_acker_leaves_beside_a_broken_one(void **state)
     assert_reign(DB1, 2, A2 | A4);
 }
 
-/* It could never leave A again. */
-static void replica_that_refuses_the_control_account_is_not_attached(void **state)
+/* It might never leave A again. */
+static void replica_that_refuses_the_control_account_is_a_last_resort(void **state)
 {
     (void)state;
     begin(5, DURABILITY_LOSSLESS);
@@ -135,7 +135,8 @@ static void replica_that_refuses_the_control_account_is_not_attached(void **stat
     lose(DB3);
     run(10000);
     assert_false(fsm_set_has(reign()->ackers, DB5));
-    w->servers[DB5].refuses_control = false;
+    keep_busy();
+    lose(DB4);
     run(10000);
     assert_true(fsm_set_has(reign()->ackers, DB5));
 }
@@ -595,7 +596,7 @@ int main(void)
         T(untried_acker_is_not_replaced),
         T(acker_with_a_broken_applier_is_replaced),
         T(quarantined_acker_leaves_beside_a_broken_one),
-        T(replica_that_refuses_the_control_account_is_not_attached),
+        T(replica_that_refuses_the_control_account_is_a_last_resort),
         T(slow_spare_does_not_hold_back_the_proof),
         T(switchover_keeps_k),
         T(switchover_is_undone_when_a_partner_lacks_writes),
