@@ -40,12 +40,27 @@ static bool lags(const struct work *from, uint8_t server, int64_t limit_ms)
     return server != from->cluster->master && facts_of(from, server)->backlog.age_ms > limit_ms;
 }
 
+/* True after a plan that has moved the link from a silent source, and ended so. Each such try stops the head for some
+ * seconds, or is useless, so the pauses grow. */
+static bool has_left_silent_source(const struct work *w, enum fsm_plan_state end)
+{
+    enum { LATELY_MS = 600000, DOUBLINGS_MAX = 4 };
+    int64_t newest_ms = LATELY_MS;
+    unsigned n = 0;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_LINK || p->state != end || !text_equal(p->verdict, LINK_SOURCE_SILENT)) continue;
+        int64_t since_ms = work_since_ms(w, p);
+        if (since_ms < newest_ms) newest_ms = since_ms;
+        if (since_ms < LATELY_MS && n <= DOUBLINGS_MAX) n++;
+    }
+    return n > 0 && newest_ms < (int64_t)AGAIN_MS << (n - 1);
+}
+
 static bool has_tried_master(const struct work *w)
 {
     FOR_EACH_PLAN(w, p) {
         if (p->kind != PLAN_LINK || p->state == PLAN_STATE_RUNNING || p->step_at[STEP_REPOINT].us == 0) continue;
-        bool is_move = text_equal(p->verdict, LINK_SOURCE_LAGS) || text_equal(p->verdict, LINK_SOURCE_SILENT);
-        if (is_move && work_since_ms(w, p) < AGAIN_MS) return true;
+        if (text_equal(p->verdict, LINK_SOURCE_LAGS) && work_since_ms(w, p) < AGAIN_MS) return true;
     }
     return false;
 }
@@ -53,23 +68,11 @@ static bool has_tried_master(const struct work *w)
 bool link_is_cut_off(const struct work *w)
 {
     const struct view_channel *link = ring_link(ring_master(w, w->in->cluster), fsm_site_channel(w->cluster));
-    if (link == NULL || link->io != VIEW_IO_CONNECTING || !link->applier) return false;
+    if (link == NULL) return false;
+    if (link->io == VIEW_IO_NO) return w->plan != NULL && text_equal(w->plan->verdict, LINK_SOURCE_SILENT);
+    if (link->io != VIEW_IO_CONNECTING || !link->applier) return false;
+    if (link->io_errno != 0 && link->io_errno / 1000 != 2) return false; /* Not the network: its source has answered. */
     return link->idle_ms >= (int64_t)w->cluster->timeout_ms + SILENT_MS;
-}
-
-/* Each try of a source that is out of reach stops the head for some seconds, so the pauses grow. */
-static bool has_left_unreachable_lately(const struct work *w)
-{
-    enum { LATELY_MS = 600000, DOUBLINGS_MAX = 4 };
-    int64_t newest_ms = LATELY_MS;
-    unsigned n = 0;
-    FOR_EACH_PLAN(w, p) {
-        if (p->kind != PLAN_LINK || p->state != PLAN_STATE_FINISHED) continue;
-        if (!text_equal(p->verdict, LINK_SOURCE_SILENT) || work_since_ms(w, p) >= LATELY_MS) continue;
-        if (work_since_ms(w, p) < newest_ms) newest_ms = work_since_ms(w, p);
-        if (n <= DOUBLINGS_MAX) n++;
-    }
-    return n > 0 && newest_ms < (int64_t)AGAIN_MS << (n - 1);
 }
 
 /* A new source would start it. A running plan has stopped the receiver itself. */
@@ -98,9 +101,9 @@ uint8_t link_avoid_lag(const struct work *w, const struct work *from, uint8_t no
     }
     if (works && lags(from, best, CLOSE_MS) && (!lags(from, now, lag_limit_ms(from)) || is_stopped(w, link)))
         return now;
-    if (works && now == master && !link_is_cut_off(w) && has_left_unreachable_lately(w)) return now;
+    if (works && now == master && has_left_silent_source(w, PLAN_STATE_FINISHED)) return now;
     if (now == master || !fsm_set_has(senders, master) || has_tried_master(w)) return best;
-    if (now == best && link_is_cut_off(w)) {
+    if (now == best && link_is_cut_off(w) && !has_left_silent_source(w, PLAN_STATE_FAILED)) {
         MARK(standby_leaves_unreachable_acker);
         return master;
     }

@@ -45,16 +45,24 @@ static bool has_backup_failed(const struct work *w)
     return (ch == NULL || !ch->applier) && work_is_read_since(w, backup);
 }
 
-/* True when it has long had nothing from the backup, not even a heartbeat; or a move there has failed to connect. */
-static bool is_cut_off_from_backup(const struct work *w, uint8_t server)
+/* True when its last move has pointed it at the backup, to which it does not get a connection. */
+static bool has_not_arrived(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->backup);
-    if (ch == NULL) return false;
-    const struct fsm_plan *last = fsm_plan_find(w->in->state, f->token);
-    bool has_failed = last != NULL && last->kind == PLAN_SHAPE && last->state == PLAN_STATE_FAILED;
-    if (has_failed && last->to == w->cluster->backup && ch->io == VIEW_IO_CONNECTING) return true;
-    return ch->idle_ms >= (int64_t)w->cluster->timeout_ms + CUT_OFF_MS;
+    const struct fsm_plan *last = NULL;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind == PLAN_SHAPE && p->from == server && (last == NULL || p->token > last->token)) last = p;
+    }
+    if (last == NULL || last->state != PLAN_STATE_FAILED || last->to != w->cluster->backup) return false;
+    return f->token == last->token && ch != NULL && ch->io == VIEW_IO_CONNECTING;
+}
+
+/* It has long had nothing from the backup, not even a heartbeat. */
+static bool is_cut_off_from_backup(const struct work *w, uint8_t server)
+{
+    const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, server), w->cluster->backup);
+    return ch != NULL && ch->idle_ms >= (int64_t)w->cluster->timeout_ms + CUT_OFF_MS;
 }
 
 static uint8_t choose_source(const struct work *w, uint8_t server, uint8_t source)
@@ -62,7 +70,7 @@ static uint8_t choose_source(const struct work *w, uint8_t server, uint8_t sourc
     uint8_t master = w->cluster->master, backup = w->cluster->backup;
     if (!w->cluster->replicas_from_backup || server == backup || has_backup_failed(w)) return master;
     if (fsm_set_has(choose_ackers(w->cluster), server) || attach_has_claim(w, server, backup)) return master;
-    if (source == backup) return is_cut_off_from_backup(w, server) ? master : backup;
+    if (source == backup) return is_cut_off_from_backup(w, server) || has_not_arrived(w, server) ? master : backup;
     bool is_sound = repair_is_current(w, backup) && !choose_is_errant(w, facts_of(w, backup)->binlog);
     return is_sound && facts_of(w, backup)->log_replica_updates ? backup : master;
 }
@@ -102,9 +110,7 @@ static bool begin(struct work *w)
         if ((source == wanted && !is_left) || choose_is_errant(w, facts_of(w, i)->binlog)) continue;
         work_look_again(w);
         /* After a failed move to the backup only the next such move waits: until then it would receive nothing. */
-        const struct fsm_plan *last = fsm_plan_find(w->in->state, facts_of(w, i)->token);
-        bool goes_back = last != NULL && last->to == source && source == w->cluster->backup &&
-                         is_cut_off_from_backup(w, i);
+        bool goes_back = has_not_arrived(w, i);
         if (!work_is_read_since(w, i) || (!goes_back && repair_pauses(w, PLAN_SHAPE, i, RETRY_MS, true))) continue;
         if (goes_back) MARK(shape_leaves_unreachable_backup);
         if (wanted == w->cluster->master) MARK(shape_to_master);
