@@ -10,6 +10,7 @@
 #include "plan/failover/failover.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
+#include "plan/rules/head.h"
 
 enum { IDLE_MS = 15000 }; /* Of a candidate that applies nothing, before another one is tried. */
 
@@ -238,7 +239,8 @@ fsm_set failover_slow_replicas(const struct work *w, uint8_t to)
     if (!fsm_fences_by_acks(w->cluster, reign->master)) return 0; /* Likewise. */
     fsm_set others = ~(reign->ackers | FSM_BIT(reign->master) | FSM_BIT(to));
     fsm_set slow = work_select(w, others, is_slow) | (is_ended ? 0 : work_select(w, others, has_sent_nothing));
-    if (slow != 0 && fsm_site_stays_closed(w->cluster)) { /* G4: it may have the last copy of the primary's writes. */
+    bool is_alone = w->cluster->site.stage != fsm_site_stage_none || head_lacks_source(w);
+    if (slow != 0 && fsm_site_stays_closed(w->cluster) && is_alone) { /* G4: it may have the last copy of a write. */
         MARK(standby_awaits_slow_replica);
         return 0;
     }
@@ -256,9 +258,9 @@ static bool is_holder_too_slow(const struct work *w)
     if (!failover_is_applying(w, w->plan->holder) || !is_slow(w, w->plan->holder)) return false;
     if (!awaits_holder(w)) return true;
     if (w->plan->by_operator || work_step_ms(w) < FAILOVER_LOST_MS) return false; /* It is not repeated; L3. */
-    if (choose_failed_fetches_n(w, w->plan->holder) > 0) return false; /* REVOKE has found no way around it. */
     /* It has stalled since REVOKE. The plan fails, and the next one fetches from another, or leaves it behind. */
     if (is_holder_needed(w) && work_select(w, ~FSM_BIT(w->plan->holder), could_send_at_once) != 0) return true;
+    if (choose_failed_fetches_n(w, w->plan->holder) > 0) return false; /* REVOKE could not leave it behind. */
     return fsm_set_has(failover_slow_replicas(w, w->plan->to), w->plan->holder);
 }
 
