@@ -129,6 +129,26 @@ def test_job_locks_the_candidate(stage, lock):
     assert new.is_writable() and lost_rows(stage, new) == []
 
 
+@pytest.mark.only_in_full
+def test_failover_opens_without_its_acker_when_that_is_applied(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless")
+    _, backup, replica = stage.cluster.servers
+    stage.write(20)
+    for row in backup.sql("SELECT User AS u, Host AS h FROM mysql.user WHERE Repl_slave_priv = 'Y' AND User <> 'root' "
+                          "AND User NOT IN ('regent', 'regent-control', 'mysql')"):
+        backup.force(f"ALTER USER '{row['u']}'@'{row['h']}' ACCOUNT LOCK", logged=False)
+    stage.fault("kill")
+    stage.group.wait_cluster(lambda c: c["plan"] and c["plan"]["step"] == "establish", "db2 waits for db3", BOUND_S)
+    replica.kill()
+    code, *said_back = stage.group.regent("cluster", "apply", stage.cluster.file(durability="prefer-lossless"))
+    assert code == 0, said_back
+    new = wait_master(stage, ["db2"])
+    assert not said(stage, "plan.failed")
+    stage.write(20)
+    assert lost_rows(stage, new) == []
+
+
 def test_job_locks_the_only_acker(scene):
     """Without it a lossless cluster cannot open. The first failover promotes the backup."""
     stage = Stage(scene, servers_n=3)
