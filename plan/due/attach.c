@@ -88,7 +88,7 @@ static uint8_t choose_backup(const struct work *w, fsm_set among)
         const struct fsm_job *job = &w->cluster->servers[i].job;
         if (fsm_job_runs(job) && (job->kind == JOB_DONATE || job->kind == JOB_BACKUP)) copying |= FSM_BIT(i);
     }
-    /* Such a one could join A, and then neither be detached nor revoked. But a session that is open may still work. */
+    /* One that refuses the control account could join A and never leave it. But an open session may still work. */
     fsm_set refusing = work_select(w, ~except, attach_is_refused);
     bool do_commits_wait = w->update != NULL && w->update->diagnosis.row == DIAGNOSIS_BLOCKED;
     bool is_needed = do_commits_wait && choose_acker(w, w->cluster->master, except | refusing) == FSM_SERVER_NONE;

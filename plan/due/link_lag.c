@@ -40,8 +40,8 @@ static bool lags(const struct work *from, uint8_t server, int64_t limit_ms)
     return server != from->cluster->master && facts_of(from, server)->backlog.age_ms > limit_ms;
 }
 
-/* True after a plan that has moved the link from a silent source, and ended so. Each such try stops the head for some
- * seconds, or is useless, so the pauses grow. */
+/* True during the pause after a move away from a silent source that has ended in the state 'end'. The pauses grow:
+ * each try of a source that is out of reach stops the head for some seconds. */
 static bool has_left_silent_source(const struct work *w, enum fsm_plan_state end)
 {
     enum { LATELY_MS = 600000, DOUBLINGS_MAX = 4 };

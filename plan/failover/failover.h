@@ -27,8 +27,8 @@ void failover_repoint_end(struct work *w);
 /* Ends a refusal for lack of ackers for 'to': what is wrong with each server, and the way out. */
 void failover_add_lack(const struct work *w, uint8_t to, struct text *t);
 
-/* The replicas outside A from which a failover to 'to' fetches nothing, since their backlog is too long, or that has
- * failed before. What only they have was never acknowledged (A4). */
+/* The replicas outside A from which a failover to 'to' fetches nothing: their backlog is too long, or fetches from
+ * them have failed. What only they have was never acknowledged (A4). */
 fsm_set failover_slow_replicas(const struct work *w, uint8_t to);
 
 /* --- waiting (failover_wait.c) --- */

@@ -365,7 +365,7 @@ static bool has_other_candidate(const struct work *w)
     return false;
 }
 
-/* The next plan has to prove the ended reigns again, which ackers cannot that are lost or have restarted (A4). */
+/* The next plan has to prove the ended reigns again. An acker that is lost or has restarted proves nothing (A4). */
 static bool would_have_proof(const struct work *w)
 {
     uint64_t started_s[FSM_SERVERS_MAX] = {0};

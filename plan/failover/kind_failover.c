@@ -119,11 +119,12 @@ static bool add_returned(const struct work *w, struct text *t)
 
 void failover_add_lack(const struct work *w, uint8_t to, struct text *t)
 {
-    static const char way_out[] = ". If none can return, apply prefer-lossless: commits are then unprotected";
+    static const char way_out[] = " If none can return, apply prefer-lossless: commits are then unprotected";
     bool has_way = add_returned(w, t) || w->cluster->acks_n > 1; /* Fewer `ackers` lose less. */
     choose_add_problems(w, to, t);
-    if (has_way || t->len + sizeof way_out > t->size) return;
-    text_add(t, way_out + (t->base[t->len - 1] == '.'));
+    if (has_way || t->len + sizeof way_out >= t->size) return; /* The causes matter more. */
+    if (t->base[t->len - 1] != '.') text_add(t, ".");
+    text_add(t, way_out);
 }
 
 /* Begins the replacement of the master by another server, or says why not. True when it proposed a plan. */
