@@ -391,6 +391,32 @@ static bool is_master_back(const struct work *w)
     return true;
 }
 
+static bool has_all_of_candidate(const struct work *w, uint8_t server)
+{
+    if (server == w->plan->to || choose_problem_of_holder(w, server) != NULL) return false;
+    return position_contains(w->cluster->flavour, facts_of(w, server)->executed, facts_of(w, w->plan->to)->binlog);
+}
+
+/* True when that server needs neither data nor an acknowledgement from a master that continues. The cluster file may
+ * leave its promotion to an operator, whose command is refused while this plan runs. */
+static bool could_replace_master(const struct work *w, uint8_t server)
+{
+    uint8_t master = w->plan->to;
+    if (server == master || choose_problem_of_named(w, server, false) != NULL) return false;
+    if (work_select(w, ~(fsm_set)0, has_all_of_candidate) == 0) return false;
+    if (ackers_are_too_few(w, server, FSM_BIT(master) | choose_given_up(w))) return false;
+    MARK(unfollowed_master_yields);
+    return true;
+}
+
+/* An operator's choice yields to no replica. */
+static bool has_other_way(const struct work *w)
+{
+    const struct fsm_plan *p = w->plan;
+    if (p->from == p->to) return !p->by_operator && work_select(w, ~(fsm_set)0, could_replace_master) != 0;
+    return (!p->by_operator && has_other_candidate(w) && would_have_proof(w)) || is_master_back(w);
+}
+
 /* For how long ackers have been tried, by all leaders, as measured by wall clocks. A leader elected before the step
  * began measures it with its own steady clock, which never jumps. */
 static int64_t unfollowed_ms(const struct work *w)
@@ -409,9 +435,7 @@ static bool fail_unfollowed(struct work *w)
     int64_t since_ms = unfollowed_ms(w);
     if (!needs_acker(w) || since_ms < UNFOLLOWED_MS) return false;
     if (w->plan->by_operator && !reopen_may_begin(w)) return false;
-    if (w->plan->from == w->plan->to || w->plan->step_at[STEP_PROMOTE].us == 0) return false;
-    bool has_other = !w->plan->by_operator && has_other_candidate(w); /* An operator's choice yields to no replica. */
-    if (!(has_other && would_have_proof(w)) && !is_master_back(w)) return false;
+    if (w->plan->step_at[STEP_PROMOTE].us == 0 || !has_other_way(w)) return false;
     /* This leader may reach ackers that the last one did not (L3). */
     if (w->in->led_ms < 2 * FAILOVER_ACKER_MS) return false;
     MARK(candidate_unfollowed);
