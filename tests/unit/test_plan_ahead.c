@@ -114,11 +114,11 @@ static void test_its_acknowledgements_prove_nothing(void **state)
     struct proof proof;
     world_input(w, &in, outcomes);
     struct work work = {.in = &in, .cluster = world_cluster(w), .update = w->update};
-    assert_true(proof_find(&work, DB1, FSM_BIT(DB2), &proof));
+    assert_true(proof_find(&work, DB1, FSM_BIT(DB2), 0, &proof));
     for (unsigned m = 0; m < w->view->managers_n; m++) {
         (void)TEXT_COPY(w->view->managers[m].servers[DB2].facts.channels[0].received, "0-1-99999");
     }
-    assert_false(proof_find(&work, DB1, FSM_BIT(DB2), &proof));
+    assert_false(proof_find(&work, DB1, FSM_BIT(DB2), 0, &proof));
 }
 
 static void test_only_the_masters_own_transactions_count(void **state)

@@ -352,7 +352,7 @@ static void is_read(uint8_t manager, uint8_t server, int64_t age_ms)
 static bool finds(void)
 {
     struct proof proof;
-    return proof_find(&w, DB1, reign->ackers, &proof);
+    return proof_find(&w, DB1, reign->ackers, 0, &proof);
 }
 
 /* The master, then its acker, then the master again: by two managers. */

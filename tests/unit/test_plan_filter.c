@@ -91,7 +91,7 @@ static void test_a_member_is_quarantined(void **state)
     struct proof proof;
     world_input(w, &in, outcomes);
     struct work work = {.in = &in, .cluster = world_cluster(w), .update = w->update};
-    assert_false(proof_find(&work, DB1, FSM_BIT(DB2), &proof));
+    assert_false(proof_find(&work, DB1, FSM_BIT(DB2), 0, &proof));
 }
 
 /* Neither what a channel from elsewhere leaves out, nor what the master would leave out as a replica. */

@@ -300,11 +300,11 @@ static void test_a_proof_needs_all_of_it(void **state)
             if (i == 3 && m > 0) w->view->managers[m].heard = false; /* One reading is not two. */
             if (i == 4) w->view->managers[m].servers[DB2].age_ms = 1; /* Not again by the master after it. */
         }
-        assert_int_equal(proof_find(&x, DB1, FSM_BIT(DB2), &proof), i == 0);
+        assert_int_equal(proof_find(&x, DB1, FSM_BIT(DB2), 0, &proof), i == 0);
         for (uint8_t m = 0; m < WORLD_MANAGERS; m++) w->view->managers[m].heard = true;
     }
     world_look(w);
-    assert_false(proof_find(&x, DB1, 0, &proof));
+    assert_false(proof_find(&x, DB1, 0, 0, &proof));
 }
 
 /* --- REVOKE: positions that contradict (A4) --- */
