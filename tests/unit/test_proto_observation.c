@@ -53,7 +53,7 @@ static void fill_facts(struct view_facts *f)
     f->durable = f->relay_durable = f->log_replica_updates = f->gtid_strict = f->binlog_on = true;
     f->resolves_names = true;
     f->mysql = (struct view_mysql){"3e11fa47-71ca-11e1-9e33-c80aa9429562", 2, 0, true, true, true, true, true,
-                                   true, true};
+                                   true, false, true};
     f->commits = (struct view_commits){.space_n = 3, .pending_n = 4, .hung_ms = 5, .locked_n = 6, .holder = "17",
                                        .open_rows = 7, .stuck_ms = 8};
     FILL(f->reigns);
