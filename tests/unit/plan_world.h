@@ -55,7 +55,7 @@ struct world_server {
     bool cut[WORLD_MANAGERS];
     const char *version; /* NULL: the usual one. */
     bool login_refused;
-    bool refuses_control; /* Told only. */
+    bool refuses_control; /* The managers report it, but verbs still work. */
     int64_t cut_at[WORLD_MANAGERS];
 };
 
