@@ -61,6 +61,15 @@ void guard_set_round_trip(struct guard *g, unsigned ms)
     pace_lost_peers(g);
 }
 
+/* The timer does not make up for the ticks that a busy loop has missed, while the followers go by the clock. */
+static bool is_heartbeat_due(struct guard *g)
+{
+    if (g->ticks * GUARD_TICK_MS >= g->heartbeat_ms) return true;
+    /* With the last answers unread, the leader would take its followers for lost, and step down. */
+    if (g->ticks < GUARD_ANSWER_TICKS) return false;
+    return g->io.time(&g->io) - g->heartbeat_at >= g->heartbeat_ms;
+}
+
 /* A leader's tick treats peers that did not answer since the last tick as lost. So the tick runs once per heartbeat,
  * with a heartbeat timeout of 0, which makes it send to all peers, so that the next tick finds their answers. */
 static void run_tick(struct guard *g)
@@ -70,8 +79,9 @@ static void run_tick(struct guard *g)
         g->tick(&g->io);
         return;
     }
-    if (g->ticks * GUARD_TICK_MS < g->heartbeat_ms) return;
+    if (!is_heartbeat_due(g)) return;
     g->ticks = 0;
+    g->heartbeat_at = g->io.time(&g->io);
     raft_set_heartbeat_timeout(g->raft, 0);
     g->tick(&g->io);
     pace_lost_peers(g);

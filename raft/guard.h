@@ -55,7 +55,11 @@
 #include "raft/compat.h"
 #include "raft/seal.h"
 
-enum { GUARD_TICK_MS = 20, GUARD_PEERS_MAX = 16 };
+enum {
+    GUARD_TICK_MS = 20,
+    GUARD_ANSWER_TICKS = 3, /* So many turns of the loop send a heartbeat through its bridge, and read the answer. */
+    GUARD_PEERS_MAX = 16,
+};
 
 /* When the last message of a peer came. */
 struct guard_contact {
@@ -78,6 +82,7 @@ struct guard {
     struct raft_tracer tracer;
     raft_io_tick_cb tick;
     unsigned ticks, heartbeat_ms;
+    raft_time heartbeat_at;  /* When this node last sent its heartbeats. */
     unsigned round_trip_ms;  /* The longest one to a voter; 0: within a site. */
     raft_time hurried_start; /* libraft's election timer has this start while the lost leader is not heard again. */
     uint64_t handed_term;    /* The last term for which a leader has handed over to this node. */

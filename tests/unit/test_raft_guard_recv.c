@@ -486,6 +486,24 @@ static void a_leader_ticks_once_a_heartbeat(void **state)
     assert_int_equal(rounds_n, 20);
 }
 
+/* A timer does not make up for the ticks that a busy loop has missed, and the followers go by the clock. */
+static void a_busy_leader_ticks_by_the_clock(void **state)
+{
+    (void)state;
+    libraft_is(RAFT_LEADER);
+    for (unsigned i = 0; i < 5 * GUARD_ANSWER_TICKS; i++) {
+        now_ms += HEARTBEAT_MS;
+        tick(&guard.io);
+        assert_int_equal(ticks_n, (i + 1) / GUARD_ANSWER_TICKS);
+    }
+    for (unsigned i = 1; i <= HEARTBEAT_MS / GUARD_TICK_MS; i++) {
+        assert_int_equal(ticks_n, 5);
+        now_ms += GUARD_TICK_MS;
+        tick(&guard.io);
+    }
+    assert_int_equal(ticks_n, 6);
+}
+
 static void contacts_are_of_the_last_message(void **state)
 {
     struct raft_message m = of_peer(RAFT_APPEND_ENTRIES_RESULT);
@@ -607,6 +625,7 @@ int main(void)
         cmocka_unit_test_setup(a_send_that_fails_is_told_and_no_error, wrap),
         cmocka_unit_test_setup(a_refused_pre_vote_names_our_term, wrap),
         cmocka_unit_test_setup(a_leader_ticks_once_a_heartbeat, wrap),
+        cmocka_unit_test_setup(a_busy_leader_ticks_by_the_clock, wrap),
         cmocka_unit_test_setup(contacts_are_of_the_last_message, wrap),
         cmocka_unit_test_setup(a_lost_leader_brings_the_election_near, wrap),
         cmocka_unit_test_setup(between_regions_the_voters_take_turns, wrap),
