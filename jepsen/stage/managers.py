@@ -26,6 +26,7 @@ TOO_SLOW = "was too slow"  # In what Regent says of a switchover that it has und
 NOT_OPENED = "is not writable yet"  # The same, if that step came after the point of no return.
 LAGS = "does not keep up"  # In the refusal of a site switchover.
 SWITCHOVER_TRIES = 4
+PRIORITY = -15  # A niceness.
 
 repeated: list[str] = []  # An entry for each operation that had to be repeated; the tests report them.
 made_pki = None  # A path where many scenes find the certificates of a group; the first one puts them there.
@@ -41,6 +42,15 @@ def pki_of(scene):
         if made_pki and not made:
             shutil.copytree(scene.pki.dir, made_pki)
     return scene.pki
+
+
+def give_priority(pid: int) -> None:
+    """It gets a processor before all others, if this user may raise priorities. Niceness counts within a session only,
+    where the kernel groups processes by session; so its group is raised, too."""
+    with contextlib.suppress(OSError):
+        os.setpriority(os.PRIO_PROCESS, pid, PRIORITY)
+        with open(f"/proc/{pid}/autogroup", "w", encoding="ascii") as f:
+            f.write(str(PRIORITY))
 
 
 class Manager:
@@ -94,6 +104,8 @@ class Manager:
     def start(self):
         self.process = self.scene.spawn(self.name, [binary(self.program), "--config", self.config],
                                         env={**SANITIZERS, **self.variables}, netns=self.netns)
+        if self.group.has_priority:
+            give_priority(self.process.pid)
 
     def is_running(self):
         return self.process is not None and self.process.poll() is None
@@ -135,10 +147,13 @@ class Manager:
 
 
 class Group:
-    """Three managers on loopback. 'cells': index -> (host, netns fd) of managers that live in another namespace."""
+    """Three managers on loopback. 'cells': index -> (host, netns fd) of managers that live in another namespace.
+    'has_priority': for tests in which the leader must stay. Managers rightly replace one that waits half a second for a
+    processor, and other tests run at the same time."""
 
-    def __init__(self, scene, host="127.0.0.1", cells=None, managers_n=3, tls=None):
+    def __init__(self, scene, host="127.0.0.1", cells=None, managers_n=3, tls=None, has_priority=False):
         self.scene = scene
+        self.has_priority = has_priority
         if tls is None:
             tls = os.environ.get("REGENT_TEST_PLAINTEXT") != "1"
         self.pki = pki_of(scene) if tls else None

@@ -28,6 +28,7 @@ class Mixed(Stage):
         for server in self.cluster.servers:
             server.append_option("sync_relay_log=1")  # The releases require it.
         self.group.client = release.program("regent")
+        self.group.has_priority = True
         for m in self.group.managers:
             m.program = self.old
             m.write_config(log=LOG)

@@ -61,7 +61,7 @@ def next_note(stream):
 @pytest.fixture
 def api(scene):
     """Of managers without a cluster."""
-    group = Group(scene, tls=True)
+    group = Group(scene, tls=True, has_priority=True)
     ca = os.path.join(group.pki.dir, "ca.crt")
     made = Api(group, http={"client_ca": ca, "client_crl": os.path.join(group.pki.dir, "crl.pem")})
     group.start()
@@ -371,6 +371,7 @@ def move(api, manager, path, body):
 def test_cluster_is_run_by_the_api(scene):
     stage = Stage(scene, servers_n=3)
     api, group, (db1, db2, _) = Api(stage.group), stage.group, stage.cluster.servers
+    group.has_priority = True
     stage.cluster.start()
     group.start()
     leader, follower = sides(group)

@@ -21,7 +21,7 @@ COMMIT_P99_MS = 500  # Generous: other programs run here too. `make bench` has t
 
 @pytest.fixture
 def group(scene):
-    group = Group(scene)
+    group = Group(scene, has_priority=True)
     group.start()
     yield group
     group.stop()

@@ -471,7 +471,7 @@ def test_the_time_for_a_receiver_can_be_set():
 
 
 def test_webhook_is_retried_and_its_alarm_outlasts_the_kept_events(scene):
-    web, group = Receiver(scene, Web, 503, 503), Group(scene)
+    web, group = Receiver(scene, Web, 503, 503), Group(scene, has_priority=True)
     hooks = Hooks(group)
     hooks.all.append({"name": "chat", "at": "alarm",
                       "run": f"{binary(NOTIFY)} webhook --url http://127.0.0.1:{web.port}/?a=1&b=2"})

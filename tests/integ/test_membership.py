@@ -16,7 +16,7 @@ from jepsen.stage.scene import wait_for
 
 @pytest.fixture
 def group3(scene):
-    group = Group(scene)
+    group = Group(scene, has_priority=True)
     group.start()
     yield group
     group.stop()
