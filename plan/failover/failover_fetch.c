@@ -229,6 +229,14 @@ static bool has_sent_nothing(const struct work *w, uint8_t server)
     return choose_failed_fetches_n(w, server) >= 2;
 }
 
+/* True for a site that stays closed while no primary site sends: that one is lost, or has yet to fetch from here. */
+static bool is_site_alone(const struct work *w)
+{
+    if (!fsm_site_stays_closed(w->cluster)) return false;
+    const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
+    return (primary != NULL && primary->site.stage != fsm_site_stage_none) || head_lacks_source(w);
+}
+
 fsm_set failover_slow_replicas(const struct work *w, uint8_t to)
 {
     bool is_ended = w->plan->step != STEP_REVOKE;
@@ -239,8 +247,7 @@ fsm_set failover_slow_replicas(const struct work *w, uint8_t to)
     if (!fsm_fences_by_acks(w->cluster, reign->master)) return 0; /* Likewise. */
     fsm_set others = ~(reign->ackers | FSM_BIT(reign->master) | FSM_BIT(to));
     fsm_set slow = work_select(w, others, is_slow) | (is_ended ? 0 : work_select(w, others, has_sent_nothing));
-    bool is_alone = w->cluster->site.stage != fsm_site_stage_none || head_lacks_source(w);
-    if (slow != 0 && fsm_site_stays_closed(w->cluster) && is_alone) { /* G4: it may have the last copy of a write. */
+    if (slow != 0 && is_site_alone(w)) { /* G4: it may have the last copy of a write. */
         MARK(standby_awaits_slow_replica);
         return 0;
     }
