@@ -117,8 +117,7 @@ PHRASE(no_acker, "plan.",
        "{lack} can acknowledge for {master}, and the cluster is lossless: bring one back", lack, master)
 PHRASE(candidate_restarted, "plan.",
        "the candidate {master} was restarted during the failover, so it must be promoted again", master, step)
-PHRASE(none_attaches, "plan.", "no semi-sync replica connects to {master}, so another candidate is tried "
-       "({acker}: {error})", master, acker, error)
+PHRASE(none_attaches, "plan.", "no semi-sync replica connects to {master} ({acker}: {error})", master, acker, error)
 PHRASE(other_is_ready, "plan.", "{master} has applied nothing for {idle_s} s; {other} has executed all of it and is "
        "tried next: {error}", master, idle_s, other, error)
 PHRASE(master_is_back, "plan.",

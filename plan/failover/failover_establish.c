@@ -404,7 +404,9 @@ static bool could_replace_master(const struct work *w, uint8_t server)
     uint8_t master = w->plan->to;
     if (server == master || choose_problem_of_named(w, server, false) != NULL) return false;
     if (work_select(w, ~(fsm_set)0, has_all_of_candidate) == 0) return false;
-    if (ackers_are_too_few(w, server, FSM_BIT(master) | choose_given_up(w))) return false;
+    fsm_set busy = work_select(w, ~FSM_BIT(master), failover_is_busy);
+    if (fsm_set_has(busy, server)) return false; /* Its backlog may outlast the fault of the network. */
+    if (ackers_are_too_few(w, server, FSM_BIT(master) | busy | choose_given_up(w))) return false;
     MARK(unfollowed_master_yields);
     return true;
 }
