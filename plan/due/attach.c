@@ -51,6 +51,7 @@ bool attach_is_fit(const struct work *w, uint8_t server)
     if (ch == NULL) ch = channel_from_backup(w, server);
     if (ch == NULL || !ch->applier) return false;
     if (fsm_server_steps_down(&w->cluster->servers[server])) return false; /* It is about to leave. */
+    if (attach_is_barred(w, server)) return false;
     if (repair_is_lost(w, server)) { /* Only this leader reaches it, so no other could revoke it. */
         MARK(attach_needs_other_managers);
         return false;
@@ -78,6 +79,11 @@ bool attach_is_refused(const struct work *w, uint8_t server)
     return evidence_self(w->in->view, server)->refuses_control;
 }
 
+bool attach_is_barred(const struct work *w, uint8_t server)
+{
+    return attach_is_refused(w, server) && fsm_durability_now(w->cluster) != DURABILITY_LOSSLESS;
+}
+
 /* The best replica of 'among' to become the backup; FSM_SERVER_NONE: none can. */
 static uint8_t choose_backup(const struct work *w, fsm_set among)
 {
@@ -103,6 +109,7 @@ static uint8_t choose_backup(const struct work *w, fsm_set among)
 bool attach_has_successor(const struct work *w, uint8_t server)
 {
     fsm_set except = ~work_select(w, ~FSM_BIT(server), attach_is_fit);
+    except |= work_select(w, ~except, attach_is_refused); /* It is attached only when commits wait. */
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     for (unsigned n = 1; reign != NULL && n < reign->k; n++) {
         except |= fsm_set_one(choose_acker(w, w->cluster->master, except));

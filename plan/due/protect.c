@@ -26,7 +26,7 @@ bool protect_is_ready(const struct work *w, uint8_t server)
     const struct view_observation *o = evidence_self(w->in->view, server);
     const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, w->cluster->master);
     if (!evidence_reached(w->cluster, w->in->view, server) || ch == NULL || o->facts.channels_n != 1) return false;
-    if (evidence_lacks_plugin(w->cluster, &o->facts)) return false;
+    if (evidence_lacks_plugin(w->cluster, &o->facts) || attach_is_barred(w, server)) return false;
     if (ch->io != VIEW_IO_YES) return false; /* Commits would hang. */
     if (repair_is_cut_off(w, server)) {      /* Likewise, before its receiver notices that. */
         MARK(protect_awaits_heartbeat);

@@ -51,6 +51,8 @@ bool detach_begin(struct work *w);
 bool attach_is_urgent(const struct work *w);
 /* True when the last login of the control account there has failed. */
 bool attach_is_refused(const struct work *w, uint8_t server);
+/* True for such a server where commits can do without an acker. In A it would block each failover. */
+bool attach_is_barred(const struct work *w, uint8_t server);
 /* The ackers that work, without those whose applier has stopped on an error. */
 fsm_set attach_sound_ackers(const struct work *w);
 /* True when the replicas other than 'server' that are fit to acknowledge are k, and one at least. */

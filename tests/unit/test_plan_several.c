@@ -141,6 +141,21 @@ static void replica_that_refuses_the_control_account_is_a_last_resort(void **sta
     assert_true(fsm_set_has(reign()->ackers, DB5));
 }
 
+/* A failover could never stop it, also after the lost acker is back. */
+static void replica_that_refuses_the_control_account_is_left_out_where_commits_can_do_without(void **state)
+{
+    (void)state;
+    declare(3, DURABILITY_PREFER_LOSSLESS);
+    world_cluster(w)->acks_n = 0;
+    run(5000);
+    w->servers[DB3].refuses_control = true;
+    keep_busy();
+    lose(DB2);
+    run(30000);
+    assert_false(fsm_set_has(reign()->ackers, DB3));
+    assert_false(w->servers[DB1].source_enabled);
+}
+
 static void slow_spare_does_not_hold_back_the_proof(void **state)
 {
     (void)state;
@@ -391,6 +406,21 @@ static void stuck_acker_lowers_k(void **state)
     assert_reign(DB1, 1, A2 | A3);
 }
 
+/* It would not be attached, so the maintenance would never begin. */
+static void replica_that_refuses_the_control_account_frees_no_acker_for_maintenance(void **state)
+{
+    (void)state;
+    declare(3, DURABILITY_LOSSLESS);
+    world_cluster(w)->acks_n = 0;
+    run(5000);
+    w->servers[DB3].refuses_control = true;
+    run(2000);
+    assert_non_null(ask_maintenance());
+    w->servers[DB3].refuses_control = false;
+    run(2000);
+    assert_null(ask_maintenance());
+}
+
 static void spare_acker_allows_maintenance(void **state)
 {
     (void)state;
@@ -597,6 +627,8 @@ int main(void)
         T(acker_with_a_broken_applier_is_replaced),
         T(quarantined_acker_leaves_beside_a_broken_one),
         T(replica_that_refuses_the_control_account_is_a_last_resort),
+        T(replica_that_refuses_the_control_account_is_left_out_where_commits_can_do_without),
+        T(replica_that_refuses_the_control_account_frees_no_acker_for_maintenance),
         T(slow_spare_does_not_hold_back_the_proof),
         T(switchover_keeps_k),
         T(switchover_is_undone_when_a_partner_lacks_writes),
