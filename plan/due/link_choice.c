@@ -123,7 +123,10 @@ static uint8_t choose_server(const struct work *f, const char *declared, uint8_t
     for (uint8_t i = 0; i < from->servers_n; i++) {
         if (fsm_set_has(ackers, i) && can_send(f, i)) return i;
     }
-    return may_read_master && can_send(f, from->master) ? from->master : FSM_SERVER_NONE;
+    if (!can_send(f, from->master)) return FSM_SERVER_NONE;
+    /* Only a new primary site reads a standby, and no client can write until it has all that the head has. */
+    if (!may_read_master && fsm_site_is_standby(from)) MARK(donor_head_stands_in_for_acker);
+    return may_read_master || fsm_site_is_standby(from) ? from->master : FSM_SERVER_NONE;
 }
 
 static uint8_t replace_if_unfit(struct choosing *c, const struct work *f, uint8_t now, uint8_t best)

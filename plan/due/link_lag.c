@@ -88,6 +88,16 @@ static int64_t lag_limit_ms(const struct work *from)
     return plan != NULL && plan->kind == PLAN_SITE_FAILOVER ? CLOSE_MS : LAG_MS;
 }
 
+/* The next of 'senders' after 'now', in turn; 'now' when there is no other. */
+static uint8_t find_next_sender(const struct work *from, uint8_t now, fsm_set senders)
+{
+    for (uint8_t i = 1; i < from->cluster->servers_n; i++) {
+        uint8_t server = (uint8_t)((now + i) % from->cluster->servers_n);
+        if (fsm_set_has(senders, server)) return server;
+    }
+    return now;
+}
+
 uint8_t link_avoid_lag(const struct work *w, const struct work *from, uint8_t now, uint8_t best, fsm_set senders)
 {
     const struct fsm_channel *channel = fsm_site_channel(w->cluster);
@@ -101,7 +111,12 @@ uint8_t link_avoid_lag(const struct work *w, const struct work *from, uint8_t no
     }
     if (works && lags(from, best, CLOSE_MS) && (!lags(from, now, lag_limit_ms(from)) || is_stopped(w, link)))
         return now;
-    if (works && now == master && has_left_silent_source(w, PLAN_STATE_FINISHED)) return now;
+    bool is_donor = fsm_site_is_standby(from->cluster); /* Of a new primary site, whose clients wait. */
+    if (works && (now == master || is_donor) && has_left_silent_source(w, PLAN_STATE_FINISHED)) return now;
+    if (is_donor && now == master && best == master && link_is_cut_off(w)) {
+        MARK(new_primary_leaves_unreachable_head);
+        return find_next_sender(from, now, senders);
+    }
     if (now == master || !fsm_set_has(senders, master) || has_tried_master(w)) return best;
     if (now == best && link_is_cut_off(w) && !has_left_silent_source(w, PLAN_STATE_FAILED)) {
         MARK(standby_leaves_unreachable_acker);
