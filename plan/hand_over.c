@@ -96,10 +96,17 @@ static uint8_t better_placed(const struct fsm_cluster *cluster, const struct vie
     return HAND_OVER_NONE;
 }
 
-/* Commits wait on a master that this manager has lost, so it can begin no plan that helps them. */
-static bool is_blind_to_stall(const struct fsm_cluster *c, const struct view *view, const struct diagnosis *d)
+/* True when a plan of that kind may give waiting commits an acker. Any is better than a leader without the master. */
+static bool ends_stall(const struct plan_input *in, enum fsm_plan_kind kind)
 {
-    return d->row == DIAGNOSIS_BLOCKED && is_lost(c, evidence_self(view, c->master));
+    const struct fsm_cluster *c = &in->state->clusters[in->cluster];
+    if (is_lost(c, evidence_self(in->view, c->master))) {
+        MARK(hand_over_for_waiting_commits);
+        return true;
+    }
+    if (kind != PLAN_ATTACH && kind != PLAN_FOLLOW && kind != PLAN_REJOIN) return false;
+    MARK(hand_over_for_spare_replica);
+    return true;
 }
 
 /* True when the other manager, as leader, would replace or open the master, or help commits that wait, by what it sees.
@@ -111,11 +118,13 @@ static bool would_begin(const struct plan_input *in, uint8_t manager, struct vie
     as.view = scratch;
     plan_step(&as, update);
     if (!update->propose || update->command.kind != CMD_PLAN_BEGIN) return false;
-    if (is_blind_to_stall(&in->state->clusters[in->cluster], in->view, &update->diagnosis)) {
-        MARK(hand_over_for_waiting_commits);
+    enum fsm_plan_kind kind = update->command.u.plan_begin.kind;
+    if (update->diagnosis.row == DIAGNOSIS_BLOCKED && ends_stall(in, kind)) return true;
+    if (kind == PLAN_REJOIN && update->diagnosis.acts) { /* The failover needs that server as its acker. */
+        MARK(hand_over_for_rejoin);
         return true;
     }
-    return update->command.u.plan_begin.kind == PLAN_FAILOVER || update->command.u.plan_begin.kind == PLAN_REOPEN;
+    return kind == PLAN_FAILOVER || kind == PLAN_REOPEN;
 }
 
 uint8_t plan_hand_over_to_begin(const struct plan_input *in, struct view *scratch, struct plan_update *update)
@@ -124,7 +133,7 @@ uint8_t plan_hand_over_to_begin(const struct plan_input *in, struct view *scratc
     if (c->paused || c->epoch == 0 || c->plan != 0 || !has_lost(c, in->view, ~(fsm_set)0)) return HAND_OVER_NONE;
     plan_step(in, update);
     const struct diagnosis *d = &update->diagnosis;
-    bool is_due = d->acts || fsm_reign_is_superseded(c) || is_blind_to_stall(c, in->view, d);
+    bool is_due = d->acts || fsm_reign_is_superseded(c) || d->row == DIAGNOSIS_BLOCKED;
     if (update->propose || !is_due) return HAND_OVER_NONE;
     *scratch = *in->view;
     scratch->managers[scratch->self].heard = true;
