@@ -55,8 +55,28 @@ static void find_plans(const struct work *w, struct returning *r)
         bool has_opened = p->kind == PLAN_FAILOVER && (p->step == STEP_REPOINT || p->step == STEP_DONE);
         if (p->kind == PLAN_SWITCHOVER || p->kind == PLAN_ADOPT) has_opened = p->ended_reigns_n > 0;
         if (has_opened && p->to != r->server && (r->end == NULL || p->token > r->end->token)) r->end = p;
-        bool has_failed = p->state == PLAN_STATE_FAILED || p->state == PLAN_STATE_ABORTED;
-        if (p->kind != PLAN_REJOIN || !has_failed || p->epoch != w->cluster->epoch) continue;
+    }
+}
+
+static bool is_failed_rejoin(const struct work *w, const struct fsm_plan *p, uint8_t server)
+{
+    if (p->kind != PLAN_REJOIN || p->from != server || p->epoch != w->cluster->epoch) return false;
+    return p->state == PLAN_STATE_FAILED || p->state == PLAN_STATE_ABORTED;
+}
+
+/* When a failover waits for this server, attempts with another source do not count: their fault may have been there. */
+static void count_failures(const struct work *w, struct returning *r)
+{
+    uint8_t source = FSM_SERVER_NONE;
+    bool is_source_known = false;
+    FOR_EACH_PLAN(w, p) {
+        if (!is_failed_rejoin(w, p, r->server)) continue;
+        if (!is_source_known) source = returning_find_awaiting(w);
+        is_source_known = true;
+        if (source != FSM_SERVER_NONE && p->to != source && p->state == PLAN_STATE_FAILED) {
+            MARK(rejoin_tries_other_source);
+            continue;
+        }
         r->failed_n++;
         if (r->failed == NULL || p->token > r->failed->token) r->failed = p;
     }
@@ -412,6 +432,7 @@ void returning_judge(const struct work *w, uint8_t server, struct returning *r)
     const char *filter = filter_problem(w, server);
     *r = (struct returning){.server = server, .facts = facts_of(w, server)};
     find_plans(w, r);
+    count_failures(w, r);
     r->is_replica = fsm_server_has_overrun(&w->cluster->servers[server]);
     if (r->is_replica) r->end = overrun_recall(w, server);
     if (r->end == NULL) {
