@@ -75,6 +75,11 @@ bool link_is_cut_off(const struct work *w)
     return link->idle_ms >= (int64_t)w->cluster->timeout_ms + SILENT_MS;
 }
 
+static bool is_to_leave_silent_source(const struct work *w)
+{
+    return link_is_cut_off(w) && !has_left_silent_source(w, PLAN_STATE_FAILED);
+}
+
 /* A new source would start it. A running plan has stopped the receiver itself. */
 static bool is_stopped(const struct work *w, const struct view_channel *link)
 {
@@ -88,14 +93,13 @@ static int64_t lag_limit_ms(const struct work *from)
     return plan != NULL && plan->kind == PLAN_SITE_FAILOVER ? CLOSE_MS : LAG_MS;
 }
 
-/* The next of 'senders' after 'now', in turn; 'now' when there is no other. */
-static uint8_t find_next_sender(const struct work *from, uint8_t now, fsm_set senders)
+/* A replica of 'senders' that has what its head has; FSM_SERVER_NONE: there is none. */
+static uint8_t find_current_replica(const struct work *from, fsm_set senders)
 {
-    for (uint8_t i = 1; i < from->cluster->servers_n; i++) {
-        uint8_t server = (uint8_t)((now + i) % from->cluster->servers_n);
-        if (fsm_set_has(senders, server)) return server;
+    for (uint8_t i = 0; i < from->cluster->servers_n; i++) {
+        if (i != from->cluster->master && fsm_set_has(senders, i) && !lags(from, i, LAG_MS)) return i;
     }
-    return now;
+    return FSM_SERVER_NONE;
 }
 
 uint8_t link_avoid_lag(const struct work *w, const struct work *from, uint8_t now, uint8_t best, fsm_set senders)
@@ -112,13 +116,15 @@ uint8_t link_avoid_lag(const struct work *w, const struct work *from, uint8_t no
     if (works && lags(from, best, CLOSE_MS) && (!lags(from, now, lag_limit_ms(from)) || is_stopped(w, link)))
         return now;
     bool is_donor = fsm_site_is_standby(from->cluster); /* Of a new primary site, whose clients wait. */
-    if (works && (now == master || is_donor) && has_left_silent_source(w, PLAN_STATE_FINISHED)) return now;
-    if (is_donor && now == master && best == master && link_is_cut_off(w)) {
+    bool may_stay = works && (now == master || (is_donor && !lags(from, now, LAG_MS)));
+    if (may_stay && has_left_silent_source(w, PLAN_STATE_FINISHED)) return now;
+    uint8_t replica = is_donor ? find_current_replica(from, senders) : FSM_SERVER_NONE;
+    if (replica != FSM_SERVER_NONE && now == master && best == master && is_to_leave_silent_source(w)) {
         MARK(new_primary_leaves_unreachable_head);
-        return find_next_sender(from, now, senders);
+        return replica;
     }
     if (now == master || !fsm_set_has(senders, master) || has_tried_master(w)) return best;
-    if (now == best && link_is_cut_off(w) && !has_left_silent_source(w, PLAN_STATE_FAILED)) {
+    if (now == best && is_to_leave_silent_source(w)) {
         MARK(standby_leaves_unreachable_acker);
         return master;
     }
