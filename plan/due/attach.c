@@ -81,6 +81,7 @@ bool attach_is_refused(const struct work *w, uint8_t server)
 
 bool attach_is_barred(const struct work *w, uint8_t server)
 {
+    if (fsm_set_has(work_reign(w)->ackers, server)) return false; /* It is in A already. */
     return attach_is_refused(w, server) && fsm_durability_now(w->cluster) != DURABILITY_LOSSLESS;
 }
 

@@ -154,6 +154,9 @@ static void replica_that_refuses_the_control_account_is_left_out_where_commits_c
     run(30000);
     assert_false(fsm_set_has(reign()->ackers, DB3));
     assert_false(w->servers[DB1].source_enabled);
+    w->servers[DB2].alive = w->servers[DB2].refuses_control = true;
+    run(30000);
+    assert_true(w->servers[DB1].source_enabled); /* That one has never left A. */
 }
 
 static void slow_spare_does_not_hold_back_the_proof(void **state)
