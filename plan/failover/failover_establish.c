@@ -397,6 +397,12 @@ static bool has_all_of_candidate(const struct work *w, uint8_t server)
     return position_contains(w->cluster->flavour, facts_of(w, server)->executed, facts_of(w, w->plan->to)->binlog);
 }
 
+/* A lock does not count: a failover ends one that holds up its only acker. */
+static bool is_catching_up(const struct work *w, uint8_t server)
+{
+    return failover_is_busy(w, server) && facts_of(w, server)->held_up_ms <= 0;
+}
+
 /* True when that server needs neither data nor an acknowledgement from a master that continues. The cluster file may
  * leave its promotion to an operator, whose command is refused while this plan runs. */
 static bool could_replace_master(const struct work *w, uint8_t server)
@@ -404,9 +410,9 @@ static bool could_replace_master(const struct work *w, uint8_t server)
     uint8_t master = w->plan->to;
     if (server == master || choose_problem_of_named(w, server, false) != NULL) return false;
     if (work_select(w, ~(fsm_set)0, has_all_of_candidate) == 0) return false;
-    fsm_set busy = work_select(w, ~FSM_BIT(master), failover_is_busy);
-    if (fsm_set_has(busy, server)) return false; /* Its backlog may outlast the fault of the network. */
-    if (ackers_are_too_few(w, server, FSM_BIT(master) | busy | choose_given_up(w))) return false;
+    if (failover_is_busy(w, server)) return false; /* Its backlog may outlast the fault of the network. */
+    fsm_set slow = work_select(w, ~FSM_BIT(master), is_catching_up); /* So may that of its acker. */
+    if (ackers_are_too_few(w, server, FSM_BIT(master) | slow | choose_given_up(w))) return false;
     MARK(unfollowed_master_yields);
     return true;
 }
