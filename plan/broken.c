@@ -2,6 +2,7 @@
 #include "plan/broken.h"
 
 #include "fsm/channel.h"
+#include "fsm/site.h"
 
 void broken_add_problem(const char *rule, struct text *t)
 {
@@ -9,13 +10,17 @@ void broken_add_problem(const char *rule, struct text *t)
                  "failover", rule);
 }
 
-/* Each of the first two would make the group refuse the removal. */
+/* Each of the first three would make the group refuse the removal. */
 void broken_add_next_step(const struct fsm_state *state, const struct fsm_cluster *cluster, struct text *t)
 {
     const struct fsm_channel *channel = fsm_channel_of(state, cluster);
+    const struct fsm_cluster *standby = fsm_site_next_standby(state, cluster, NULL);
     if (cluster->plan != 0) {
         text_addf(t, "end its plan: regent plan abort %llu", (unsigned long long)cluster->plan);
-    } else if (channel != NULL) {
+    } else if (standby != NULL && !fsm_site_is_standby(cluster)) {
+        text_addf(t, "remove its standby sites, so that it can be added again: regent cluster remove %s",
+                  standby->name);
+    } else if (channel != NULL && !fsm_site_is_standby(cluster)) { /* The channel of a standby goes with it. */
         text_addf(t, "remove its channels, so that it can be added again: regent channel remove %s",
                   channel->spec.name);
     } else {

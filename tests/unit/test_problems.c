@@ -13,6 +13,7 @@
 #include "fsm/version.h"
 #include "manager/alarms/causes.h"
 #include "manager/ops/seen.h"
+#include "plan/broken.h"
 #include "tests/unit/handmade.h"
 
 enum { DB1, DB2, DB3, DB4 };
@@ -132,6 +133,14 @@ static void paused_and_old_master_with_agent(void)
 {
     paused();
     old_master_with_agent();
+}
+
+/* `cluster resume` would be refused. */
+static void restore_in_maintenance(void)
+{
+    paused();
+    shop->restore.stage = RESTORE_COPYING;
+    shop->window = (struct fsm_window){.phase = WINDOW_ON, .left_ms = 600000, .reason = "a new switch"};
 }
 
 static void paused_and_master_down(void)
@@ -545,6 +554,7 @@ static void situations(void **unused)
         ROW(master_down), ROW(master_and_semi_sync_replica_down),
         ROW(old_master), ROW(old_master_with_agent), ROW(old_master_does_not_start),
         ROW(paused_and_old_master_with_agent), ROW(paused_and_master_down), ROW(recovered_and_master_down),
+        ROW(restore_in_maintenance),
         ROW(manager_down), ROW(no_quorum), ROW(no_quorum_and_master_down), ROW(certificate),
         ROW(stalled), ROW(stalled_and_full), ROW(brake), ROW(disk_full), ROW(disk_low_and_lag), ROW(options_differ),
         ROW(quarantined), ROW(quarantined_with_agent), ROW(quarantined_and_master_down), ROW(rebuilding),
@@ -589,6 +599,24 @@ static void old_site_stays_off_until_the_new_one_opens(void **unused)
         west->site.stage = is_open ? fsm_site_stage_none : SITE_CATCHING_UP;
         (void)report_server_health(&seen.report, DB4, &detail);
         assert_non_null(strstr(buffer, is_open ? "Power the host of db4 on" : "Leave the host of db4 off"));
+    }
+    free(h);
+}
+
+/* The channel of a standby site cannot be removed alone. */
+static void broken_site_is_not_told_to_remove_that_channel(void **unused)
+{
+    char buffer[REPORT_TEXT_SIZE];
+    (void)unused;
+    set_up();
+    primary_site_down();
+    struct fsm_cluster *west = &h->state.clusters[1];
+    west->channels_n = 1;
+    west->channels[0].spec = (struct fsm_channel_spec){.name = "site-west", .from = "shop", .to = "west"};
+    for (const struct fsm_cluster *c = shop; c <= west; c++) {
+        struct text step = TEXT_ON(buffer);
+        broken_add_next_step(&h->state, c, &step);
+        assert_non_null(strstr(buffer, "regent cluster remove west"));
     }
     free(h);
 }
@@ -644,6 +672,7 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(situations), cmocka_unit_test(older_managers_send_only_reasons),
                                        cmocka_unit_test(old_site_stays_off_until_the_new_one_opens),
                                        cmocka_unit_test(failed_registration_of_an_sql_node_shows_in_a_large_group),
+                                       cmocka_unit_test(broken_site_is_not_told_to_remove_that_channel),
                                        cmocka_unit_test(cut_text_is_marked)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -81,8 +81,8 @@ static void list_with_agent(struct listing *l, uint8_t server, struct problem *p
         if (agent.needs_command) {
             problem_advise_rebuild(c, server, p);
         } else if (c->cluster->paused) {
-            problem_next(p, "It needs a rebuild: resume the cluster when the reason for the pause is over.");
-            problem_offer(p, "cluster resume", c->cluster);
+            problem_advise_resume(p, "It needs a rebuild: resume the cluster when the reason for the pause is over.",
+                                  c->cluster);
         } else {
             problem_next(p, "Correct what the rebuild waits for.");
         }

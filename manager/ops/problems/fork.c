@@ -40,8 +40,7 @@ static void find_unchecked(const struct report_cluster *c, struct problem *p)
                c->cluster->site.primary);
     problem_doing(p, "Regent saves and undoes those, then lets it replicate again.");
     if (c->cluster->paused) {
-        problem_next(p, "Resume it when the reason for the pause is over.");
-        problem_offer(p, "cluster resume", c->cluster);
+        problem_advise_resume(p, "Resume it when the reason for the pause is over.", c->cluster);
     } else if (!observed_master_answers(c)) {
         problem_next(p, "Start its servers, above all %s. They stay read-only.", p->subject);
     } else if (failed != NULL) {

@@ -18,6 +18,8 @@ void problem_next(struct problem *p, const char *format, ...) REGENT_PRINTF(2, 3
 /* The step is `regent OPERATION CLUSTER`; or that with the subject behind it. */
 void problem_offer(struct problem *p, const char *operation, const struct fsm_cluster *cluster);
 void problem_offer_on_subject(struct problem *p, const char *operation, const struct fsm_cluster *cluster);
+/* The step for a paused cluster: 'next' and `regent cluster resume`; in maintenance, which refuses that, its end. */
+void problem_advise_resume(struct problem *p, const char *next, const struct fsm_cluster *cluster);
 /* The step is to read `regent explain`. */
 void problem_refer(struct problem *p, const char *next, const struct fsm_cluster *cluster);
 /* For a finding of the planner, whose sentence mostly includes its repair. So the step only points to that. */

@@ -63,6 +63,13 @@ void problem_offer(struct problem *p, const char *operation, const struct fsm_cl
     p->is_operation_on_subject = false;
 }
 
+void problem_advise_resume(struct problem *p, const char *next, const struct fsm_cluster *cluster)
+{
+    bool is_in_maintenance = fsm_window_runs(&cluster->window);
+    problem_next(p, "%s", is_in_maintenance ? "End the maintenance of the cluster when the work is done." : next);
+    problem_offer(p, is_in_maintenance ? "maintenance off" : "cluster resume", cluster);
+}
+
 void problem_offer_on_subject(struct problem *p, const char *operation, const struct fsm_cluster *cluster)
 {
     TEXT_FORMAT(p->command, "regent %s %s %s", operation, cluster->name, p->subject);

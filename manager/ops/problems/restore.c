@@ -12,8 +12,7 @@ void problem_of_restore(const struct report_cluster *c, struct problem *p, struc
     problem_is(p, PROBLEM_RESTORE, "%s takes no writes, because %s.", c->cluster->name, detail->base);
     problem_doing(p, "Regent keeps the old data of all servers.");
     if (c->cluster->paused) {
-        problem_next(p, "Resume it: the restore waits while it is paused.");
-        problem_offer(p, "cluster resume", c->cluster);
+        problem_advise_resume(p, "Resume it: the restore waits while it is paused.", c->cluster);
     } else {
         problem_next(p, has_failed ? "Correct that, and restore it again." : "Watch the jobs of its agents.");
         problem_offer(p, "agent list", c->cluster);
