@@ -6,6 +6,8 @@
 #include "plan/diagnose.h"
 #include "plan/evidence.h"
 #include "plan/rules/kind.h"
+#include "plan/rules/ndb.h"
+#include "plan/rules/ring.h"
 
 /* Servers on which the plan still has something to do. */
 static fsm_set needed(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
@@ -83,10 +85,28 @@ static fsm_set wanted(const struct fsm_cluster *cluster, const struct view *view
     return servers;
 }
 
+/* NDB has no master. A channel into it is moved only by a leader that reads its sink. */
+static fsm_set wanted_in_ndb(const struct fsm_cluster *cluster, const struct view *view)
+{
+    fsm_set sinks = 0;
+    bool is_due = false;
+    for (const struct fsm_channel *ch = cluster->channels; ch < cluster->channels + cluster->channels_n; ch++) {
+        uint8_t sink = ndb_sink(cluster, ch);
+        const struct view_observation *o = sink != FSM_SERVER_NONE ? evidence_best(cluster, view, sink) : NULL;
+        if (o == NULL) continue;
+        const struct view_channel *link = ring_link(&o->facts, ch);
+        sinks |= FSM_BIT(sink);
+        is_due |= (link == NULL || link->io != VIEW_IO_YES) && is_lost(cluster, evidence_self(view, sink));
+    }
+    return is_due ? sinks : 0;
+}
+
 static uint8_t better_placed(const struct fsm_cluster *cluster, const struct view *view)
 {
-    if (cluster->paused || cluster->epoch == 0 || !has_lost(cluster, view, ~(fsm_set)0)) return HAND_OVER_NONE;
-    fsm_set servers = wanted(cluster, view);
+    bool is_ndb = cluster->flavour == FLAVOUR_NDB;
+    if (cluster->paused || (cluster->epoch == 0 && !is_ndb)) return HAND_OVER_NONE;
+    if (!has_lost(cluster, view, ~(fsm_set)0)) return HAND_OVER_NONE;
+    fsm_set servers = is_ndb ? wanted_in_ndb(cluster, view) : wanted(cluster, view);
     for (uint8_t m = 0; servers != 0 && m < view->managers_n; m++) {
         bool is_other = m != view->self && evidence_heard(view, m);
         if (!is_other || !reaches_more(cluster, view, m, servers)) continue;
@@ -109,8 +129,15 @@ static bool ends_stall(const struct plan_input *in, enum fsm_plan_kind kind)
     return true;
 }
 
-/* True when the other manager, as leader, would replace or open the master, or help commits that wait, by what it sees.
- * 'scratch' is a copy of the view. */
+/* Commits wait for no replica, although the cluster file asks for that. */
+static bool is_unprotected(const struct fsm_cluster *c)
+{
+    const struct fsm_reign *reign = fsm_reign_current(c);
+    return reign != NULL && reign->k == 0 && c->durability != DURABILITY_ASYNC;
+}
+
+/* True when the other manager, as leader, would replace or open the master, help commits that wait, or protect them
+ * again, by what it sees. 'scratch' is a copy of the view. */
 static bool would_begin(const struct plan_input *in, uint8_t manager, struct view *scratch, struct plan_update *update)
 {
     struct plan_input as = *in;
@@ -124,7 +151,8 @@ static bool would_begin(const struct plan_input *in, uint8_t manager, struct vie
         MARK(hand_over_for_rejoin);
         return true;
     }
-    return kind == PLAN_FAILOVER || kind == PLAN_REOPEN;
+    if (kind == PLAN_PROTECT) MARK(hand_over_for_protection);
+    return kind == PLAN_FAILOVER || kind == PLAN_REOPEN || kind == PLAN_PROTECT;
 }
 
 uint8_t plan_hand_over_to_begin(const struct plan_input *in, struct view *scratch, struct plan_update *update)
@@ -134,11 +162,14 @@ uint8_t plan_hand_over_to_begin(const struct plan_input *in, struct view *scratc
     plan_step(in, update);
     const struct diagnosis *d = &update->diagnosis;
     bool is_due = d->acts || fsm_reign_is_superseded(c) || d->row == DIAGNOSIS_BLOCKED;
-    if (update->propose || !is_due) return HAND_OVER_NONE;
+    is_due |= c->site.stage != fsm_site_stage_none; /* A new primary site is not open yet. */
+    if (update->propose || (!is_due && !is_unprotected(c))) return HAND_OVER_NONE;
     *scratch = *in->view;
     scratch->managers[scratch->self].heard = true;
     for (uint8_t m = 0; m < in->view->managers_n; m++) {
-        if (m == in->view->self || !evidence_heard(in->view, m) || !would_begin(in, m, scratch, update)) continue;
+        if (m == in->view->self || !evidence_heard(in->view, m)) continue;
+        if (!is_due && !reaches_more(c, in->view, m, ~(fsm_set)0)) continue; /* Clients write: nothing is given up. */
+        if (!would_begin(in, m, scratch, update)) continue;
         MARK(hand_over_who_would_begin);
         return m;
     }

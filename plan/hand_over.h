@@ -27,10 +27,10 @@ bool plan_hand_over_hurts(const struct fsm_state *state, uint8_t cluster, const 
  *   other for ever. */
 uint8_t plan_hand_over(const struct fsm_state *state, uint8_t cluster, const struct view *view, bool *is_urgent);
 
-/* The place of a voter whose view of the servers allows a failover, or a plan for commits that wait, when this
- * manager's view does not: each of the two may reach a server that the other one does not. HAND_OVER_NONE: there is
- * none, or this manager begins it itself. It should last a while before the leader acts, as above. 'scratch' and
- * 'update' are room to work in: their content is undefined before and after. */
+/* The place of a voter whose view of the servers allows a failover, the opening of a master, or a plan for commits that
+ * wait or are unprotected, when this manager's view does not: each of the two may reach a server that the other one
+ * does not. HAND_OVER_NONE: there is none, or this manager begins it itself. It should last a while before the leader
+ * acts, as above. 'scratch' and 'update' are room to work in: their content is undefined before and after. */
 uint8_t plan_hand_over_to_begin(const struct plan_input *in, struct view *scratch, struct plan_update *update);
 
 #endif

@@ -47,8 +47,8 @@ static bool can_open(const struct work *to, const char *site, struct text *why)
     } else if (binlog_has_failed(to->in->view, to->cluster->master)) {
         text_addf(why, "the head of %s has turned its binary log off after an error: see regent status %s", site, site);
     } else if (to->cluster->durability == DURABILITY_LOSSLESS && replicas_n < fsm_acks(to->cluster->acks_n)) {
-        text_addf(why, "%s is lossless, and too few of its replicas answer: bring one back, or give it `durability: "
-                       "prefer-lossless`", site);
+        text_addf(why, "%s is lossless, and too few of its replicas answer the leader: bring one back, or give it "
+                       "`durability: prefer-lossless`", site);
     } else {
         return true;
     }

@@ -1,6 +1,7 @@
 /* When a leader is better replaced in the middle of a plan. */
 #include "plan/hand_over.h"
 #include "plan/nearest.h"
+#include "plan/rules/ring.h"
 #include "tests/unit/handmade.h"
 
 #include <setjmp.h>
@@ -275,6 +276,29 @@ static void an_unfinished_failover_is_due(void **state)
     free(h);
 }
 
+static void who_reaches_the_sink_moves_an_ndb_channel(void **state)
+{
+    struct handmade *h = handmade_new();
+    struct fsm_cluster *c = &h->state.clusters[0];
+    uint8_t self = h->view.self, other = self == 0 ? 1 : 0;
+    (void)state;
+    c->flavour = FLAVOUR_NDB;
+    c->epoch = c->reigns_n = 0;
+    c->master = FSM_SERVER_NONE;
+    c->channels[c->channels_n++] = (struct fsm_channel){.spec.name = "in", .route.sink_id = c->servers[2].server_id};
+    for (uint8_t m = 0; m < h->view.managers_n; m++) {
+        struct view_facts *f = &h->view.managers[m].servers[2].facts;
+        ring_link_name("in", f->channels[0].name);
+    }
+    lose(h, self, 2, 5000);
+    assert_int_equal(target(h), HAND_OVER_NONE); /* The channel works. */
+    for (uint8_t m = 0; m < h->view.managers_n; m++) h->view.managers[m].servers[2].facts.channels[0].io = VIEW_IO_NO;
+    assert_int_equal(target(h), other);
+    c->paused = true;
+    assert_int_equal(target(h), HAND_OVER_NONE);
+    free(h);
+}
+
 /* --- between regions --- */
 
 /* The managers, this one first, read all servers in these times. */
@@ -396,6 +420,7 @@ int main(void)
         cmocka_unit_test(who_sees_the_master_judges_it),
         cmocka_unit_test(who_could_begin_is_better),
         cmocka_unit_test(an_unfinished_failover_is_due),
+        cmocka_unit_test(who_reaches_the_sink_moves_an_ndb_channel),
         cmocka_unit_test(only_a_clearly_nearer_manager_is_chosen),
         cmocka_unit_test(slow_probes_are_no_distance),
         cmocka_unit_test(a_far_leader_leaves_a_failover_to_a_near_manager),
