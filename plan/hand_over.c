@@ -7,7 +7,6 @@
 #include "plan/evidence.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/ndb.h"
-#include "plan/rules/ring.h"
 
 /* Servers on which the plan still has something to do. */
 static fsm_set needed(const struct fsm_cluster *cluster, const struct fsm_plan *plan)
@@ -94,9 +93,10 @@ static fsm_set wanted_in_ndb(const struct fsm_cluster *cluster, const struct vie
         uint8_t sink = ndb_sink(cluster, ch);
         const struct view_observation *o = sink != FSM_SERVER_NONE ? evidence_best(cluster, view, sink) : NULL;
         if (o == NULL) continue;
-        const struct view_channel *link = ring_link(&o->facts, ch);
+        const struct view_channel *link = view_find_default(&o->facts);
+        bool is_down = link == NULL || (link->io != VIEW_IO_YES && link->io_errno != 0); /* Not stopped by hand. */
         sinks |= FSM_BIT(sink);
-        is_due |= (link == NULL || link->io != VIEW_IO_YES) && is_lost(cluster, evidence_self(view, sink));
+        is_due |= is_down && is_lost(cluster, evidence_self(view, sink));
     }
     return is_due ? sinks : 0;
 }

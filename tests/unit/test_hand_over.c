@@ -1,7 +1,6 @@
 /* When a leader is better replaced in the middle of a plan. */
 #include "plan/hand_over.h"
 #include "plan/nearest.h"
-#include "plan/rules/ring.h"
 #include "tests/unit/handmade.h"
 
 #include <setjmp.h>
@@ -286,13 +285,11 @@ static void who_reaches_the_sink_moves_an_ndb_channel(void **state)
     c->epoch = c->reigns_n = 0;
     c->master = FSM_SERVER_NONE;
     c->channels[c->channels_n++] = (struct fsm_channel){.spec.name = "in", .route.sink_id = c->servers[2].server_id};
-    for (uint8_t m = 0; m < h->view.managers_n; m++) {
-        struct view_facts *f = &h->view.managers[m].servers[2].facts;
-        ring_link_name("in", f->channels[0].name);
-    }
     lose(h, self, 2, 5000);
     assert_int_equal(target(h), HAND_OVER_NONE); /* The channel works. */
-    for (uint8_t m = 0; m < h->view.managers_n; m++) h->view.managers[m].servers[2].facts.channels[0].io = VIEW_IO_NO;
+    HANDMADE_FACTS(h, 2, f->channels[0].io = VIEW_IO_NO);
+    assert_int_equal(target(h), HAND_OVER_NONE); /* An operator has stopped it. */
+    HANDMADE_FACTS(h, 2, f->channels[0].io_errno = 2003);
     assert_int_equal(target(h), other);
     c->paused = true;
     assert_int_equal(target(h), HAND_OVER_NONE);
