@@ -400,7 +400,8 @@ static bool has_all_of_candidate(const struct work *w, uint8_t server)
 /* A lock does not count: a failover ends one that holds up its only acker. */
 static bool is_catching_up(const struct work *w, uint8_t server)
 {
-    return failover_is_busy(w, server) && facts_of(w, server)->held_up_ms <= 0;
+    enum { LOCKED_MS = 5000 }; /* Without any progress. */
+    return failover_is_busy(w, server) && facts_of(w, server)->held_up_ms < LOCKED_MS;
 }
 
 /* True when that server needs neither data nor an acknowledgement from a master that continues. The cluster file may
