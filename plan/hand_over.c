@@ -103,7 +103,7 @@ static fsm_set wanted_in_ndb(const struct fsm_cluster *cluster, const struct vie
 
 static uint8_t better_placed(const struct fsm_cluster *cluster, const struct view *view)
 {
-    bool is_ndb = cluster->flavour == FLAVOUR_NDB;
+    bool is_ndb = traits_of(cluster)->has_sql_nodes;
     if (cluster->paused || (cluster->epoch == 0 && !is_ndb)) return HAND_OVER_NONE;
     if (!has_lost(cluster, view, ~(fsm_set)0)) return HAND_OVER_NONE;
     fsm_set servers = is_ndb ? wanted_in_ndb(cluster, view) : wanted(cluster, view);
