@@ -139,6 +139,8 @@ class TestMariadb:
         hosts.shell(master, "systemctl stop regent-agent")
         assert "systemctl start regent-agent" in refused_removal(hosts, master)
         wait_for("it is replaced", 60, lambda: hosts.status()["master"] != master, 0.5)
+        hosts.shell(master, f"systemctl kill -s KILL {hosts.unit}; systemctl restart {hosts.unit}")
+        assert f"mysqld (process {main_pid(hosts, master)})" in refused_removal(hosts, master)  # Not the rules' own.
         hosts.shell(master, "systemctl start regent-agent")
         wait_whole(hosts)
 
