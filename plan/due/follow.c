@@ -11,10 +11,10 @@
  *   lacks.
  * - Regent may start it: it was restarted and no receiver started since (after a stop by hand the position would still
  *   be known); it holds the token of a failover or FOLLOW that failed or was aborted; its receiver gave
- *   up, since the source was away for longer than master_retry_count allows, or stopped at the end of a torn binary
- *   log; or its source is a master that was replaced while it could not follow; or a lock or a time limit stopped its
- *   applier, which is then started while its receiver runs, and nothing else is done. Any other stopped replica was
- *   stopped by an operator, and is reported.
+ *   up, since the source was away for longer than master_retry_count allows, or was refused by a source that had
+ *   accepted it; or its source is a master that was replaced while it could not follow; or a lock or a time limit
+ *   stopped its applier, which is then started while its receiver runs, and nothing else is done. Any other stopped
+ *   replica was stopped by an operator, and is reported.
  *   But a replica that returns from maintenance is started, however it was stopped.
  * - It has executed all that it received from an earlier master, because CHANGE MASTER discards the rest. That may take
  *   hours (a backlog, a report that holds a lock, MASTER_DELAY), and no plan waits for it.
@@ -187,20 +187,26 @@ static bool has_given_up(const struct view_channel *ch)
     return ch->io == VIEW_IO_NO && ch->applier && passing_receiver_error(ch->io_errno);
 }
 
-static const char TORN_LOG[] = "binlog-torn";
+static const char *verdict_of_refusal(const struct work *w)
+{
+    return traits_of(w->cluster)->leaves_torn_binlog ? "binlog-torn" : "source-refused";
+}
 
-/* MariaDB sends error 1236 for purged logs, and also for half an event that a crash has left. In the second case the
- * replica has a log name, and a new start gets past that event. If one attempt does not help, it needs a rebuild. */
-static bool may_be_at_torn_log(const struct work *w, uint8_t server)
+/* A source has one error for purged or damaged logs, and for causes that a new start gets past: half an event that a
+ * crash of MariaDB has left, or a second replica with the same server_uuid. Only an attempt tells them apart:
+ * gtid_purged shows neither a damaged log nor a deleted one. If it does not help, the replica needs a rebuild. */
+static bool may_pass_refusal(const struct work *w, uint8_t server)
 {
     enum { LATELY_MS = 600000 };
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = only_channel(f);
-    if (!traits_of(w->cluster)->leaves_torn_binlog || ch == NULL || evidence_feed(w->cluster, f) != ch) return false;
-    if (ch->io != VIEW_IO_NO || !passing_source_refuses(ch->io_errno) || ch->source_log[0] == '\0') return false;
-    if (!ch->applier) return false;
+    if (ch == NULL || evidence_feed(w->cluster, f) != ch) return false;
+    if (ch->io != VIEW_IO_NO || !passing_source_refuses(ch->io_errno) || !ch->applier) return false;
+    if (ch->source_log[0] == '\0') return false; /* The source has never accepted its position. */
+    if (f->has_resumed) return true;             /* Any earlier attempt has helped. */
     FOR_EACH_PLAN(w, p) {
-        if (p->from != server || p->state == PLAN_STATE_RUNNING || !text_equal(p->verdict, TORN_LOG)) continue;
+        if (p->from != server || p->state == PLAN_STATE_RUNNING) continue;
+        if (!text_equal(p->verdict, verdict_of_refusal(w))) continue;
         int64_t ended_ms = work_since_ms(w, p);
         if (w->in->wall.us == 0) return false; /* Status has no clock. */
         if (ended_ms < LATELY_MS && work_is_read_after(w, server, ended_ms)) return false;
@@ -277,7 +283,7 @@ bool follow_is_hopeless(const struct work *w, uint8_t server)
     const struct view_channel *ch = only_channel(facts_of(w, server));
     if (ch == NULL || (ch->io != VIEW_IO_NO && ch->applier)) return false;
     if (!evidence_is_serving(w->cluster, facts_of(w, w->cluster->master))) return false;
-    if (may_be_at_torn_log(w, server)) return false;
+    if (traits_of(w->cluster)->leaves_torn_binlog && may_pass_refusal(w, server)) return false;
     return has_error(facts_of(w, server), ch) || (was_restarted(w, ch) && is_diverged(w, server));
 }
 
@@ -312,7 +318,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     const char *by_hand = advise_start(f);
     /* A former master may lack the binary logs that the present one has. */
     bool has_wrong_source = ch->sql_errno == 0 && follows_returned_master(w, server);
-    if (has_error(f, ch) && !has_wrong_source && !may_be_at_torn_log(w, server)) {
+    if (has_error(f, ch) && !has_wrong_source && !may_pass_refusal(w, server)) {
         return ADVICE(f, "it stopped on an error: correct its cause, then ", ADVICE_START, " there");
     }
     if (is_left_salvaging(w, server) && !has_ended_salvage(f)) {
@@ -330,7 +336,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     bool is_ours_to_start = was_restarted(w, ch) || stopped_by_plan(w, server) || has_given_up(ch) ||
                             is_held_up(w, f) || was_passed_over(w, server) || is_locked_out(w, server, f) ||
                             has_old_address(w, f) || is_returning(w, server) || stopped_awaits_repointing(w, server) ||
-                            may_be_at_torn_log(w, server);
+                            may_pass_refusal(w, server);
     if (!is_ours_to_start && ch->io != VIEW_IO_NO) {
         return ADVICE(f, "it was made to receive from another replica: ", ADVICE_REPOINT,
                       " if it is to follow the master");
@@ -352,7 +358,7 @@ static const char *refusal(const struct work *w, uint8_t server)
 
 bool follow_tries_again(const struct work *w, uint8_t server)
 {
-    return may_be_at_torn_log(w, server) && refusal(w, server) == NULL;
+    return may_pass_refusal(w, server) && refusal(w, server) == NULL;
 }
 
 /* --- the flag --- */
@@ -442,9 +448,11 @@ static bool is_due(const struct work *w, uint8_t server)
 static const char *find_cause(const struct work *w, uint8_t server, const char **text)
 {
     const struct view_channel *ch = only_channel(facts_of(w, server));
-    if (may_be_at_torn_log(w, server)) { /* First, since the attempts are counted by this verdict. */
-        *text = "a crash may have torn a binary log of its source";
-        return TORN_LOG;
+    if (may_pass_refusal(w, server)) { /* First, since the attempts are counted by this verdict. */
+        *text = traits_of(w->cluster)->leaves_torn_binlog
+                    ? "a crash may have torn a binary log of its source"
+                    : "its source has refused it, perhaps for another replica with the same server_uuid";
+        return verdict_of_refusal(w);
     }
     if (is_returning(w, server)) {
         *text = "its maintenance is over";

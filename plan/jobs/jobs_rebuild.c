@@ -77,7 +77,10 @@ static bool is_purged(const struct work *w, uint8_t server, const struct view_ch
     const struct view_facts *f = facts_of(w, server);
     if (ch->io != VIEW_IO_NO || !passing_source_refuses(ch->io_errno) || choose_is_errant(w, f->binlog)) return false;
     if (follow_tries_again(w, server)) return false;
-    return position_contains(w->cluster->flavour, facts_of(w, w->cluster->master)->binlog, f->executed);
+    const char *logged = facts_of(w, w->cluster->master)->binlog;
+    /* It is about to be ahead, or its attempt only waits for a newer reading of the master. */
+    if (ch->applier && !position_contains(w->cluster->flavour, logged, ch->received)) return false;
+    return position_contains(w->cluster->flavour, logged, f->executed);
 }
 
 /* True when it has executed nothing of this reign. The master may have had an earlier one, whose tail was undone. */

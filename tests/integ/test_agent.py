@@ -6,10 +6,13 @@ import pathlib
 import re
 import shutil
 import signal
+import struct
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor, wait
 
 import pytest
+from pymysql.constants import COMMAND
 
 from fixtures import variant
 from checked_api import Api
@@ -192,6 +195,53 @@ def test_replica_whose_logs_are_gone_is_rebuilt_from_the_master(scene):
     assert "event=agent.phase name=transfer took_ms=" in stage.agents[replica.name].log(100)
     assert not os.path.exists(replica.data + ".regent")
     assert replica.value("STATUS FROM information_schema.EVENTS").endswith("SIDE_DISABLED")
+    finish(stage)
+
+
+def come_as_twin(master, replica):
+    """Asks for the binary log as a server does that was copied with the replica's auto.cnf."""
+    uuid = replica.value("@@server_uuid")
+    newest = master.sql("SHOW BINARY LOGS")[-1]["Log_name"]
+    session = master.connect()
+    session.query(f"SET @slave_uuid = '{uuid}', @replica_uuid = '{uuid}', @master_binlog_checksum = 'NONE'")
+    session._execute_command(COMMAND.COM_BINLOG_DUMP, struct.pack("<IHI", 4, 0, 999) + newest.encode())
+    wait_for("the replica is refused", 30, lambda: int(replica.slave()["Last_IO_Errno"]) == 13114, 0.01)
+    session.close()
+
+
+@pytest.mark.mysql_in_full
+def test_replica_that_a_twin_has_displaced_is_started_and_not_rebuilt(scene):
+    """The master gives it the error of purged logs."""
+    stage = set_up(scene)
+    master, _, replica = stage.cluster.servers
+    for _ in range(2):
+        with stage.group.paused():
+            come_as_twin(master, replica)
+        wait_for("Regent acts", 60, lambda: events(stage, "job.begin") or stage.cluster.follows(replica, master), 0.2)
+        assert events(stage, "job.begin") == []
+        time.sleep(8)  # Regent takes a start for a success after 5 s.
+    finish(stage)
+
+
+@pytest.mark.mysql_in_full
+@pytest.mark.parametrize("cause", ["purged", "deleted"])
+def test_replica_that_a_new_start_does_not_help_is_rebuilt(scene, cause):
+    """gtid_purged does not show a file that was deleted."""
+    stage = set_up(scene)
+    master, _, replica = stage.cluster.servers
+    with stage.group.paused():
+        replica.sql("STOP SLAVE IO_THREAD")
+        stage.write(20)
+        needed = master.sql("SHOW BINARY LOGS")[-1]["Log_name"]
+        master.sql("FLUSH LOCAL BINARY LOGS")
+        stage.write(20)
+        if cause == "purged":
+            purge_logs(master)
+        else:
+            os.remove(f"{master.data}/{needed}")
+        replica.sql("START SLAVE IO_THREAD")
+    assert wait_rebuilt(stage, replica)["state"] == "finished"
+    assert "logs that it needs are gone" in events(stage, "job.begin")[-1]
     finish(stage)
 
 

@@ -12,6 +12,7 @@
 #include "plan/adopt.h"
 #include "plan/due/returning.h"
 #include "plan/errant.h"
+#include "plan/jobs/jobs_private.h"
 #include "plan/outside.h"
 #include "plan/rules/overrun.h"
 #include "plan/unit.h"
@@ -27,7 +28,7 @@ static struct world *w;
 static struct {
     const char *written, *retrieved;
     bool is_unseen; /* No probe shows them before a verb has. */
-    bool lacks_plugin;
+    bool lacks_plugin, has_resumed;
     int64_t late_ms;    /* The leader's reading is so much older than those of the other servers. */
     int64_t surplus_at; /* Since then it counts one semi-sync client more; 0: it does not. */
 } more[4];
@@ -55,6 +56,7 @@ static void translate_facts(struct view_facts *f, uint8_t server)
     f->applied[0] = '\0';
     (void)TEXT_COPY(f->mysql.uuid, uuids[server]);
     f->mysql.acks_n = 1;
+    f->has_resumed = more[server].has_resumed;
     if (more[server].surplus_at != 0) {
         f->source_clients = 2;
         f->mysql.clients_ms = (uint32_t)(w->now - more[server].surplus_at);
@@ -697,6 +699,70 @@ static void test_unread_replica_holds_up_no_failover(void **arg)
     assert_true(phrase_has(c->servers[2].reason, PHRASE_errant));
 }
 
+static bool is_to_rebuild(uint8_t server)
+{
+    static struct host_view host;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    struct plan_input in;
+    uint32_t flags = 0;
+    world_input(w, &in, outcomes);
+    in.hosts[server] = &host;
+    const struct work work = {.in = &in, .cluster = world_cluster(w), .update = w->update};
+    return rebuild_find_cause(&work, server, &flags) != NULL;
+}
+
+static void refuse(uint8_t server)
+{
+    w->servers[server].receiving = false;
+    w->servers[server].io_errno = 13114;
+}
+
+/* As by a second replica with its server_uuid. */
+static void a_replica_that_was_displaced_is_started_and_not_rebuilt(void **arg)
+{
+    (void)arg;
+    begin(true);
+    for (unsigned n = 0; n < 2; n++) {
+        refuse(3);
+        more[3].has_resumed = n > 0;
+        for (unsigned ms = 0; ms < 10000; ms += WORLD_TICK_MS) {
+            run(WORLD_TICK_MS);
+            assert_false(is_to_rebuild(3));
+        }
+        assert_true(w->servers[3].receiving);
+    }
+    assert_string_equal(first_plan(PLAN_FOLLOW)->verdict, "source-refused");
+}
+
+static void a_reading_of_the_master_from_before_the_refusal_rebuilds_nothing(void **arg)
+{
+    (void)arg;
+    begin(true);
+    struct view_channel *ch = &w->view->managers[w->view->self].servers[3].facts.channels[0];
+    ch->io = VIEW_IO_NO;
+    ch->io_errno = 13114;
+    assert_true(position_add(FLAVOUR_MYSQL, ch->received, MASTER ":1-900"));
+    assert_false(is_to_rebuild(3));
+}
+
+/* A purged log is refused at once; a damaged one only when the receiver has got there. */
+static void a_replica_that_is_refused_again_is_rebuilt(void **arg)
+{
+    (void)arg;
+    for (unsigned is_purged = 0; is_purged < 2; is_purged++) {
+        begin(true);
+        refuse(3);
+        w->servers[0].has_purged = is_purged;
+        world_write(&w->servers[0], 5);
+        run(5000);
+        assert_int_equal(w->servers[3].receiving, !is_purged);
+        refuse(3);
+        run(20000);
+        assert_false(w->servers[3].receiving);
+        assert_true(is_to_rebuild(3));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -728,6 +794,9 @@ int main(void)
         cmocka_unit_test_teardown(outdated_copy_stays_out_whatever_becomes_of_its_job, end),
         cmocka_unit_test_teardown(acker_that_is_counted_twice_ends_the_proof_only_if_that_lasts, end),
         cmocka_unit_test_teardown(commits_are_acknowledged_until_the_master_hears_a_new_acker, end),
+        cmocka_unit_test_teardown(a_replica_that_was_displaced_is_started_and_not_rebuilt, end),
+        cmocka_unit_test_teardown(a_reading_of_the_master_from_before_the_refusal_rebuilds_nothing, end),
+        cmocka_unit_test_teardown(a_replica_that_is_refused_again_is_rebuilt, end),
         cmocka_unit_test(long_sets_are_shown_by_their_difference),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
