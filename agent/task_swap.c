@@ -32,6 +32,10 @@
 #define WHOLE(task) OF_JOB(task, "whole")   /* The old data was complete. It has the options that the host had then. */
 #define MOVED(task) OF_JOB(task, "moved")   /* The data directory has none of the old data. */
 #define FAILED(task) OF_JOB(task, "failed") /* The old data is to come back. It has the reason. */
+/* Holds room on the disk while the copy comes in. Even the removal of the copy begins with some writes. */
+#define SPARE(task) PATH("%s/spare", (task)->site->work)
+
+enum { SPARE_BYTES = 4 << 20 };
 
 static bool restores_cluster(const struct task *task)
 {
@@ -214,6 +218,16 @@ static int start_hidden(const struct task *task, const struct manifest *m, struc
 
 /* --- the old data comes back --- */
 
+static int hold_room(const struct task *task, struct err *e)
+{
+    if (tree_exists(SPARE(task))) return 0;
+    char *zeros = calloc(1, SPARE_BYTES);
+    if (zeros == NULL) return err_set(e, -ENOMEM, "out of memory");
+    int rv = file_write_atomic(SPARE(task), zeros, SPARE_BYTES, 0600, e);
+    free(zeros);
+    return rv;
+}
+
 static int remove_copy(const struct task *task, struct err *e)
 {
     static const char logs[] = "regent-failed";
@@ -285,9 +299,11 @@ int task_swap(struct task *task, struct err *e)
     if (manifest_read(&m, PATH("%s/manifest", site->work), e) != 0 || m.job != task->order->id) {
         return err_set(e, -ENOENT, "the copy in %s is gone", site->work);
     }
-    int rv = move_aside(task, e);
+    int rv = hold_room(task, e);
+    if (rv == 0) rv = move_aside(task, e);
     if (rv == 0) rv = move_in(site, e);
     if (rv == 0) rv = start_hidden(task, &m, e);
+    (void)unlink(SPARE(task));
     if (rv == 0 && restores_cluster(task) && m.timeline[0] != '\0') branch_archive(task, &m);
     if (rv != 0) unblock_if_untouched(task);
     if (rv == 0 || !tree_exists(OLD(task))) return rv;

@@ -373,3 +373,34 @@ def test_old_data_comes_back_when_the_copy_does_not_start(scene):
     assert not os.path.exists(replica.data + ".regent")
     wait_for("it is trusted", 30, lambda: stage.group.regent("server", "trust", "shop", "db3", check=False)[0] == 0)
     finish(stage)
+
+
+@pytest.mark.mariadb_in_full
+def test_old_data_comes_back_when_the_start_of_the_copy_fills_the_disk(scene, own_mounts):
+    def lay_out(_, server):
+        shutil.move(server.data, server.data + ".template")
+        os.mkdir(server.data)
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=400M", "none", server.data], check=True)
+        scene.at_close(lambda: subprocess.run(["umount", "-l", server.data], check=False))
+        shutil.copytree(server.data + ".template", server.data, dirs_exist_ok=True)
+
+    stage = set_up_with(scene, lay_out)
+    replica, agent = stage.cluster.servers[2], stage.agents["db3"]
+    replica.force("CREATE TABLE shop.own (n INT)", logged=False)
+    agent.mysqld_program = scene.write("filling-mysqld", f"""#!/bin/sh
+        case "$*" in *--version*|*--print-defaults*|*--help*) ;; *)
+            if grep -q "For one start" {agent.option_file}; then cat /dev/zero >> {replica.data}/ibtmp1; exit 1; fi
+        esac
+        exec {agent.mysqld_program} "$@"
+        """)
+    os.chmod(agent.mysqld_program, 0o755)
+    agent.stop()
+    agent.write_config()
+    agent.start()
+    stage.agents.wait_connected()
+    said = regent(stage, *REBUILD, code=1)
+    assert "the old data is back and runs" in said and "No space left" in said
+    assert replica.value("COUNT(*) FROM shop.own") == 0 and not replica.is_writable()
+    assert ".regent" not in os.listdir(replica.data)
+    wait_for("it is trusted", 30, lambda: stage.group.regent("server", "trust", "shop", "db3", check=False)[0] == 0)
+    finish(stage)
