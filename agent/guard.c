@@ -84,12 +84,11 @@ int guard_find(struct guard *g, const struct agent_config *config, bool *is_open
     return find_table(g, table, is_open, e);
 }
 
-bool guard_is_open(const struct guard *g)
+int guard_read_open(const struct guard *g, bool *is_open, struct err *e)
 {
     struct guard read = *g;
-    struct err e = {0};
-    bool is_open = true; /* So it stays if a reload of the firewall has removed the rules. */
-    return read_kernel(&read, &is_open, &e) == 0 && is_open;
+    *is_open = true; /* So it stays if a reload of the firewall has removed the rules. */
+    return read_kernel(&read, is_open, e);
 }
 
 int guard_start_timer(struct guard *g, uint32_t length_ms, struct err *e)

@@ -21,8 +21,8 @@ struct guard {
 
 /* Fills '*guard' by what an earlier agent has left in the kernel. '*is_open': its timer still runs. */
 int guard_find(struct guard *guard, const struct agent_config *config, bool *is_open, struct err *e) MUST_CHECK;
-/* False when its timer has run out, or the kernel cannot be asked. */
-bool guard_is_open(const struct guard *guard);
+/* Asks the kernel. '*is_open' is false when its timer has run out. */
+int guard_read_open(const struct guard *guard, bool *is_open, struct err *e) MUST_CHECK;
 /* Starts the spare timer. */
 int guard_start_timer(struct guard *guard, uint32_t length_ms, struct err *e) MUST_CHECK;
 /* Switches the rules to that timer, for guard->process. */

@@ -182,10 +182,21 @@ static void reset_connections(const struct holder *h)
     log_warn("agent.lease", "text=\"clients of the ended mysqld may still get its last answers: %s\"", e.text);
 }
 
-/* Before rules are removed: true when they have closed the ports. If the kernel cannot be asked, they may have. */
+/* Before rules are removed: true when they have closed the ports. While the kernel cannot be asked this waits, at most
+ * for the latest end of the lease. That is as safe as a frozen agent: the rules stay, and nothing renews them. */
 static bool has_closed_ports(struct holder *h)
 {
-    if (h->is_end_unknown && is_guarded(h) && !has_run_out(h) && !guard_is_open(&h->guard)) h->until = clock_mono();
+    while (h->is_end_unknown && is_guarded(h) && !has_run_out(h)) {
+        struct err e = {0};
+        bool is_open;
+        if (guard_read_open(&h->guard, &is_open, &e) == 0) {
+            if (!is_open) h->until = clock_mono();
+            break;
+        }
+        set_problem(h, PATH("its agent cannot read the lease's rules, and tries until it runs out; check nft: %s",
+                            e.text));
+        (void)usleep(RETRY_MS * 1000);
+    }
     return has_run_out(h);
 }
 

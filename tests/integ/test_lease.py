@@ -328,6 +328,38 @@ def test_a_restarted_agent_opens_no_ports_that_have_closed_since_its_start(scene
 
 
 @FULL
+@pytest.mark.skipif(ON_HOSTS, reason="it replaces nft in its own mount namespace")
+@pytest.mark.parametrize("ports_close", [False, True])
+def test_a_restarted_agent_waits_for_nft_before_it_lifts_a_lease(scene, ports_close):
+    """Only nft can tell whether the ports have closed: then mysqld must end, and else it must not."""
+    site = Site(scene, "async", lease_s=16)
+    site.wait_held()
+    server, process = site.cluster.master, site.mysqld("db1")
+    real = shutil.copy("/usr/sbin/nft", scene.path("nft"))
+    listings, fails = scene.path("listings"), scene.write("fails", "")
+    # With the first listing the agent takes the lease over.
+    failing = scene.write("failing-nft", f"""#!/bin/sh
+        case "$1" in "list table inet regent_lease_"*)
+            echo asked >> {listings}
+            if [ -e {fails} ] && [ $(wc -l < {listings}) -gt 1 ]; then echo "Error: out of memory" >&2; exit 1; fi
+        esac
+        exec {real} "$@"
+        """)
+    os.chmod(failing, 0o755)
+    site.service("db1", "stop")
+    site.regent("cluster", "pause", "shop")
+    subprocess.run(["mount", "--bind", failing, "/usr/sbin/nft"], check=True)
+    scene.at_close(lambda: subprocess.run(["umount", "-l", "/usr/sbin/nft"], check=True))
+    site.service("db1", "start")
+    wait_for("a listing fails", 30, lambda: tail(listings).count("asked") > 1)
+    if ports_close:
+        wait_for("the ports close", 30, lambda: is_closed(server))
+    os.remove(fails)
+    wait_for("the rules are gone", 30, lambda: "lease" not in site.nft("db1", "list tables"))
+    assert (site.mysqld("db1") != process) == ports_close
+
+
+@FULL
 def test_answer_behind_closed_ports_never_arrives(scene):
     """The socket of a killed process would send it once the ports are open again."""
     site = Site(scene, "async")
