@@ -3,7 +3,10 @@ import json
 import os
 import re
 import shutil
+import socketserver
+import struct
 import subprocess
+import threading
 import time
 
 import pytest
@@ -11,6 +14,15 @@ import pytest
 from jepsen.stage.managers import SANITIZERS, Group
 from jepsen.nemesis.membership import add_member, lead, members
 from jepsen.stage.scene import binary, wait_for
+
+OTHER_CLUSTER = """\
+cluster: other
+flavour: mariadb
+credentials: {defaults_file: /nonexistent/my.cnf}
+servers:
+  - {name: db1, address: "127.0.0.1:1", role: master}
+  - {name: db2, address: "127.0.0.1:2", role: backup}
+"""
 
 
 def recover(manager, answer):
@@ -181,10 +193,46 @@ def test_import_waits_for_the_last_manager_of_a_new_group(stage):
     group.wait_leader()
     code, _, err = group.regent("state", "import", path, check=False, seconds=40)
     assert code == 5 and "start all of them" in err
+    group.regent("cluster", "add", group.scene.write("other.yaml", OTHER_CLUSTER), "--anyway")
+    code, _, err = group.regent("state", "import", path, check=False, seconds=40)
+    assert code == 5 and "start all of them" in err
     group.managers[2].start()
     group.regent("state", "import", path, seconds=40)
     group.confirm_units()
     group.wait_ok("db1")
+
+
+class NewManager(socketserver.StreamRequestHandler):
+    """Leads an empty group of the first version, and fails the read `server.failing`. See proto/client.proto."""
+    STATUS, MEMBER_LIST, VERSION = 1, 8, 11
+    READS = {STATUS: {"clusters": []}, MEMBER_LIST: {"group_version": 1}, VERSION: {"managers": [{"speaks": [1, 3]}]}}
+
+    def handle(self):
+        self.rfile.read(8)
+        while header := self.rfile.read(16):
+            size, _, _, request = struct.unpack("<IHHQ", header)
+            op = self.rfile.read(size)[1]
+            self.server.asked.add(op)
+            if op == self.server.failing or op not in self.READS:
+                head, text = b"\x08\x01\x12", b"it has failed"
+            else:
+                head, text = b"\x22", json.dumps(self.READS[op]).encode()
+            body = head + bytes([len(text)]) + text
+            self.wfile.write(struct.pack("<IHHQ", len(body), 2, 0, request) + body)
+
+
+@pytest.mark.mariadb_in_full
+@pytest.mark.parametrize("failing", ["STATUS", "MEMBER_LIST", "VERSION"])
+def test_import_changes_nothing_when_it_cannot_check_the_group(scene, failing):
+    path = scene.write("state.json", json.dumps({"regent_state": 1, "clusters": [], "limits": {"plans": 100}}))
+    with socketserver.UnixStreamServer(scene.path("mock"), NewManager) as mock:
+        mock.failing, mock.asked = getattr(NewManager, failing), set()
+        threading.Thread(target=mock.serve_forever, daemon=True).start()
+        done = subprocess.run([binary("regent"), "--connect", scene.path("mock"), "state", "import", path],
+                              capture_output=True, text=True, timeout=60, env={**os.environ, **SANITIZERS})
+        mock.shutdown()
+    assert mock.asked <= set(NewManager.READS)
+    assert done.returncode == 1 and "it has failed" in done.stderr
 
 
 @pytest.mark.only_in_full

@@ -130,6 +130,7 @@ struct import {
     json_t *root;
     uint64_t version;     /* Of this group. */
     struct mono deadline; /* Of what is waited for now. */
+    struct client_answer read; /* How the last read of the group has ended. */
     enum client_code worst;
     bool has_lost_leader, has_changed;
 };
@@ -221,16 +222,15 @@ static bool waits_on(const struct import *x)
     return true;
 }
 
-/* Asks until the number at 'key' is 'least' or more. Returns the last one; a failure is left to the next change. */
+/* Asks until the number at 'key' is 'least' or more. Returns the last one, or 0 after a failure. */
 static uint64_t await_number(struct import *x, enum client_op op, const char *cluster, const char *key, uint64_t least)
 {
-    struct client_answer a;
     uint64_t number;
     do {
-        json_t *answer = ask_once_about(x->cli, op, cluster, &a);
+        json_t *answer = ask_once_about(x->cli, op, cluster, &x->read);
         number = number_at(answer, key);
         json_decref(answer);
-    } while (a.code == CLIENT_OK && number < least && waits_on(x));
+    } while (x->read.code == CLIENT_OK && number < least && waits_on(x));
     return number;
 }
 
@@ -304,24 +304,24 @@ static void import_channels(struct import *x)
     }
 }
 
-/* One that has clusters is not new, and may be at the first version because it is being upgraded. */
-static bool has_no_cluster(const struct import *x)
+/* A group that has clusters may be at the first version because it is being upgraded, and imports as its release did.
+ * No such group has written an export of a later version. */
+static bool may_be_new(struct import *x)
 {
-    struct client_answer a;
-    json_t *status = ask_once_about(x->cli, CLIENT_STATUS, "", &a);
+    if (number_at(json_object_get(x->root, "group"), "group_version") >= FSM_VERSION_IMPORT) return true;
+    json_t *status = ask_once_about(x->cli, CLIENT_STATUS, "", &x->read);
     bool is_empty = status != NULL && json_array_size(json_object_get(status, "clusters")) == 0;
     json_decref(status);
     return is_empty;
 }
 
 /* A new group leaves the first version when all its managers have reported. One of older programs never does. */
-static bool lacks_manager(const struct import *x)
+static bool lacks_manager(struct import *x)
 {
-    struct client_answer a;
     json_t *manager;
     size_t i;
-    if (x->version != FSM_VERSION_FIRST || !has_no_cluster(x)) return false;
-    json_t *versions = ask_once_about(x->cli, CLIENT_VERSION, "", &a);
+    if (x->version != FSM_VERSION_FIRST || !may_be_new(x)) return false;
+    json_t *versions = ask_once_about(x->cli, CLIENT_VERSION, "", &x->read);
     bool are_all_new = json_array_size(json_object_get(versions, "managers")) > 0;
     json_array_foreach(json_object_get(versions, "managers"), i, manager) {
         are_all_new &= json_integer_value(json_array_get(json_object_get(manager, "speaks"), 1)) >= FSM_VERSION_IMPORT;
@@ -330,17 +330,25 @@ static bool lacks_manager(const struct import *x)
     return are_all_new;
 }
 
+/* A cluster that is declared without taking its servers over cannot be imported again, so a failed read stops all. */
+static enum client_code check_group(struct import *x)
+{
+    /* A new group begins at the first version, and rises within seconds. */
+    x->deadline = mono_add_ms(clock_mono(), VERSION_MS);
+    x->version = await_number(x, CLIENT_MEMBER_LIST, "", "group_version", FSM_VERSION_IMPORT);
+    if (!lacks_manager(x)) return print_failure(&x->read);
+    return refuse(CLIENT_REFUSED, "a new group takes servers over only when each of its managers has run, so "
+                  "nothing was imported: start all of them, or remove the missing one (regent member list)");
+}
+
 enum client_code run_state_import(const struct cli *cli)
 {
     struct import x = {.cli = cli, .root = read_export(cli->args[0])};
     if (x.root == NULL) return CLIENT_FAILED;
-    /* A new group begins at the first version, and rises within seconds. */
-    x.deadline = mono_add_ms(clock_mono(), VERSION_MS);
-    x.version = await_number(&x, CLIENT_MEMBER_LIST, "", "group_version", FSM_VERSION_IMPORT);
-    if (lacks_manager(&x)) {
+    enum client_code code = check_group(&x);
+    if (code != CLIENT_OK) {
         json_decref(x.root);
-        return refuse(CLIENT_REFUSED, "a new group takes servers over only when each of its managers has run, so "
-                      "nothing was imported: start all of them, or remove the missing one (regent member list)");
+        return code;
     }
     import_limits(&x);
     import_clusters(&x, false);
