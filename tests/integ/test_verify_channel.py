@@ -285,6 +285,20 @@ def test_a_new_group_takes_a_ring_over_from_its_export(scene: Scene) -> None:
     ring.check()
 
 
+@pytest.mark.mariadb_in_full
+def test_an_import_keeps_a_channel_whose_source_is_no_server_of_the_export(scene: Scene) -> None:
+    ring = linked(scene)
+    export = json.loads(ring.regent("state", "export")[1])
+    export["channels"][0]["source"], export["channels"][1]["source"] = "gone", export["channels"][1]["from"] + "2"
+    for manager in ring.group.managers:
+        manager.kill()
+        shutil.rmtree(manager.data_dir)
+    ring.group.start()
+    err = ring.group.regent("state", "import", scene.write("export.json", json.dumps(export)), seconds=120)[2]
+    assert err.count("regent channel apply") == 1 and "no server gone" in err
+    assert {c["name"]: c["source"] for c in declared(ring)["channels"]} == {"west-east": "acker", "east-west": "east2"}
+
+
 @pytest.mark.only_in_full
 def test_an_import_without_a_channel_leaves_the_events_of_its_source_alone(scene: Scene) -> None:
     ring = linked(scene)

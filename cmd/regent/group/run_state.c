@@ -9,6 +9,7 @@
 #include "cmd/regent/follow.h"
 #include "cmd/regent/render/render.h"
 #include "config/config.h"
+#include "fsm/channel.h"
 #include "fsm/doubt.h"
 #include "fsm/limits.h"
 #include "fsm/version.h"
@@ -292,12 +293,32 @@ static void add_channels(struct import *x, const struct client_request *all)
     }
 }
 
+/* An operator may have deleted that server from the file, and a group before version 3 has kept the name of one that
+ * was renamed or removed. Refused, the channel would end with the next failover. */
+static void replace_unknown_source(const struct import *x, struct fsm_channel_spec *spec)
+{
+    json_t *from;
+    size_t i;
+    bool is_role = text_equal(spec->source, FSM_SOURCE_ACKER) || text_equal(spec->source, FSM_SOURCE_MASTER);
+    if (is_role || spec->position != POSITIONING_GTID) return;
+    json_array_foreach(json_object_get(x->root, "clusters"), i, from) {
+        if (!text_equal(field(from, "cluster"), spec->from) || find_named(from, "servers", spec->source) != NULL)
+            continue;
+        fprintf(stderr, "regent: the export has no server %s in %s, so channel %s is imported with `source: acker`. To "
+                        "name another: regent channel apply FILE\n", spec->source, spec->from, spec->name);
+        (void)TEXT_COPY(spec->source, FSM_SOURCE_ACKER);
+        return;
+    }
+}
+
 static void import_channels(struct import *x)
 {
     struct client_request r = {.op = CLIENT_CHANNEL_SET, .channels.create = true};
     json_t *channels = json_object_get(x->root, "channels");
     for (size_t i = 0; i < json_array_size(channels) && !x->has_lost_leader; i++) {
-        MUST(config_channel_from_json(&r.channels.specs[r.channels.specs_n++], json_array_get(channels, i)));
+        struct fsm_channel_spec *spec = &r.channels.specs[r.channels.specs_n++];
+        MUST(config_channel_from_json(spec, json_array_get(channels, i)));
+        replace_unknown_source(x, spec);
         if (r.channels.specs_n < FSM_CHANNEL_SPECS_MAX && i + 1 < json_array_size(channels)) continue;
         add_channels(x, &r);
         r.channels.specs_n = 0;
