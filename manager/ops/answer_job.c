@@ -107,6 +107,21 @@ static bool awaits_start(const struct fsm_cluster *cluster, const struct client_
     return false;
 }
 
+/* The restored master gets the leader's passwords alone, and other managers may hold other ones until the rotation has
+ * ended. `anyway` is no way out: it also states that silent servers take no writes. */
+static bool is_barred_by_rotation(const struct answer_world *w, const struct fsm_cluster *cluster,
+                                  const struct fsm_cmd_job *job, struct client_answer *a)
+{
+    char why[2 * FSM_TEXT_SIZE];
+    if (job->act != JOB_ACT_BEGIN || (job->flags & JOB_RESTORES_CLUSTER) == 0) return false;
+    if (w->is_rotating == NULL || !w->is_rotating(cluster->defaults_file, cluster->group)) return false;
+    TEXT_FORMAT(why, "%s: a change of passwords is unfinished, so the restored servers could refuse some managers: "
+                "regent cluster accounts %s --rotate first. If its servers are lost, see docs/operate/passwords.md",
+                cluster->name, cluster->name);
+    answer_refuse(a, FSM_UNSAFE, why);
+    return true;
+}
+
 enum answer_kind answer_job(const struct answer_world *w, const struct client_request *r, struct fsm_command *command,
                             struct client_answer *a)
 {
@@ -134,5 +149,5 @@ enum answer_kind answer_job(const struct answer_world *w, const struct client_re
     if (may_pass) (void)ask_again(a, cluster->name);
     else if (code != FSM_OK) answer_refuse(a, code, scratch->why);
     free(scratch);
-    return code == FSM_OK ? ANSWER_PROPOSE : ANSWER_NOW;
+    return code == FSM_OK && !is_barred_by_rotation(w, cluster, job, a) ? ANSWER_PROPOSE : ANSWER_NOW;
 }

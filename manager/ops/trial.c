@@ -68,8 +68,8 @@ struct trial *trial_new(const struct answer_world *w, const struct fsm_cluster *
     MUST(t != NULL);
     t->real = w;
     t->cluster = cluster;
-    t->world =
-        (struct answer_world){.state = w->state, .node = w->node, .wall = w->wall, .ctx = t, .plan_input = give_input};
+    t->world = (struct answer_world){.state = w->state, .node = w->node, .wall = w->wall, .ctx = t,
+                                     .plan_input = give_input, .is_rotating = w->is_rotating};
     if (!w->plan_input(w->ctx, place, &t->input, &next)) t->input = (struct plan_input){0};
     t->input.state = w->state;
     t->input.cluster = place;

@@ -280,3 +280,25 @@ def test_a_backup_from_before_rebuilds_a_replica_and_restores_the_cluster(scene:
     stage.run("restore", "shop", "--yes", "--to-time", moment)
     assert_all_have(stage, "1,2")
     assert_changed(stage.group, stage.cluster.servers, old, passwords(stage.cluster.defaults_file))
+
+
+@pytest.mark.mariadb_in_full
+def test_a_restore_is_refused_until_the_note_of_a_stopped_rotation_is_moved(scene: Scene) -> None:
+    stage = set_up(BackupStage(scene, 3), "lossless")
+    stage.run("backup", "take", "shop", "db3", "--name", "before")
+    old, moment = passwords(stage.cluster.defaults_file), order(stage, 2)
+    order(stage, 3)
+    with running_until(stage.group, "3/6"):
+        pass
+    code, _, err = stage.group.regent("restore", "shop", "--yes", "--to-time", moment, check=False, seconds=60)
+    assert code == 5 and "regent cluster accounts shop --rotate" in err
+    notes = {path: Path(scene.path(m.name + ".note")) for m in stage.group.managers
+             for path in Path(m.data_dir).glob("credentials*.next")}
+    for path, aside in notes.items():
+        path.rename(aside)
+    stage.run("restore", "shop", "--yes", "--to-time", moment)
+    assert_all_have(stage, "1,2")
+    for path, aside in notes.items():
+        aside.rename(path)
+    assert "Continuing" in rotate(stage.group)
+    assert_changed(stage.group, stage.cluster.servers, old, passwords(stage.cluster.defaults_file))

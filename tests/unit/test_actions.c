@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "fsm/version.h"
 #include "tests/unit/handmade.h"
 
 enum { DB1, DB2, DB3, DB4, STRAY, HOSTS_N, MB = 1000000 };
@@ -453,6 +454,30 @@ static void removals_name_their_steps(void **state)
     *job = idle;
 }
 
+static bool has_seed(const char *file, const char *group)
+{
+    return text_equal(file, shop->defaults_file) && text_equal(group, shop->group);
+}
+
+/* The restored master would take only the leader's passwords. */
+static void restore_of_a_cluster_is_refused_during_a_rotation(void **state)
+{
+    (void)state;
+    struct client_request r = request(CLIENT_JOB, "");
+    r.job.flags = JOB_FROM_STORE | JOB_RESTORES_CLUSTER;
+    h->state.version = h->node.version = FSM_VERSION_BACKUPS;
+    (void)TEXT_COPY(shop->backup_store, "/backups");
+    for (unsigned i = 0; i < HOSTS_N; i++) hosts[i].report.can_use_store = true;
+    h->world.is_rotating = has_seed;
+    assert_int_equal(real(r), CLIENT_REFUSED);
+    assert_has(answer.text, "regent cluster accounts shop --rotate");
+    r.anyway = true;
+    assert_both_refused(r, "change of passwords is unfinished");
+    assert_int_equal(dry(request(CLIENT_JOB, "db4")), CLIENT_OK);
+    h->world.is_rotating = NULL;
+    assert_int_equal(real(r), CLIENT_OK);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -466,6 +491,7 @@ int main(void)
         TEST(agent_between_two_connections_is_waited_for),
         TEST(rebuild_waits_for_the_end_of_a_start),
         TEST(rebuild_waits_for_an_open_master),
+        TEST(restore_of_a_cluster_is_refused_during_a_rotation),
         TEST(removals_name_their_steps),
         TEST(actions_of_a_healthy_cluster),
         TEST(actions_of_an_agent),
