@@ -53,18 +53,27 @@ static bool can_spare_each(const struct work *w, fsm_set servers, struct text *w
     return !fsm_set_has(servers, w->cluster->master) || can_switch_over(w, why);
 }
 
+static bool disturbs_options(const struct work *w, const struct fsm_cmd_roll *begin, const struct rest *rest)
+{
+    const struct fsm_options_change *change = &w->cluster->options_change;
+    if (change->step == OPTIONS_SET) return true; /* That change would take the stop of a server for a crash. */
+    /* It would take this restart for its own; or this command would follow that one, which leaves servers out. */
+    if (change->step == OPTIONS_RESTART) return !begin->is_anew;
+    /* It may cancel this restart, but not before a server that was left down is back. */
+    return change->step == OPTIONS_UNDO && rest->current == FSM_SERVER_NONE;
+}
+
 enum fsm_code roll_judge(const struct plan_input *input, const struct fsm_cmd_roll *begin, struct text *why)
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
     const struct rest rest = find_rest(&w, begin);
-    if (fsm_roll_runs(w.cluster)) return FSM_OK; /* The state tells a repeated command from another one. */
-    enum fsm_code code = operator_check_cluster(&w, why);
-    if (code != FSM_OK) return code;
-    /* That change would take the stop of a server for a crash. */
-    if (fsm_options_change_runs(&w.cluster->options_change) && w.cluster->options_change.step == OPTIONS_SET) {
+    if (disturbs_options(&w, begin, &rest)) {
         text_addf(why, "the options of %s are being changed: wait for the end of that", w.cluster->name);
         return FSM_UNSAFE;
     }
+    if (fsm_roll_runs(w.cluster)) return FSM_OK; /* The state tells a repeated command from another one. */
+    enum fsm_code code = operator_check_cluster(&w, why);
+    if (code != FSM_OK) return code;
     if (!maintenance_can_judge(input)) {
         text_addf(why, "the servers of %s were not read since its last plan: try again", w.cluster->name);
         return FSM_BUSY;

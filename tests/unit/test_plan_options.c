@@ -126,13 +126,45 @@ static void assert_end(const char *tried, const char *stopped, const char *why)
     for (uint8_t i = 0; i < SERVERS_N; i++) assert_int_equal(shop->servers[i].window.phase, fsm_window_phase_none);
 }
 
-static void operator_cannot_restart_while_values_are_set(void **state)
+static void assert_no_restart(void)
+{
+    char why[FSM_TEXT_SIZE];
+    struct text text = TEXT_ON(why);
+    assert_int_equal(roll_judge(&in, &(struct fsm_cmd_roll){.act = ROLL_ACT_BEGIN}, &text), FSM_UNSAFE);
+    assert_non_null(strstr(why, "options of shop are being changed"));
+}
+
+static void operator_cannot_restart_until_the_change_ends(void **state)
+{
+    (void)state;
+    scene.need_restart = FSM_BIT(DB3);
+    assert_no_restart();
+    RUN_UNTIL(shop->options_change.step == OPTIONS_RESTART);
+    assert_no_restart();
+    RUN_UNTIL(fsm_roll_runs(shop));
+    assert_no_restart();
+    assert_end("321", "3", NULL);
+}
+
+static void operator_cannot_restart_while_the_change_is_undone(void **state)
+{
+    (void)state;
+    scene.refuse = FSM_BIT(DB3);
+    RUN_UNTIL(shop->options_change.step == OPTIONS_UNDO);
+    assert_no_restart();
+}
+
+static void operator_can_bring_back_a_server_that_the_change_left_down(void **state)
 {
     char why[FSM_TEXT_SIZE];
     struct text text = TEXT_ON(why);
     (void)state;
-    assert_int_equal(roll_judge(&in, &(struct fsm_cmd_roll){.act = ROLL_ACT_BEGIN}, &text), FSM_UNSAFE);
-    assert_non_null(strstr(why, "options of shop are being changed"));
+    scene.need_restart = FSM_BIT(DB3);
+    RUN_UNTIL(scene.stopped[0] != '\0');
+    roll_halt(&in, "its start has failed", w->update);
+    (void)world_propose(w, &w->update->command);
+    RUN_UNTIL(shop->options_change.step == OPTIONS_UNDO);
+    assert_int_equal(roll_judge(&in, &(struct fsm_cmd_roll){.act = ROLL_ACT_BEGIN}, &text), FSM_OK);
 }
 
 static void master_comes_last(void **state)
@@ -235,7 +267,9 @@ int main(void)
         TEST(master_comes_last), TEST(only_those_restart_that_need_it), TEST(refused_value_does_not_reach_the_master),
         TEST(crash_stops_the_change), TEST(lost_agent_stops_the_change), TEST(failed_start_ends_the_restart),
         TEST(restart_without_effect_is_not_repeated), TEST(impossible_restart_takes_it_back),
-        TEST(cancelled_restart_takes_it_back), TEST(refusals), TEST(operator_cannot_restart_while_values_are_set),
+        TEST(cancelled_restart_takes_it_back), TEST(refusals), TEST(operator_cannot_restart_until_the_change_ends),
+        TEST(operator_cannot_restart_while_the_change_is_undone),
+        TEST(operator_can_bring_back_a_server_that_the_change_left_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
