@@ -1827,7 +1827,7 @@ paths:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
                 kill_after: {type: string, pattern: "^[0-9]+[smhd]$", description: "wait so long for long transactions, DDL and locks, then end their sessions"}
-                anyway: {type: boolean, description: "continue despite open temporary tables, or clients of a master that read_only does not stop, or an older cluster that replicates from this one"}
+                anyway: {type: boolean, description: "continue despite open temporary tables, or clients of a master that read_only does not stop, an older cluster that replicates from this one, or a manager that is away"}
                 run: {type: string, minLength: 1, maxLength: 63, description: "each agent runs this file of its programs.dir while its mysqld is down"}
                 back: {type: boolean, description: "switch back to the first master at the end"}
       responses:

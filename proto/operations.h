@@ -425,7 +425,7 @@ COMMAND(RUN(run_cluster_restart), "cluster restart", "CLUSTER", "restart or upgr
         .op = CLIENT_CLUSTER_RESTART, .role = USER_OPERATOR, .needs = {P_CLUSTER},
         .takes = {P_RUN, P_BACK, P_DRY_RUN, P_KILL_AFTER, P_YES, P_ANYWAY}, .end = END_OF_ROLL,
         .example = "shop --run update --back",
-        .texts = {{P_ANYWAY, HOLDS_TEXT ", or an older cluster that replicates from this one"}})
+        .texts = {{P_ANYWAY, HOLDS_TEXT ", an older cluster that replicates from this one, or a manager that is away"}})
 
 CHANGE(CLUSTER_CANCEL, 64, OP_CLUSTER | OP_NEEDS_MASTER | OP_LEADS_OUT, answer_roll_cancel, say_roll_cancelled)
 COMMAND(PLAIN, "cluster cancel", "CLUSTER", "halt a rolling restart, or give up a halted one",

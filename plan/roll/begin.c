@@ -38,7 +38,8 @@ static bool can_switch_over(const struct work *w, struct text *why)
     return false;
 }
 
-static bool can_spare_each(const struct work *w, fsm_set servers, struct text *why)
+static bool can_spare_each(const struct work *w, fsm_set servers, const struct fsm_roll_options *options,
+                           struct text *why)
 {
     struct fsm_cmd_maintenance on;
     char buffer[2 * FSM_TEXT_SIZE];
@@ -49,6 +50,7 @@ static bool can_spare_each(const struct work *w, fsm_set servers, struct text *w
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_set_has(servers, i) && ready_maintenance(w, i, &on, why) != READY) return false;
+        if (fsm_set_has(servers, i) && ready_managers(w, i, options, why) != READY) return false;
     }
     return !fsm_set_has(servers, w->cluster->master) || can_switch_over(w, why);
 }
@@ -83,7 +85,8 @@ enum fsm_code roll_judge(const struct plan_input *input, const struct fsm_cmd_ro
     for (uint8_t i = 0; i < w.cluster->servers_n; i++) {
         if (fsm_set_has(needed, i) && ready_agent(&w, i, begin->options.program, why) != READY) return FSM_UNSAFE;
     }
-    return rest.current != FSM_SERVER_NONE || can_spare_each(&w, rest.waiting, why) ? FSM_OK : FSM_UNSAFE;
+    if (rest.current != FSM_SERVER_NONE) return FSM_OK;
+    return can_spare_each(&w, rest.waiting, &begin->options, why) ? FSM_OK : FSM_UNSAFE;
 }
 
 /* --- the dry run --- */

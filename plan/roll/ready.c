@@ -126,6 +126,36 @@ enum readiness ready_agent(const struct work *w, uint8_t server, const char *pro
     return NOT_READY;
 }
 
+static bool runs_beside(const struct work *w, uint8_t manager, uint8_t server)
+{
+    const struct fsm_member *member = fsm_member_named(w->in->state, w->in->view->managers[manager].name);
+    char own[FSM_ADDRESS_SIZE], its[FSM_ADDRESS_SIZE];
+    uint16_t port;
+    return member != NULL && evidence_address(member->address, own, &port) &&
+           evidence_address(w->cluster->servers[server].address, its, &port) && text_equal(own, its);
+}
+
+enum readiness ready_managers(const struct work *w, uint8_t server, const struct fsm_roll_options *options,
+                              struct text *why)
+{
+    const struct view *view = w->in->view;
+    unsigned elsewhere_n = 0, left_n = 0;
+    const char *away = NULL;
+    if (options->program[0] == '\0' || options->anyway) return READY;
+    for (uint8_t m = 0; m < view->managers_n; m++) {
+        if (runs_beside(w, m, server)) continue;
+        elsewhere_n++;
+        if (evidence_stores_log(view, m)) left_n++;
+        else away = view->managers[m].name;
+    }
+    if (left_n >= evidence_majority(view)) return READY;
+    if (elsewhere_n == view->managers_n) return READY; /* Its host has no manager. */
+    if (elsewhere_n < evidence_majority(view)) return READY; /* The majority always needs its host: no wait helps. */
+    text_addf(why, "%s: the manager %s is away, so a reboot of this host would end the majority of the managers: bring "
+                   "it back (if %s reboots nothing: --anyway)", work_name(w, server), away, options->program);
+    return NOT_READY;
+}
+
 enum readiness ready_maintenance(const struct work *w, uint8_t server, struct fsm_cmd_maintenance *on,
                                  struct text *why)
 {

@@ -21,6 +21,9 @@ enum readiness ready_server(const struct work *w, uint8_t server, struct text *w
 enum readiness ready_cluster(const struct work *w, uint8_t except, struct text *why);
 /* Its agent can restart it, and has the program. */
 enum readiness ready_agent(const struct work *w, uint8_t server, const char *program, struct text *why);
+/* The managers keep their majority if the program reboots its host. */
+enum readiness ready_managers(const struct work *w, uint8_t server, const struct fsm_roll_options *options,
+                              struct text *why);
 /* Its maintenance would be granted. '*on' gets the command for that. */
 enum readiness ready_maintenance(const struct work *w, uint8_t server, struct fsm_cmd_maintenance *on,
                                  struct text *why);

@@ -87,6 +87,7 @@ static enum readiness check_departure(const struct work *w, uint8_t server, stru
     bool has_asked = s->roll_step == ROLL_PREPARE && fsm_roll_may_end_window(s);
     enum readiness readiness = ready_cluster(w, has_asked ? server : FSM_SERVER_NONE, why);
     if (readiness == READY) readiness = ready_agent(w, server, options->program, why);
+    if (readiness == READY) readiness = ready_managers(w, server, options, why);
     if (readiness != READY || options->anyway || temporary_count(w->cluster, w->in->view, server) == 0)
         return readiness;
     temporary_describe(w->cluster, w->in->view, server, why);

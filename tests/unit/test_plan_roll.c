@@ -230,6 +230,58 @@ static void waits_for_a_catch_up_however_long(void **state)
     assert_ends(PLAN_STATE_FINISHED, "is the master", "321");
 }
 
+/* All servers are at 127.0.0.1. */
+static void place_managers(const char *first, const char *second, const char *third)
+{
+    const char *addresses[WORLD_MANAGERS] = {first, second, third};
+    w->state->members_n = WORLD_MANAGERS;
+    w->state->members_next = WORLD_MANAGERS + 1;
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) {
+        w->state->members[m] = (struct fsm_member){.id = m + 1u, .role = MEMBER_VOTER, .want = MEMBER_VOTER};
+        (void)TEXT_COPY(w->state->members[m].name, w->view->managers[m].name);
+        (void)TEXT_COPY(w->state->members[m].address, addresses[m]);
+    }
+}
+
+static void runs_no_program_beside_a_manager_that_the_majority_needs(void **state)
+{
+    (void)state;
+    begin(3, DURABILITY_LOSSLESS);
+    place_managers("one:7401", "127.0.0.1:7402", "three:7401");
+    (void)ASK(.program = "update");
+    RUN_UNTIL(shop->servers[DB3].roll_step == ROLL_RETURN);
+    w->view->managers[2].heard = false;
+    run(10000);
+    assert_string_equal(scene.stopped, "3");
+    w->view->managers[2].heard = true;
+    RUN_UNTIL(shop->servers[DB2].roll_step == ROLL_RETURN);
+    w->view->managers[2].heard = false;
+    assert_ends(PLAN_STATE_FAILED, "the manager m3 is away", "32");
+    assert_has(ASK(.program = "update"), "the manager m3 is away");
+    (void)ASK(.program = "update", .anyway = true);
+    assert_ends(PLAN_STATE_FINISHED, "is the master", "321");
+}
+
+static void goes_on_without_a_manager_whose_return_would_change_nothing(void **state)
+{
+    static const struct {
+        const char *first, *second, *third;
+        struct fsm_roll_options options;
+    } cases[] = {
+        {"one:7401", "127.0.0.1:7402", "three:7401", {.program = ""}},
+        {"one:7401", "two:7401", "three:7401", {.program = "update"}},
+        {"127.0.0.1:7401", "127.0.0.1:7402", "127.0.0.1:7403", {.program = "update"}},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        begin(3, DURABILITY_LOSSLESS);
+        place_managers(cases[i].first, cases[i].second, cases[i].third);
+        w->view->managers[2].heard = false;
+        (void)ask(cases[i].options);
+        assert_ends(PLAN_STATE_FINISHED, "is the master", "321");
+    }
+}
+
 static void asks_nobody_to_start_a_server_that_runs(void **state)
 {
     (void)state;
@@ -450,6 +502,8 @@ int main(void)
         TEST(the_dry_run_says_what_the_servers_allow),
         TEST(refuses_before_any_change),
         TEST(waits_for_a_catch_up_however_long),
+        TEST(runs_no_program_beside_a_manager_that_the_majority_needs),
+        TEST(goes_on_without_a_manager_whose_return_would_change_nothing),
         TEST(asks_nobody_to_start_a_server_that_runs),
         TEST(halts_and_resumes),
         TEST(a_resumed_program_also_runs_on_new_servers),
