@@ -128,10 +128,10 @@ static bool are_readers_upgraded(struct work *w, uint8_t successor)
         const struct fsm_cluster *reader = &w->in->state->clusters[c];
         for (uint8_t i = 0; i < reader->servers_n; i++) {
             unsigned series = w->in->others[c] != NULL ? series_of(w->in->others[c], i) : 0;
-            if (series == 0 && reader->servers[i].state == SERVER_MEMBER) {
+            if (series == 0) {
                 TEXT_FORMAT(unread, "%s replicates from this cluster, and the version of its server %s is not known: "
                             "bring that back, or add --anyway", reader->name, reader->servers[i].name);
-            } else if (series != 0 && series < series_of(w->in->view, successor)) {
+            } else if (series < series_of(w->in->view, successor)) {
                 HALT(w, "%s replicates from this cluster, and would have an older release series than its source: "
                         "upgrade it first, or add --anyway", reader->name);
                 return false;

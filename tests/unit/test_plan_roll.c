@@ -24,6 +24,7 @@ static struct scene {
     const char *installs;  /* The version that the program brings. */
     enum fsm_job_kind failing;
     fsm_set lagging, with_temporary_tables;
+    enum fsm_server_state far_state; /* Of db2 in the cluster "far"; none: it is a member. */
 } scene;
 
 static void look(void)
@@ -438,6 +439,7 @@ static const struct fsm_command *step_with_reader(const char *version, fsm_set u
     (void)TEXT_COPY(state.clusters[1].name, "far");
     state.graph.readers[0] = ring_one(1);
     view = *w->view;
+    if (scene.far_state != fsm_server_state_none) state.clusters[1].servers[DB2].state = scene.far_state;
     for (uint8_t i = 0; i < shop->servers_n; i++)
         (void)TEXT_COPY(view.managers[view.self].servers[i].facts.version, fsm_set_has(unread, i) ? "" : version);
     in.state = &state;
@@ -460,6 +462,8 @@ static void an_upgrade_waits_for_the_clusters_that_read_this_one(void **state)
     assert_null(step_with_reader(scene.installs, FSM_BIT(DB2)));
     for (int64_t end = w->now + LONG_MS; w->now < end;) world_tick(w);
     assert_has(step_with_reader(scene.installs, FSM_BIT(DB2))->u.roll.text, "version of its server db2 is not known");
+    for (scene.far_state = SERVER_NEW; scene.far_state < fsm_server_state_count; scene.far_state++)
+        assert_has(step_with_reader(scene.installs, FSM_BIT(DB2))->u.roll.text, "db2 is not known");
 }
 
 static void names_the_version_of_a_replica_that_stops_under_a_newer_master(void **state)
