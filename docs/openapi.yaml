@@ -2517,8 +2517,8 @@ paths:
               properties:
                 cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
                 dry_run: {type: boolean, description: "show what would be done, change nothing"}
-                accept_loss: {type: boolean, description: "let a blocked channel continue without the transactions that it lacks"}
-                anyway: {type: boolean, description: "let a blocked channel take all of the lost cluster's transactions"}
+                accept_loss: {type: boolean, description: "let every survivor give up a relay log with the lost cluster's transactions"}
+                anyway: {type: boolean, description: "let every survivor take all of the lost cluster's transactions"}
       responses:
         "200":
           description: Done.

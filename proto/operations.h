@@ -646,11 +646,12 @@ COMMAND(RUN(run_channel_change), "channel remove", "NAME", "end a channel, and d
 CHANGE(CHANNEL_HEAL, 37, OP_CLUSTER | OP_NEEDS_READING | OP_DRY_RUN | OP_LEADS_OUT, answer_channel, say_healed)
 COMMAND(RUN(run_channel_change), "channel heal", "CLUSTER", "declare a cluster lost, and close its ring",
         "For on_cluster_lost: ask. Refused (exit code 5) while one of its servers answers or sends. --accept-loss and "
-        "--anyway are for a channel that is blocked; `ring status` says which.",
+        "--anyway are for a channel that is blocked; `ring status` says which. Each holds for all channels of the "
+        "survivors until the cluster returns.",
         .op = CLIENT_CHANNEL_HEAL, .role = USER_OPERATOR, .needs = {P_CLUSTER},
         .takes = {P_DRY_RUN, P_ACCEPT_LOSS, P_ANYWAY}, .end = END_OF_RING, .example = "east --dry-run",
-        .texts = {{P_ANYWAY, "let a blocked channel take all of the lost cluster's transactions"},
-                  {P_ACCEPT_LOSS, "let a blocked channel continue without the transactions that it lacks"}})
+        .texts = {{P_ANYWAY, "let every survivor take all of the lost cluster's transactions"},
+                  {P_ACCEPT_LOSS, "let every survivor give up a relay log with the lost cluster's transactions"}})
 
 CHANGE(CHANNEL_RETURN, 38, OP_CLUSTER | OP_NEEDS_READING | OP_DRY_RUN, answer_channel, say_returning)
 COMMAND(RUN(run_channel_change), "channel return", "CLUSTER", "take a lost cluster back into its ring",
