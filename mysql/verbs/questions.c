@@ -1,4 +1,6 @@
 /* The scripts' questions about the facts of a server. PURE. */
+#include <stdlib.h>
+
 #include "lib/base/mark.h"
 #include "model/position.h"
 #include "mysql/verbs/verbs.h"
@@ -33,6 +35,11 @@ bool script_has_all_received(const struct script *s)
         if (!script_contains(s, s->facts->executed, s->facts->channels[c].received)) return false;
     }
     return true;
+}
+
+bool script_is_in_first_second(const struct script *s)
+{
+    return strtoull(s->run->clock, NULL, 10) == s->facts->started_s;
 }
 
 const char *script_master_refusal(const struct script *s)

@@ -544,6 +544,8 @@ enum verb_next script_follow(struct script *s)
     bool was_touched = (s->run->stage & (STAGE_POINTED | STAGE_RESTARTED)) != 0;
 
     if (restores_strict_mode(s)) return script_send(s);
+    /* A4: after a restart that does not show, it would be trusted to have all that it acknowledged. */
+    if (is_acker && script_is_in_first_second(s)) return script_poll(s, END_OF_FIRST_SECOND);
     if (is_at_freeze(s) && script_once(s, STAGE_RESUMED)) return s->dialect->resume_at_freeze(s);
     if (is_idle_source(s) && script_once(s, STAGE_NO_SOURCE)) return script_stop_being_source(s);
     if (has_own_account_failed(s)) return point_again(s, is_acker);

@@ -3,8 +3,6 @@
  * Order (A5, S1): the server becomes a semi-sync source while it is read-only; an acker attaches; the reign row is
  * acknowledged; the server opens. Failure modes: a verb before OPEN fails: it can be repeated or left as it is, since
  * the server stays read-only; REIGN_ROW may wait for an ack for ever, so it has a session of its own. */
-#include <stdlib.h>
-
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/position.h"
@@ -161,13 +159,10 @@ static enum verb_next make_source(struct script *s)
     return script_send(s);
 }
 
-/* An incarnation is the second of the start. Until that second is over, the next run of mysqld could get the same one,
- * and a master that comes back read-only would count as closed by hand. */
+/* After a restart that does not show, a master that comes back read-only would count as closed by hand. */
 static enum verb_next end_promote(struct script *s)
 {
-    bool is_first_second = strtoull(s->run->clock, NULL, 10) == s->facts->started_s;
-
-    return is_first_second ? script_poll(s, "the end of the second in which it was started") : script_done(s);
+    return script_is_in_first_second(s) ? script_poll(s, END_OF_FIRST_SECOND) : script_done(s);
 }
 
 enum verb_next script_promote(struct script *s)

@@ -124,6 +124,9 @@ bool script_is_past(const struct script *s);      /* PLACE_PAST. */
 /* Ends the verb as FAILED because of script_is_past(); 'what' says what was not done. */
 enum verb_next script_fail_past(struct script *s, const char *what);
 bool script_has_all_received(const struct script *s);
+/* An incarnation is the second of the start. True until that is over: the next run of mysqld could get the same one. */
+bool script_is_in_first_second(const struct script *s);
+#define END_OF_FIRST_SECOND "the end of the second in which it was started"
 /* ENROL: why the declared master is refused; NULL: it is not, or the server is a replica. */
 const char *script_master_refusal(const struct script *s);
 

@@ -328,6 +328,23 @@ static void test_flag_is_set_before_the_receiver_starts(void **state)
     assert_true(at("SET GLOBAL rpl_semi_sync_slave_enabled = 0") < at("START SLAVE '' IO_THREAD"));
 }
 
+/* A4: its next run could have the same incarnation. */
+static void test_no_acker_in_the_second_of_its_start(void **state)
+{
+    (void)state;
+    struct verb v = a_verb(VERB_FOLLOW);
+
+    as_revoked();
+    model.s.uptime = "0";
+    v.is_acker = true;
+    refused(&v, "the second in which it was started");
+    v.is_acker = false;
+    done(&v);
+    model.s.uptime = "1";
+    v.is_acker = true;
+    done(&v);
+}
+
 /* A plan that failed had promoted it: as a semi-sync source its applier would wait for acks for ever (SS-15). */
 static void test_follower_is_no_source(void **state)
 {
@@ -728,6 +745,7 @@ int main(void)
         T(test_server_with_own_transactions_does_not_attach),
         T(test_rejoin_waits_until_the_master_accepts),
         T(test_flag_is_set_before_the_receiver_starts),
+        T(test_no_acker_in_the_second_of_its_start),
         T(test_follower_is_no_source), T(test_own_reign_row_counts_as_executed),
         T(test_only_the_very_target_is_executed),
         T(test_catch_up_that_is_past_its_target_ends_receiving),
