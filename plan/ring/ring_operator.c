@@ -150,7 +150,9 @@ static bool has_any_lost_tail(const struct work *w, struct text *t)
     RING_EACH(c, ring_upstream(w->in->state, w->in->cluster)) {
         struct ring_other room;
         const struct work *from = ring_other(w, c, &room);
-        if (from != NULL && ring_has_lost_tail(w, from, t)) return true;
+        /* A cluster that is away may never be back, and no rebuild from it is possible. Its link is judged anyway. */
+        if (from == NULL || ring_master(w, c) == NULL) continue;
+        if (ring_has_lost_tail(w, from, t)) return true;
     }
     return false;
 }

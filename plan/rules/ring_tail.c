@@ -7,6 +7,7 @@
 #include "fsm/salvage.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
+#include "plan/evidence.h"
 #include "plan/rules/overrun.h"
 #include "plan/rules/ring.h"
 
@@ -69,10 +70,21 @@ static bool is_beyond_failover(const struct work *w, const struct work *from, ui
     return false;
 }
 
+/* A replica sends also while the master is not read, and a link that runs is not judged again. So the last reading
+ * counts then: a master gets nothing more from its predecessors. NULL: there is none. */
+static const struct view_facts *find_master(const struct work *from)
+{
+    const struct fsm_cluster *c = from->cluster;
+    if (c->master == FSM_SERVER_NONE) return NULL;
+    if (work_reads(from, c->master)) return facts_of(from, c->master);
+    const struct view_facts *last = evidence_last_facts(from->in->view, c->master);
+    return last->set && text_equal(last->identity, c->servers[c->master].identity) ? last : NULL;
+}
+
 bool ring_has_lost_tail(const struct work *w, const struct work *from, struct text *t)
 {
     const struct fsm_cluster *c = from->cluster;
-    const struct view_facts *master = ring_master(from, from->in->cluster);
+    const struct view_facts *master = find_master(from);
     char has[FSM_GTID_SIZE];
     if (master == NULL) return false;
     ring_received(w->cluster, ring_master(w, w->in->cluster), has);
@@ -82,6 +94,12 @@ bool ring_has_lost_tail(const struct work *w, const struct work *from, struct te
         bool is_ahead = i != c->master && position_is_ahead(c->flavour, has, master->binlog, c->servers[i].server_id);
         /* A standby site is compared with the fork instead, and its tail is undone (G5). */
         if (!is_ahead && i != author && (fsm_site_is_in_set(c) || !is_beyond_failover(w, from, i, has))) continue;
+        if (!work_reads(from, c->master)) { /* An old reading is no reason for a rebuild. */
+            text_addf(t, "%s has transactions of %s that the master of %s lacked when it was last read, and could skip "
+                         "new ones: the channel waits until that master answers; see regent status",
+                      w->cluster->name, c->servers[i].name, c->name);
+            return true;
+        }
         text_addf(t, "%s has transactions of %s that the master of %s lacks, and would skip new ones with the "
                      "same numbers: rebuild it from that cluster. ", w->cluster->name, c->servers[i].name, c->name);
         ring_add_only_here(w, t);
