@@ -115,11 +115,16 @@ static bool would_come_again(const struct work *w, const struct view_channel *li
     return is_at_source(w, link) && !is_passed_over(w, find_source(w, link, &sender));
 }
 
+static bool has_received(const struct work *w, uint8_t server, const char *position)
+{
+    if (!work_may_touch(w, server) || !work_reads(w, server)) return false;
+    return position_contains(w->cluster->flavour, choose_received(w, server), position);
+}
+
 static bool has_replica_with(const struct work *w, const char *position)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!work_may_touch(w, i) || !work_reads(w, i)) continue;
-        if (position_contains(w->cluster->flavour, choose_received(w, i), position)) return true;
+        if (i != w->cluster->master && has_received(w, i, position)) return true;
     }
     return false;
 }
@@ -168,6 +173,7 @@ bool head_can_reach_due(const struct work *w, struct text *t)
     if (c->site.stage == fsm_site_stage_none) return true;
     if (c->site.stage == SITE_CATCHING_UP && !head_lacks_source(w)) return true;
     if (has_replica_with(w, c->site.due)) return true;
+    if (has_received(w, c->master, c->site.due)) return true; /* It continues, or its successor fetches from it. */
     text_addf(t, "no replica has all transactions of the former primary site: bring back %s (last resort: regent "
                  "failover %s --accept-loss)", work_name(w, c->master), c->name);
     return false;

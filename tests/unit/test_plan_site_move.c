@@ -737,6 +737,26 @@ static void a_head_is_kept_while_only_other_managers_have_seen_its_restart(void 
     assert_non_null(strstr(update.why, "stays the head"));
 }
 
+/* North has become primary, and fetches from west what east had sent only there. */
+static void the_head_of_a_donor_is_not_its_own_replica(void **arg)
+{
+    const struct work w = turn_to_west();
+    struct fsm_cluster *north = &x->state->clusters[SITES_N];
+    (void)arg;
+    *north = *west;
+    (void)TEXT_COPY(north->name, "north");
+    (void)TEXT_COPY(north->channels[0].spec.from, "west");
+    north->site = (struct fsm_site){.primary = "north", .former = "east", .stage = SITE_CATCHING_UP, .due = "0-1-10"};
+    east->site = west->site = (struct fsm_site){.primary = "north"};
+    assert_false(head_has_last_copy(&w));
+    for (uint8_t i = ACKER; i < SERVERS_N; i++) (void)TEXT_COPY(facts(WEST, i)->executed, "0-1-9");
+    assert_true(head_has_last_copy(&w));
+    west->site = north->site; /* A new primary site still counts on its head: a failover fetches from it. */
+    west->site.stage = SITE_OPENING;
+    struct text why = TEXT_ON(said);
+    assert_true(head_can_reach_due(&w, &why));
+}
+
 static void a_long_relay_log_is_read_to_its_end(void **arg)
 {
     struct view_channel *link = lose_east(MASTER, "");
@@ -933,6 +953,7 @@ int main(void)
         TEST(a_former_head_keeps_only_a_last_copy),
         TEST(a_restart_of_the_former_head_alone_keeps_no_site_closed),
         TEST(a_head_is_kept_while_only_other_managers_have_seen_its_restart),
+        TEST(the_head_of_a_donor_is_not_its_own_replica),
         TEST(a_long_relay_log_is_read_to_its_end),
         TEST(a_link_that_was_only_being_connected_keeps_no_site_closed),
         TEST(a_former_primary_is_copied_from_a_donor_that_has_its_writes),
