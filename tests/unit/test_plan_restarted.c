@@ -288,6 +288,34 @@ static void test_refusals_of_the_state(void **state)
     w->refused_n -= 3;
 }
 
+/* db3 is a former acker whose receiver is stopped, and an attempt of this plan has stored its token there. */
+static bool is_resumed_by_detach(enum fsm_server_state state)
+{
+    begin(3, DURABILITY_LOSSLESS);
+    const struct fsm_plan *plan = restart_until(STEP_ESTABLISH);
+    c->reigns[0].ackers |= FSM_BIT(DB3);
+    c->servers[DB3].state = state;
+    w->servers[DB3].replica_flag = true;
+    w->servers[DB3].receiving = false;
+    w->servers[DB3].token = plan->token;
+    world_tick(w);
+    assert_int_equal(w->verbs[DB3].verb.kind, VERB_DETACH);
+    return w->verbs[DB3].verb.resumes;
+}
+
+static void test_repeated_detach_starts_the_receiver_of_a_member(void **state)
+{
+    (void)state;
+    assert_true(is_resumed_by_detach(SERVER_MEMBER));
+}
+
+/* An operator may have stopped it, which is not recorded there. */
+static void test_repeated_detach_starts_no_receiver_in_quarantine(void **state)
+{
+    (void)state;
+    assert_false(is_resumed_by_detach(SERVER_QUARANTINED));
+}
+
 int main(void)
 {
 #define T(test) cmocka_unit_test_teardown(test, teardown)
@@ -299,6 +327,8 @@ int main(void)
         T(test_failure_at_open_does_not_look_closed_by_hand), T(test_opened_by_hand_first),
         T(test_closed_by_hand_after_it_booted_open), T(test_refusals_of_the_state),
         T(test_third_restart_with_the_last_writes_is_a_failover), T(test_untried_acker_is_awaited),
+        T(test_repeated_detach_starts_the_receiver_of_a_member),
+        T(test_repeated_detach_starts_no_receiver_in_quarantine),
     };
     return cmocka_run_group_tests_name("plan_restarted", tests, NULL, NULL);
 }
