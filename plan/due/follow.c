@@ -203,15 +203,16 @@ static bool may_pass_refusal(const struct work *w, uint8_t server)
     if (ch == NULL || evidence_feed(w->cluster, f) != ch) return false;
     if (ch->io != VIEW_IO_NO || !passing_source_refuses(ch->io_errno) || !ch->applier) return false;
     if (ch->source_log[0] == '\0') return false; /* The source has never accepted its position. */
-    if (f->has_resumed) return true;             /* Any earlier attempt has helped. */
+    /* A twin may return. But a receiver also runs for a while before it is at the same damage again. */
+    unsigned allowed_n = f->has_resumed ? 3 : 1, attempts_n = 0;
     FOR_EACH_PLAN(w, p) {
         if (p->from != server || p->state == PLAN_STATE_RUNNING) continue;
         if (!text_equal(p->verdict, verdict_of_refusal(w))) continue;
         int64_t ended_ms = work_since_ms(w, p);
-        if (w->in->wall.us == 0) return false; /* Status has no clock. */
-        if (ended_ms < LATELY_MS && work_is_read_after(w, server, ended_ms)) return false;
+        bool has_clock = w->in->wall.us != 0; /* Status has none. */
+        if (!has_clock || (ended_ms < LATELY_MS && work_is_read_after(w, server, ended_ms))) attempts_n++;
     }
-    return true;
+    return attempts_n < allowed_n;
 }
 
 /* True when its source was replaced as master by a plan that did not reach it, and is a member again. */

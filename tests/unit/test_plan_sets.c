@@ -763,6 +763,20 @@ static void a_replica_that_is_refused_again_is_rebuilt(void **arg)
     }
 }
 
+/* It runs for a while each time, since the damage lies late in a long transaction. */
+static void a_replica_that_resumes_and_is_always_refused_is_rebuilt(void **arg)
+{
+    (void)arg;
+    begin(true);
+    more[3].has_resumed = true;
+    for (unsigned n = 0; n < 4; n++) {
+        refuse(3);
+        run(20000);
+        assert_int_equal(w->servers[3].receiving, n < 3);
+    }
+    assert_true(is_to_rebuild(3));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -797,6 +811,7 @@ int main(void)
         cmocka_unit_test_teardown(a_replica_that_was_displaced_is_started_and_not_rebuilt, end),
         cmocka_unit_test_teardown(a_reading_of_the_master_from_before_the_refusal_rebuilds_nothing, end),
         cmocka_unit_test_teardown(a_replica_that_is_refused_again_is_rebuilt, end),
+        cmocka_unit_test_teardown(a_replica_that_resumes_and_is_always_refused_is_rebuilt, end),
         cmocka_unit_test(long_sets_are_shown_by_their_difference),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
