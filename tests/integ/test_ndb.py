@@ -404,6 +404,51 @@ exec '{real}/ndb_mgm' "$@"
     assert rows | spread(ring, ["west"], ["east"]) <= ring.check()
 
 
+def test_a_cluster_is_not_replaced_while_its_reader_cannot_be_read(scene, tmp_path, monkeypatch):
+    """The state `unknown` may hide `blocked`."""
+    ring = idle(scene, PAIR, sql_nodes_n=1)
+    rows, west = spread(ring, ["east"], ["west"]), ring.master("west")
+    lose_east(ring)
+    ring.restart("east")
+    wait_for("its link is dropped", 90, lambda: not ring.master("east").slave(), 0.2)
+
+    def replace(*options):
+        code, _, err = ring.regent("channel", "replace", "east", "--from", "west", "--dir", ring["west"].directory,
+                                   "--credentials", ring["west"].admin_file, *options, check=False)
+        return code, "west would never get the rows" in err
+
+    def lock_out_probes():
+        west.sql("ALTER USER regent ACCOUNT LOCK", logged=False)
+        for session in west.sql("SELECT ID FROM information_schema.PROCESSLIST WHERE USER = 'regent'"):
+            west.sql(f"KILL {session['ID']}")
+        ring.wait_states({"east-west": "unknown"})
+
+    lock_out_probes()
+    at_first = replace("--dry-run")
+    assert replace("--dry-run", "--accept-loss") == (0, False)
+    west.sql("ALTER USER regent ACCOUNT UNLOCK", logged=False)
+    ring.wait_states({"east-west": "cut"}, 90)
+
+    real, tools = pathlib.Path(os.environ["NDB_HOME"], "bin"), tmp_path / "bin"
+    tools.mkdir()
+    (tools / "ndb_restore").symlink_to(real / "ndb_restore")
+    (tools / "ndb_mgm").write_text(f"""#!/bin/sh
+case "$*" in *BACKUP*) touch '{tmp_path}/begun'; until [ -e '{tmp_path}/go' ]; do sleep 0.1; done ;; esac
+exec '{real}/ndb_mgm' "$@"
+""")
+    (tools / "ndb_mgm").chmod(0o755)
+    with monkeypatch.context() as patch, ThreadPoolExecutor() as pool:
+        patch.setenv("NDB_HOME", str(tmp_path))
+        during_backup = pool.submit(replace)
+        try:
+            wait_for("the backup begins", 30, (tmp_path / "begun").exists, 0.1)
+            lock_out_probes()
+        finally:
+            (tmp_path / "go").touch()
+    assert (at_first, during_backup.result()) == ((5, True), (5, True))
+    assert ring.has("east", rows)
+
+
 def test_a_seeded_ring_closes_and_a_cluster_is_replaced(scene):
     ring = NdbRing(scene, epoch_ms=100)
     for cluster in ring.clusters.values():

@@ -171,6 +171,7 @@ static int check_survivors(struct replacing *r)
     {
         const char *to = field(channel, "to"), *state = field(channel, "state");
         bool may_lack = text_equal(state, "blocked") || text_equal(state, "broken") || text_equal(state, "catching-up");
+        may_lack |= text_equal(state, "unknown"); /* A reader that cannot be read may be in any of these. */
         if (!may_lack || json_object_get(r->others, to) == NULL) continue;
         SAY(&r->s, "the channel %s is %s, so %s may lack rows of %s that others have\n", field(channel, "name"), state,
             to, r->name);
@@ -236,6 +237,7 @@ static int empty(struct replacing *r)
     /* The question and the backups may have taken hours, and another operator may have returned the cluster. */
     if (rv == 0) rv = read_ring(r);
     if (rv == 0) rv = check_states(r);
+    if (rv == 0) rv = check_survivors(r);
     if (rv == 0) rv = check_new_writes(r);
     if (rv == 0) rv = tell_all(r, target, replace_forget_positions);
     while (rv == 0) {
