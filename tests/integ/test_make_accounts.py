@@ -177,6 +177,21 @@ def test_second_cluster_does_not_replace_the_passwords_of_the_first(scene, bare)
     code, _, err = group.regent("cluster", "accounts", path, *admin, check=False)
     assert code == 5 and "the managers log in to shop with [regent]" in err and not os.path.exists(bare.defaults_file)
 
+    local = group.managers[0]
+    unused = second.file(name="unused", defaults_file=scene.path("unused.cnf"))
+    for stopped in group.managers[1:], [local]:  # No leader, then no manager.
+        for manager in stopped:
+            manager.stop()
+        code, _, err = group.regent("cluster", "accounts", path, *admin, "--config", local.config, manager=local,
+                                    check=False)
+        assert code == 5 and "would hide the passwords" in err and not os.path.exists(bare.defaults_file), err
+    assert "an administrator's login" in accounts(unused, "--apply", "--config", local.config).stderr  # It gets so far.
+    done = accounts(path, *admin, "--config", scene.write("typo.yaml", "data_dri: /\n"))
+    assert done.returncode == 5 and "typo.yaml:1" in done.stderr, done.stderr
+    for manager in group.managers:
+        manager.start()
+    group.wait_ok(bare.master.name)
+
     group.regent("cluster", "remove", "shop")  # The managers keep their copies.
     code, out, _ = group.regent("cluster", "accounts", path, *admin, check=False)
     assert code == 1 and "Do not copy" in out, out

@@ -3,13 +3,16 @@
 #include "cmd/regent/cluster/share.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <string.h>
 
 #include "cmd/regent/cluster/declaration.h"
 #include "cmd/regent/render/render.h"
 #include "cmd/regent/run.h"
+#include "config/config.h"
 #include "lib/base/text.h"
 #include "lib/clock.h"
+#include "manager/credentials.h"
 #include "mysql/conn/db.h"
 
 static int read_group(const struct fsm_cluster_spec *spec, const char *suffix, struct client_account *to, struct err *e)
@@ -52,14 +55,53 @@ static bool has_read_server(json_t *status)
     return false;
 }
 
-static bool has_credentials_of(struct asker *k, const char *cluster, const struct fsm_cluster_spec *spec)
+enum use { USE_NONE, USE_POSSIBLE, USE_SEEN };
+
+static enum use ask_use(struct asker *k, json_t *cluster, const struct fsm_cluster_spec *spec)
 {
     struct client_answer a;
     struct fsm_cluster_spec its = {0};
-    json_t *declaration = ask_about(k, CLIENT_CLUSTER_SHOW, cluster, &a);
+    json_t *declaration = ask_about(k, CLIENT_CLUSTER_SHOW, field(cluster, "name"), &a);
     bool is_read = declaration != NULL && declaration_read(declaration, &its);
     json_decref(declaration);
-    return is_read && text_equal(its.defaults_file, spec->defaults_file) && text_equal(its.group, spec->group);
+    if (!is_read) return USE_POSSIBLE;
+    if (!text_equal(its.defaults_file, spec->defaults_file) || !text_equal(its.group, spec->group)) return USE_NONE;
+    return has_read_server(cluster) ? USE_SEEN : USE_POSSIBLE; /* Its accounts may be those that are created now. */
+}
+
+/* -EEXIST unless the manager of this configuration is known to have no copy that the new file would hide. */
+static int check_copy(const char *config_path, const struct fsm_cluster_spec *spec, struct err *e)
+{
+    static struct config config; /* credentials_init() keeps a pointer into it. */
+    struct db_endpoint known = {0};
+    struct err cause = {0};
+    char copy[PATH_MAX];
+    int rv = config_read(&config, config_path, &cause);
+    if (rv == 0) {
+        credentials_init(config.data_dir);
+        if (!credentials_find_copy(spec->defaults_file, copy)) return 0;
+        rv = db_endpoint_read(&known, copy, spec->group, &cause);
+        explicit_bzero(&known, sizeof known);
+    }
+    if (rv == -ENOENT) return 0;
+    if (rv == -EACCES) return 0; /* Nor can the manager read this user's new file, so it stays with its copy. */
+    if (rv != 0) {
+        return err_set(e, -EEXIST, "nothing was changed, since a new %s may hide passwords of this host's manager. "
+                       "First correct this: %s", spec->defaults_file, cause.text);
+    }
+    return err_set(e, -EEXIST, "nothing was changed, since a new %s would hide the passwords that this host's manager "
+                   "has for [%s], and a cluster may need them: run this command on the host that has that file, or "
+                   "choose another `credentials.group`", spec->defaults_file, spec->group);
+}
+
+static int check_local_copies(const struct cli *cli, const struct fsm_cluster_spec *spec, struct err *e)
+{
+    glob_t files = {0};
+    int rv = 0;
+    (void)glob(cli->config != NULL ? cli->config : "/etc/regent/regentd.yaml", 0, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc && rv == 0; i++) rv = check_copy(files.gl_pathv[i], spec, e);
+    globfree(&files);
+    return rv;
 }
 
 int share_check_unused(const struct cli *cli, const struct fsm_cluster_spec *spec, struct err *e)
@@ -70,17 +112,21 @@ int share_check_unused(const struct cli *cli, const struct fsm_cluster_spec *spe
     int rv = 0;
     if (!start_asker(cli, &k)) return err_set(e, -EINVAL, "the managers cannot be asked");
     json_t *status = ask_about(&k, CLIENT_STATUS, "", &a), *cluster;
+    bool is_in_doubt = status == NULL;
     json_array_foreach(field_array(status, "clusters"), i, cluster)
     {
         const char *name = field(cluster, "name");
-        if (rv != 0 || !has_read_server(cluster) || !has_credentials_of(&k, name, spec)) continue;
+        enum use use = ask_use(&k, cluster, spec);
+        is_in_doubt |= use == USE_POSSIBLE;
+        if (use != USE_SEEN) continue;
         rv = err_set(e, -EEXIST, "the managers log in to %s with [%s] of %s, which this host lacks: run this command "
                      "on the host that has that file, or choose another `credentials.group`", name, spec->group,
                      spec->defaults_file);
+        break;
     }
     json_decref(status);
     asker_fini(&k);
-    return rv;
+    return rv == 0 && is_in_doubt ? check_local_copies(cli, spec, e) : rv;
 }
 
 enum client_code share_accounts(const struct cli *cli, const struct fsm_cluster_spec *spec, const char *const *suffixes,

@@ -11,7 +11,7 @@ enum client_code share_accounts(const struct cli *cli, const struct fsm_cluster_
                                 unsigned suffixes_n);
 
 /* For passwords that were just drawn. -EEXIST when the managers use others under the same file and group: a new file
- * would hide this host's copy of them. A group that does not answer is no obstacle. */
+ * would hide this host's copy of them. When the managers cannot tell, such a copy is reason enough. */
 int share_check_unused(const struct cli *cli, const struct fsm_cluster_spec *spec, struct err *e) MUST_CHECK;
 
 #endif
