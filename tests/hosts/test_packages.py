@@ -123,10 +123,14 @@ class TestMariadb:
         hosts.shell(master, f"echo 'vip: {{address: {VIP}}}' >>/etc/regent/agent.yaml; {restart}")
         wait_for("it has the address", 30, lambda: VIP in hosts.shell(master, "ip address"), 0.2)
         assert f"the virtual IP {VIP}" in refused_removal(hosts, master)
-        hosts.shell(master, f"sed -i /^vip:/d /etc/regent/agent.yaml; {restart}")
+        hosts.shell(master, "echo 'typo: 1' >>/etc/regent/agent.yaml")
+        assert "its configuration cannot be read" in refused_removal(hosts, master)
+        hosts.shell(master, f"sed -i '/^vip:/d; /^typo:/d' /etc/regent/agent.yaml; {restart}")
         hosts.shell("db3", "touch /var/lib/regent-agent/incomplete")
         assert "a rebuild has not finished" in refused_removal(hosts, "db3")
-        hosts.shell("db3", "rm /var/lib/regent-agent/incomplete")
+        hosts.shell("db3", "systemctl stop regent-agent; echo 'typo: 1' >>/etc/regent/agent.yaml")
+        assert "a rebuild has not finished" in refused_removal(hosts, "db3")
+        hosts.shell("db3", f"rm /var/lib/regent-agent/incomplete; sed -i /^typo:/d /etc/regent/agent.yaml; {restart}")
 
     def test_removal_is_refused_under_a_lease(self, hosts):
         master = wait_whole(hosts)
@@ -135,6 +139,12 @@ class TestMariadb:
         wait_for("the lease is held", 60, lambda: hosts.status()["lease"]["state"] == "held", 0.5)
         assert "regent cluster pause shop" in refused_removal(hosts, master)
         assert "regent member remove" in refused_removal(hosts, "ops")
+        hosts.shell("ops", "cd /run/regent; mv regentd.sock other.sock")  # Its manager goes on listening there.
+        assert "systemctl stop regentd" in refused_removal(hosts, "ops")
+        hosts.shell("ops", "sed -i s/regentd.sock/other.sock/ /etc/regent/regentd.yaml")
+        assert "regent member remove" in refused_removal(hosts, "ops")
+        hosts.shell("ops", "cd /run/regent; mv other.sock regentd.sock; "
+                           "sed -i s/other.sock/regentd.sock/ /etc/regent/regentd.yaml")
         assert wait_whole(hosts) == master
         hosts.shell(master, "systemctl stop regent-agent")
         assert "systemctl start regent-agent" in refused_removal(hosts, master)
