@@ -263,9 +263,9 @@ static bool is_ahead_in_ring(const struct work *w, const char *position)
 static bool has_undone_of_ring(const struct work *w, const struct returning *r)
 {
     RING_EACH(c, ring_upstream(w->in->state, w->in->cluster)) {
-        struct ring_other room;
-        const struct work *from = c != w->in->cluster ? ring_other(w, c, &room) : NULL;
-        if (from == NULL || overrun_find_reuse(from, r->base, r->base) == FSM_SERVER_NONE) continue;
+        const struct plan_input in = {.state = w->in->state, .cluster = c, .view = w->in->others[c]};
+        const struct work from = {.in = &in, .cluster = &in.state->clusters[c]};
+        if (c == w->in->cluster || overrun_find_reuse(&from, r->base, r->base) == FSM_SERVER_NONE) continue;
         MARK(rejoin_has_undone_of_ring);
         return true;
     }

@@ -337,13 +337,32 @@ static bool set_aside_for_good(struct work *w, uint8_t server)
     return true;
 }
 
+/* Without a reading the state tells: a master has the target of its own promotion, unless it had a tail since. */
+static bool master_has_target(const struct work *w, const struct fsm_plan *p)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view *view = w->in->view;
+    if (view != NULL && work_reads(w, c->master)) {
+        return position_contains(c->flavour, facts_of(w, c->master)->binlog, p->target);
+    }
+    const struct view_facts *last = view != NULL ? evidence_last_facts(view, c->master) : NULL;
+    if (last != NULL && position_contains(c->flavour, last->binlog, p->target)) return true;
+    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, c->master);
+    FOR_EACH_PLAN(w, own) {
+        if (!fsm_plan_is_promotion(own) || own->epoch != c->epoch || own->to != c->master) continue;
+        if (saved != NULL && saved->id > own->token) continue;
+        if (position_contains(c->flavour, own->target, p->target)) return true;
+    }
+    return false;
+}
+
 /* The new transactions come after the target of that promotion, so a server without the target has the old ones. */
 uint8_t overrun_find_reuse(const struct work *w, const char *executed, const char *received)
 {
     if (!traits_of(w->cluster)->has_gtid_sets || w->in->state->salvages_n == 0) return FSM_SERVER_NONE;
     FOR_EACH_PLAN(w, p) {
         if (w->cluster->master == FSM_SERVER_NONE || !has_reused(w, executed, p)) continue;
-        if (!position_contains(w->cluster->flavour, facts_of(w, w->cluster->master)->binlog, p->target)) continue;
+        if (!master_has_target(w, p)) continue;
         if (!position_contains(w->cluster->flavour, received, p->target)) return p->to;
     }
     return FSM_SERVER_NONE;

@@ -30,7 +30,7 @@ bool overrun_is_of_other_data(const struct fsm_cluster *cluster, const struct fs
  * look sound then. True when it proposed. */
 bool overrun_keep_out(struct work *w);
 /* MySQL: the server of this cluster whose undone transactions are in those positions, and which has used their GTIDs
- * again; or none. The positions may be those of another cluster. */
+ * again; or none. The positions may be those of another cluster. 'w' needs no view. */
 uint8_t overrun_find_reuse(const struct work *w, const char *executed, const char *received);
 /* Why such a replica is no candidate, acker, source or donor, also before it is quarantined; NULL: it is sound. */
 const char *overrun_problem(const struct work *w, uint8_t server);
