@@ -159,6 +159,10 @@ static bool is_row_in_history(const struct work *w, uint64_t epoch)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         bool counts = i == w->cluster->master || epoch == w->cluster->epoch;
         if (counts && filter_has_reign(facts_of(w, i), epoch)) return true;
+        if (i != w->cluster->master) continue;
+        /* The leader may never have read it. A reading from before its reign may show a row that was undone since. */
+        const struct view_facts *last = evidence_last_facts(w->in->view, i);
+        if (filter_has_reign(last, w->cluster->epoch) && filter_has_reign(last, epoch)) return true;
     }
     return false;
 }

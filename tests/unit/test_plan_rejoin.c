@@ -496,6 +496,36 @@ static void the_undo_of_a_removed_cluster_counts_only_for_the_same_data(void **s
     assert_true(overrun_set_aside(&work));
 }
 
+static void any_manager_may_have_read_the_reign_rows_of_a_lost_master(void **state)
+{
+    static struct fsm_state copy;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    struct plan_input in;
+    (void)state;
+    begin(3);
+    world_write(&w->servers[DB2], 3);
+    world_run(w, 2000);
+    world_input(w, &in, outcomes);
+    copy = *w->state;
+    in.state = &copy;
+    struct work work = {.in = &in, .cluster = &copy.clusters[0]};
+    struct view_observation *seen = w->view->managers[w->view->self].servers;
+    struct view_facts *by_other = &w->view->managers[(w->view->self + 1) % w->view->managers_n].servers[DB2].facts;
+    /* db2 has used the numbers of an undone tail again, in the reign before its present one. */
+    unsigned long long earlier = copy.clusters[0].epoch++;
+    copy.salvages[copy.salvages_n++] = (struct fsm_salvage){
+        .id = 1, .cluster = "shop", .server = "db2", .is_undone = true, .tail = {.until = "0-2-9999"}};
+    seen[DB2] = (struct view_observation){.outcome = VIEW_REFUSED, .ok_age_ms = -1};
+
+    TEXT_FORMAT(by_other->reigns, "%llu,%llu", earlier + 1, earlier);
+    assert_non_null(overrun_problem(&work, DB3));
+    TEXT_FORMAT(by_other->reigns, "%llu", earlier); /* That row may have been undone since this reading. */
+    assert_null(overrun_problem(&work, DB3));
+    TEXT_FORMAT(by_other->reigns, "%llu,%llu", earlier + 1, earlier);
+    TEXT_FORMAT(seen[DB3].facts.reigns, "%llu", earlier);
+    assert_null(overrun_problem(&work, DB3));
+}
+
 int main(void)
 {
 #define TEST(test) cmocka_unit_test_teardown(test, teardown)
@@ -523,6 +553,7 @@ int main(void)
         TEST(a_member_is_rebuilt_only_beside_an_open_master),
         TEST(reign_rows_that_cannot_be_read_quarantine_no_replica),
         TEST(the_undo_of_a_removed_cluster_counts_only_for_the_same_data),
+        TEST(any_manager_may_have_read_the_reign_rows_of_a_lost_master),
     };
 
     return cmocka_run_group_tests_name("plan_rejoin", tests, NULL, NULL);
