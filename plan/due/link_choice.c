@@ -174,6 +174,12 @@ static bool may_cut_for_tail(const struct choosing *c, const struct work *f)
     return f->cluster->plan == 0 && work_is_read_since(f, f->cluster->master); /* An old reading misleads. */
 }
 
+/* A replica may answer before its master, which would show a lost tail. A link that runs is not judged again. */
+static bool awaits_first_probe(const struct work *f)
+{
+    return f->cluster->master != FSM_SERVER_NONE && evidence_is_untried(evidence_self(f->in->view, f->cluster->master));
+}
+
 static void choose_source(struct choosing *c)
 {
     const struct fsm_source *now = &c->channel->source;
@@ -200,8 +206,9 @@ static void choose_source(struct choosing *c)
     uint8_t best = is_settled ? choose_server(f, is_declared ? c->channel->spec.source : "", kept) : FSM_SERVER_NONE;
     if (best != FSM_SERVER_NONE) best = replace_if_unfit(c, f, server, best);
     bool goes_on = best == server && (fsm_site_is_in_set(c->w->cluster) || is_receiving(c));
-    if (best != FSM_SERVER_NONE && (goes_on || !ring_has_lost_tail(c->w, f, &c->problem))) server = best;
-    else if (best != FSM_SERVER_NONE && may_cut_for_tail(c, f)) server = FSM_SERVER_NONE;
+    bool has_tail = best != FSM_SERVER_NONE && !goes_on && ring_has_lost_tail(c->w, f, &c->problem);
+    if (best != FSM_SERVER_NONE && !has_tail && !awaits_first_probe(f)) server = best;
+    else if (has_tail && may_cut_for_tail(c, f)) server = FSM_SERVER_NONE;
     else if (server != FSM_SERVER_NONE && from->servers[server].state != SERVER_MEMBER) server = FSM_SERVER_NONE;
     if (best == FSM_SERVER_NONE && is_settled)
         text_addf(&c->problem, "no server of %s can send now: see regent status", from->name);

@@ -86,14 +86,21 @@ bool ring_has_lost_tail(const struct work *w, const struct work *from, struct te
     const struct fsm_cluster *c = from->cluster;
     const struct view_facts *master = find_master(from);
     char has[FSM_GTID_SIZE];
-    if (master == NULL) return false;
+    if (c->master == FSM_SERVER_NONE) return false;
     ring_received(w->cluster, ring_master(w, w->in->cluster), has);
     uint8_t author = fsm_site_is_in_set(c) ? FSM_SERVER_NONE : overrun_find_reuse(from, has, has);
     if (author != FSM_SERVER_NONE) MARK(ring_reader_has_reused);
     for (uint8_t i = 0; i < c->servers_n; i++) {
-        bool is_ahead = i != c->master && position_is_ahead(c->flavour, has, master->binlog, c->servers[i].server_id);
+        bool is_ahead = master != NULL && i != c->master &&
+                        position_is_ahead(c->flavour, has, master->binlog, c->servers[i].server_id);
         /* A standby site is compared with the fork instead, and its tail is undone (G5). */
         if (!is_ahead && i != author && (fsm_site_is_in_set(c) || !is_beyond_failover(w, from, i, has))) continue;
+        if (master == NULL) {
+            text_addf(t, "%s has transactions of %s that a failover of %s has lost, and could skip new ones: the "
+                         "channel waits until the master there answers; see regent status",
+                      w->cluster->name, c->servers[i].name, c->name);
+            return true;
+        }
         if (!work_reads(from, c->master)) { /* An old reading is no reason for a rebuild. */
             text_addf(t, "%s has transactions of %s that the master of %s lacked when it was last read, and could skip "
                          "new ones: the channel waits until that master answers; see regent status",

@@ -12,6 +12,8 @@
  *     prepare CLUSTER             what a discard saves, now that it has closed the master
  *     collect CLUSTER             whether its readers let it fail over
  *     rejects CLUSTER MS          its master refuses the managers; its replicas lost it MS ago, or with 0 have not
+ *     untried CLUSTER             no manager has a reading of its master, nor has tried to get one
+ *     replaced CLUSTER TARGET     a failover has replaced its third server
  *     lease CLUSTER    given-up CLUSTER (an earlier epoch)    events CLUSTER (what follows from its parked ones) */
 #include <glob.h>
 #include <stdio.h>
@@ -251,6 +253,21 @@ static void end_master(uint8_t c)
     for (uint8_t m = 0; m < MANAGERS_N; m++) views[c]->managers[m].servers[0].outcome = VIEW_REFUSED;
 }
 
+static void forget_master(uint8_t c)
+{
+    for (uint8_t m = 0; m < MANAGERS_N; m++) {
+        views[c]->managers[m].servers[0] = (struct view_observation){.age_ms = -1, .ok_age_ms = -1};
+    }
+}
+
+static void add_failover(uint8_t c, const char *target)
+{
+    struct fsm_plan *p = &x->state->plans[fsm_plans_begin(c)];
+    p->kind = PLAN_FAILOVER; /* In place of the enrolment. */
+    p->from = 2;
+    (void)TEXT_COPY(p->target, target);
+}
+
 static void reject_managers(uint8_t c, int64_t unheard_ms)
 {
     observe(c, VIEW_OK, 0);
@@ -328,6 +345,8 @@ static void perform(char **words)
     else if (text_equal(words[0], "merges")) x->state->clusters[c].channels[0].spec.merges = true;
     else if (text_equal(words[0], "silent")) observe(c, VIEW_TIMED_OUT, strtol(words[2], NULL, 10));
     else if (text_equal(words[0], "master-down")) end_master(c);
+    else if (text_equal(words[0], "untried")) forget_master(c);
+    else if (text_equal(words[0], "replaced")) add_failover(c, words[2]);
     else if (text_equal(words[0], "rejects")) reject_managers(c, strtol(words[2], NULL, 10));
     else if (text_equal(words[0], "lease")) give_lease(&x->state->clusters[c]);
     else if (text_equal(words[0], "given-up")) give_up_reign(&x->state->clusters[c]);
