@@ -201,6 +201,22 @@ static bool has_better_site(const struct work *w, const struct fsm_cluster *to, 
     return false;
 }
 
+/* One missed probe must not hide a better site. The wait is bounded, since only the leader may be cut off from it. */
+static bool may_have_better_site(const struct work *w, const struct fsm_cluster *to, struct text *why)
+{
+    if (!fsm_has_other_history(to)) return false;
+    FOR_EACH_STANDBY(w->in->state, w->cluster, other) {
+        struct ring_other room;
+        const struct work *there = ring_other(w, fsm_cluster_index(w->in->state, other), &room);
+        if (other->epoch == 0 || fsm_has_other_history(other) || there == NULL) continue;
+        if (!work_may_answer_soon(there, other->master) || repair_is_lost(there, other->master)) continue;
+        text_addf(why, "%s has not followed %s since a failover; %s has, and its head may answer in a moment: try "
+                       "again in a few seconds", to->name, w->cluster->name, other->name);
+        return true;
+    }
+    return false;
+}
+
 static void describe_gap(const struct work *w, const struct work *to, struct text *dry)
 {
     const char *old = w->cluster->name, *site = to->cluster->name;
@@ -297,6 +313,7 @@ enum fsm_code plan_operator_site_failover(const struct plan_input *in, uint8_t p
     if (code != FSM_OK) return code;
     if (!can_open(to, site, dry)) return may_answer_soon(to) ? FSM_BUSY : FSM_UNSAFE;
     if (has_better_site(&w, to->cluster, dry)) return FSM_UNSAFE;
+    if (may_have_better_site(&w, to->cluster, dry)) return FSM_BUSY;
     describe_gap(&w, to, dry);
     code = check_word(&w, describe_fences(&w, is_down, dry), is_down, dry);
     if (code != FSM_OK) return code;

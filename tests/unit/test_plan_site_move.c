@@ -371,6 +371,9 @@ static void a_diverged_site_is_the_last_resort(void **arg)
     assert_int_equal(move_find_donor(&w, WEST), RING_NONE);
     assert_refused(false, "--to north");
     view.managers[0].servers[MASTER].outcome = VIEW_TIMED_OUT;
+    assert_int_equal(plan_operator_site_failover(&in, WEST, false, &x->command, &dry), FSM_BUSY);
+    view.managers[0].servers[MASTER].ok_age_ms = LATE_MS; /* Only the leader is cut off, but north cannot take over. */
+    dry = TEXT_ON(said);
     assert_int_equal(plan_operator_site_failover(&in, WEST, false, &x->command, &dry), FSM_OK);
     assert_non_null(strstr(said, "WARNING: west has not followed east"));
     assert_null(strstr(said, "switchover"));
