@@ -93,6 +93,22 @@ static bool have_spread(const struct work *w, const char *gtids)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == w->plan->from) continue;
         if (position_lacks(w->cluster->flavour, choose_received(w, i), gtids) != all_n) return true;
+        if (work_reads(w, i)) continue;
+        const struct view_facts *last = evidence_last_facts(w->in->view, i);
+        if (position_lacks(w->cluster->flavour, last->executed, gtids) != all_n) return true;
+        if (position_lacks(w->cluster->flavour, last->channels[0].received, gtids) != all_n) return true;
+    }
+    return false;
+}
+
+/* One that stays away is not waited for: it may never return. */
+static bool awaits_probe(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == w->plan->from || !work_may_answer_soon(w, i)) continue;
+        WORK_WHY(w, "reading whether %s has the errant transactions too", work_name(w, i));
+        work_look_again(w);
+        return true;
     }
     return false;
 }
@@ -119,7 +135,7 @@ static void choose_cure_of_mysql(struct work *w, const struct verb_own *own)
     } else if (f->outside_n > 0 || have_spread(w, own->gtids)) {
         give_up(w, w->plan->to, "it needs a semi-sync replica to commit empty transactions: start the replication of "
                                 "its backup master");
-    } else {
+    } else if (!awaits_probe(w)) {
         end_prepare(w, STEP_APPLY, own, "");
     }
 }

@@ -121,6 +121,43 @@ static void a_target_that_the_master_may_lack_is_no_reason_for_a_rebuild(void **
     assert_needs_however_east_is_read(RETURNING_NOTHING);
 }
 
+/* The errant transaction changes no row, and no acker would answer an empty one. Returns the next step, if any. */
+static enum fsm_step choose_cure(void)
+{
+    static const struct fsm_plan reading = {.token = 100, .kind = PLAN_NEUTRALISE, .step = STEP_PREPARE, .from = ERRANT,
+                                            .to = MASTER, .acker = ACKER, .verdict = "errant-transactions"};
+    struct work w = {.in = &in, .cluster = east, .plan = &reading, .update = &update};
+    memset(&update, 0, sizeof(update));
+    has(EAST, ERRANT, EAST3 ":1");
+    facts(EAST, MASTER)->source_enabled = true;
+    facts(EAST, MASTER)->mysql.acks_n = 1;
+    outcomes[ERRANT] = (struct verb_outcome){VERB_JUDGE_OWN, reading.token, reading.step, VERB_STATE_DONE,
+                                             .own = {.is_harmless = true, .gtids = EAST3 ":1"}};
+    plan_kind_neutralise.step(&w);
+    return update.command.kind == CMD_PLAN_STEP ? update.command.u.plan_step.next : STEP_PREPARE;
+}
+
+static void no_log_is_reset_before_the_first_probe_of_another_server(void **arg)
+{
+    (void)arg;
+    assert_int_equal(choose_cure(), STEP_APPLY);
+    forget(EAST, OTHER, MANAGERS_N);
+    assert_int_equal(choose_cure(), STEP_PREPARE);
+    assert_false(update.propose);
+    views[EAST].managers[0].servers[OTHER].outcome = VIEW_REFUSED; /* One that is down may never return. */
+    assert_int_equal(choose_cure(), STEP_APPLY);
+}
+
+static void no_log_is_reset_whose_gtids_another_manager_saw_elsewhere(void **arg)
+{
+    (void)arg;
+    has(EAST, OTHER, EAST3 ":1");
+    forget(EAST, OTHER, 1);
+    views[EAST].managers[0].servers[OTHER].outcome = VIEW_REFUSED;
+    assert_int_not_equal(choose_cure(), STEP_APPLY);
+    assert_true(update.propose);
+}
+
 int main(void)
 {
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup_mysql, fixture_teardown)
@@ -128,6 +165,8 @@ int main(void)
         TEST(undone_transactions_of_another_cluster_keep_a_former_master_out),
         TEST(with_the_new_ones_it_needs_no_reading_of_that_cluster),
         TEST(a_target_that_the_master_may_lack_is_no_reason_for_a_rebuild),
+        TEST(no_log_is_reset_before_the_first_probe_of_another_server),
+        TEST(no_log_is_reset_whose_gtids_another_manager_saw_elsewhere),
     };
 
     return cmocka_run_group_tests_name("plan_unread", tests, NULL, NULL);
