@@ -14,6 +14,7 @@
 #include "model/advice.h"
 #include "model/position.h"
 #include "plan/due/neutralise.h"
+#include "plan/due/received.h"
 #include "plan/due/repair.h"
 #include "plan/due/returning.h"
 #include "plan/errant.h"
@@ -191,8 +192,10 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
         MARK(stopped_late_in_chain);
         return true;
     }
+    /* After a restart FOLLOW starts the receiver only when the relay log is executed, and may end before. */
+    bool is_draining = f->channels[0].applier && received_before_restart(w, server);
     char received[FSM_GTID_SIZE];
-    (void)TEXT_COPY(received, f->channels[0].received);
+    (void)TEXT_COPY(received, is_draining ? f->executed : f->channels[0].received);
     errant_leave_out(w, received); /* The target has none of them either. */
     if (position_contains(c->flavour, p->target, received)) {
         MARK(stopped_within_target);
