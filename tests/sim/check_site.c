@@ -149,13 +149,22 @@ void check_replica_opened(struct check *check, struct site *site, uint8_t server
     check->sites[site->index].opened_by_hand |= FSM_BIT(server);
 }
 
+/* A successor is open a moment before the state names it as master. */
+static bool is_replaced(const struct check_site *cs, unsigned server)
+{
+    for (unsigned i = 0; i < cs->site->servers_n; i++) {
+        if (i != server && cs->plan != 0 && cs->opens[i] == cs->plan) return true;
+    }
+    return server != cs->master;
+}
+
 /* The undo of a switchover has opened a master that was replaced meanwhile. That is the state of a frozen master
  * which wakes up: no commit there gets its OK (S1), and it is closed again (L2). */
 static bool opens_too_late(const struct check_site *cs, unsigned server)
 {
     const struct mysqld *m = cs->site->servers[server];
     if (mysqld_fence(m)->token != cs->undoes[server]) return false;
-    if (server == cs->master || mysqld_fence(m)->token == cs->plan || mysqld_can_acknowledge(m)) return false;
+    if (!is_replaced(cs, server) || mysqld_fence(m)->token == cs->plan || mysqld_can_acknowledge(m)) return false;
     MARK(sim_opens_too_late);
     return true;
 }
