@@ -1,0 +1,51 @@
+"""The agent needs a write to a disk that is full or read-only just then."""
+import contextlib
+import os
+import pathlib
+import shutil
+import subprocess
+
+import pytest
+from jepsen.stage.scene import wait_for
+from test_agent import events, finish, regent, set_up
+
+pytestmark = [pytest.mark.only_in_full, pytest.mark.mariadb_in_full, pytest.mark.usefixtures("own_mounts")]
+
+
+def give_own_disk(scene, path, size):
+    shutil.move(path, path + ".template")
+    os.mkdir(path)
+    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "none", path], check=True)
+    scene.at_close(lambda: subprocess.run(["umount", "-l", path], check=False))
+    shutil.copytree(path + ".template", path, dirs_exist_ok=True)
+
+
+def give_state_own_disk(stage):
+    agent = stage.agents["db3"]
+    agent.stop()
+    give_own_disk(stage.group.scene, f"{agent.dir}/state", "1M")
+    return agent, f"{agent.dir}/state"
+
+
+@contextlib.contextmanager
+def full(path):
+    ballast = pathlib.Path(path, ".ballast")
+    with ballast.open("wb", buffering=0) as f, pytest.raises(OSError, match="No space left"):
+        while True:
+            f.write(bytes(1 << 20))
+    yield
+    ballast.unlink()
+
+
+def test_server_that_waits_for_a_full_state_dir_is_started_and_not_rebuilt(scene):
+    stage = set_up(scene)
+    agent, state = give_state_own_disk(stage)
+    agent.start()
+    stage.agents.wait_connected()
+    with full(state):
+        agent.mysqld.kill()
+        wait_for("five jobs fail", 60, lambda: len(events(stage, "job.failed")) >= 5)
+        assert stage.agents.listed()["db3"]["job"]["kind"] == "start"
+        wait_for("status names the disk", 20, lambda: "No space left" in regent(stage, "status"))
+    stage.agents.wait_job("db3", "it is started", lambda job: (job["kind"], job["state"]) == ("start", "finished"))
+    finish(stage)
