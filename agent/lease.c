@@ -37,6 +37,7 @@ int lease_read_ended(const struct agent_config *config, uint64_t *ended, struct 
 int lease_load(struct agent *a, struct err *e)
 {
     a->lease.is_used = a->lease.confirms = tree_exists(ENDED_PATH(a->config));
+    if (a->lease.is_used) file_keep_spare(ENDED_PATH(a->config), 0600);
     return a->lease.is_used ? lease_read_ended(a->config, &a->report.lease_ended, e) : 0;
 }
 
@@ -46,13 +47,13 @@ static void complain(struct agent *a, const struct err *e)
     a->lease.error = *e;
 }
 
-/* The leader counts on the report, so the file comes first. */
+/* The leader counts on the report, so the file comes first. A failover waits for it, also on a full disk. */
 static void store_ended(struct agent *a, uint64_t ended)
 {
     char text[NUMBER_SIZE];
     struct err e = {0};
     int len = snprintf(text, sizeof text, "%llu\n", (unsigned long long)ended);
-    if (file_write_atomic(ENDED_PATH(a->config), text, (size_t)len, 0600, &e) != 0) {
+    if (file_write_with_spare(ENDED_PATH(a->config), text, (size_t)len, 0600, &e) != 0) {
         complain(a, &e);
         return;
     }

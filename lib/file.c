@@ -95,6 +95,42 @@ int file_replace(const char *path, const void *data, size_t size, struct err *e)
     return write_like(path, data, size, &old, e);
 }
 
+static bool name_spare(const char *path, char spare[PATH_MAX])
+{
+    return snprintf(spare, PATH_MAX, "%s.spare", path) < PATH_MAX;
+}
+
+void file_keep_spare(const char *path, mode_t mode)
+{
+    char spare[PATH_MAX];
+
+    if (name_spare(path, spare) && access(spare, F_OK) != 0) (void)!file_write_atomic(spare, "\n", 1, mode, NULL);
+}
+
+/* 'path' itself is never overwritten, so neither a reader nor a crash finds a part. The old file is the next spare. */
+static bool exchange_with_spare(const char *path, const void *data, size_t size)
+{
+    char spare[PATH_MAX];
+
+    if (!name_spare(path, spare)) return false;
+    if (sync_parent(path) != 0) return false; /* Until the last exchange is durable, the spare may be 'path' on disk. */
+    int fd = open(spare, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0) return false;
+    bool is_written = file_write_all(fd, data, size) == 0 && ftruncate(fd, (off_t)size) == 0 && fsync(fd) == 0;
+    if (close(fd) != 0 || !is_written) return false;
+    return renameat2(AT_FDCWD, spare, AT_FDCWD, path, RENAME_EXCHANGE) == 0 && sync_parent(path) == 0;
+}
+
+int file_write_with_spare(const char *path, const void *data, size_t size, mode_t mode, struct err *e)
+{
+    struct err first = {0};
+    int rv = file_write_atomic(path, data, size, mode, &first);
+
+    if (rv == 0) file_keep_spare(path, mode);
+    if (rv == 0 || ((rv == -ENOSPC || rv == -EDQUOT) && exchange_with_spare(path, data, size))) return 0;
+    return err_set(e, rv, "%s", first.text);
+}
+
 ssize_t file_read_all(int fd, void *to, size_t size)
 {
     size_t len = 0;

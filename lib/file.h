@@ -15,6 +15,12 @@ int file_write_atomic(const char *path, const void *data, size_t size, mode_t mo
 /* The same for a regular file that exists. It keeps its mode, and, when root does this, its owner. */
 int file_replace(const char *path, const void *data, size_t size, struct err *e) MUST_CHECK;
 
+/* As file_write_atomic(), for a few bytes that must be stored on a full disk too: path.spare holds a block for them.
+ * That helps only where an overwrite needs no room, so not on btrfs or ZFS. One process writes 'path'. */
+int file_write_with_spare(const char *path, const void *data, size_t size, mode_t mode, struct err *e) MUST_CHECK;
+/* Creates that spare if it is missing and there is room, as each such write does. */
+void file_keep_spare(const char *path, mode_t mode);
+
 /* Reads a whole file of at most 'max' bytes into malloc'd memory with a NUL behind. The caller frees '*data'. */
 int file_read(const char *path, size_t max, char **data, size_t *size, struct err *e) MUST_CHECK;
 
