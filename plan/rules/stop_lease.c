@@ -40,6 +40,22 @@ static uint8_t find_refuser(const struct work *w)
     return first;
 }
 
+/* No confirmer has stored the end. One that reports says why. */
+static void say_unrefused(const struct work *w, struct text *said)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct host_view *host = w->in->hosts[i];
+        if (w->cluster->lease.ports[i] == 0 || host == NULL) continue;
+        if (!host->is_connected || host->report.lease_problem[0] == '\0') continue;
+        text_addf(said, "its lease continues until the agent of %s can store its end: %s", work_name(w, i),
+                  host->report.lease_problem);
+        return;
+    }
+    text_add(said, "its lease continues while the agents of ");
+    work_names(said, w->cluster, fsm_lease_confirmers(&w->cluster->lease));
+    text_add(said, " confirm it: one of them must reach the leader");
+}
+
 static enum stop_state end_lease(struct work *w, struct text *said)
 {
     struct fsm_cmd_lease *c = &work_propose(w, CMD_LEASE)->u.lease;
@@ -58,9 +74,7 @@ static enum stop_state step(struct work *w, struct text *said)
     int64_t over_ms = w->in->lease_ms;
     uint8_t refuser = find_refuser(w);
     if (fsm_lease_confirmers(lease) != 0 && refuser == FSM_SERVER_NONE && !MUTANT(lease_unrefused)) {
-        text_add(said, "its lease continues while the agents of ");
-        work_names(said, w->cluster, fsm_lease_confirmers(lease));
-        text_add(said, " confirm it: one of them must reach the leader");
+        say_unrefused(w, said);
         return over_ms < REFUSAL_MS ? STOP_PENDING : STOP_FAILED;
     }
     if (refuser != FSM_SERVER_NONE && w->in->hosts[refuser]->ended_ms < over_ms) {

@@ -473,6 +473,25 @@ static void without_a_refusal_the_failover_fails(void **state)
     assert_int_equal(c->master, DB1);
 }
 
+static void a_confirmer_that_cannot_store_the_end_is_named(void **state)
+{
+    (void)state;
+    begin_held(DURABILITY_ASYNC);
+    obeys[DB2] = obeys[DB3] = false;
+    (void)TEXT_COPY(hosts[DB3].report.lease_problem, "save /var/lib/regent-agent/lease-ended: create "
+                                                     "/var/lib/regent-agent/lease-ended.new: Read-only file system");
+    lose_master(false);
+    AWAIT(plan() != NULL);
+    const struct fsm_plan *failover = plan();
+    AWAIT(failover->state == PLAN_STATE_FAILED);
+    assert_non_null(strstr(PHRASE_SHOWN(failover->reason), "the agent of db3"));
+    assert_non_null(strstr(PHRASE_SHOWN(failover->reason), "Read-only file system"));
+    assert_int_equal(c->master, DB1);
+    obeys[DB3] = true;
+    run(3 * LONG_MS);
+    assert_int_not_equal(c->master, DB1);
+}
+
 static void a_host_that_may_be_paused_must_refuse_connections(void **state)
 {
     (void)state;
@@ -697,6 +716,7 @@ int main(void)
         IN_WORLD(a_failsafe_lease_counts_from_the_first_refusal),
         IN_WORLD(a_new_leader_waits_again),
         IN_WORLD(without_a_refusal_the_failover_fails),
+        IN_WORLD(a_confirmer_that_cannot_store_the_end_is_named),
         IN_WORLD(a_host_that_may_be_paused_must_refuse_connections),
         IN_WORLD(a_process_that_its_agent_misses_needs_no_wait),
         IN_WORLD(closed_ports_of_a_lifted_lease_are_no_dead_process),
