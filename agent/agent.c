@@ -102,7 +102,8 @@ static int start(struct agent *a, struct err *e)
     a->tls = open_tls(c, e);
     if (a->tls == NULL || site_read_or_recall(&a->site, c, e) != 0) return e->code;
     if (file_make_dirs(c->state_dir, 0700, e) != 0) return e->code;
-    lock = file_lock(PATH("%s/lock", c->state_dir), e);
+    /* The lease and the virtual IP of a healthy master need no write. */
+    lock = file_lock_even_read_only(PATH("%s/lock", c->state_dir), e);
     if (lock < 0 || orders_load(a, e) != 0 || lease_load(a, e) != 0) return e->code;
     a->shared = mmap(NULL, sizeof(*a->shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (a->shared == MAP_FAILED) return err_errno(e, -errno, "cannot map memory");

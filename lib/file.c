@@ -215,12 +215,12 @@ static void read_holder(int fd, char *to, size_t size)
     to[strspn(to, "0123456789")] = '\0';
 }
 
-int file_lock(const char *path, struct err *e)
+static int open_and_lock(const char *path, int flags, struct err *e)
 {
     char holder[16];
     int fd, rv;
 
-    fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    fd = open(path, flags | O_CLOEXEC, 0600);
     if (fd < 0) return err_errno(e, -errno, "lock %s", path);
     if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
         rv = errno == EWOULDBLOCK ? -EBUSY : -errno;
@@ -233,6 +233,19 @@ int file_lock(const char *path, struct err *e)
     /* The number only helps a message: on a full disk the lock holds all the same. */
     if (ftruncate(fd, 0) == 0) (void)dprintf(fd, "%d\n", (int)getpid());
     return fd;
+}
+
+int file_lock(const char *path, struct err *e)
+{
+    return open_and_lock(path, O_RDWR | O_CREAT, e);
+}
+
+int file_lock_even_read_only(const char *path, struct err *e)
+{
+    int fd = file_lock(path, NULL);
+
+    if (fd >= 0) return fd;
+    return fd == -EROFS && access(path, F_OK) == 0 ? open_and_lock(path, O_RDONLY, e) : file_lock(path, e);
 }
 
 int file_check_owner(const char *dir, struct err *e)

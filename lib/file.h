@@ -46,6 +46,8 @@ void file_remove_tree(const char *path);
 
 /* Opens (creating) and locks 'path' for this process: returns the fd (keep it open), -EBUSY when another holds it. */
 int file_lock(const char *path, struct err *e) MUST_CHECK;
+/* The same, and on a read-only disk it locks the file that is there. */
+int file_lock_even_read_only(const char *path, struct err *e) MUST_CHECK;
 
 /* -EPERM when 'dir' belongs to another user: what we write there would be ours, and regentd could not read it. A
  * missing 'dir' is no error here. */

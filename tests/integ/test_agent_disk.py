@@ -49,3 +49,15 @@ def test_server_that_waits_for_a_full_state_dir_is_started_and_not_rebuilt(scene
         wait_for("status names the disk", 20, lambda: "No space left" in regent(stage, "status"))
     stage.agents.wait_job("db3", "it is started", lambda job: (job["kind"], job["state"]) == ("start", "finished"))
     finish(stage)
+
+
+def test_agent_starts_on_a_read_only_state_dir(scene):
+    stage = set_up(scene)
+    agent, state = give_state_own_disk(stage)
+    wait_for("it is missed", 20, lambda: not stage.agents.listed()["db3"]["agent"]["connected"])
+    subprocess.run(["mount", "-o", "remount,ro", state], check=True)
+    agent.start()
+    stage.agents.wait_connected()
+    subprocess.run(["mount", "-o", "remount,rw", state], check=True)
+    assert subprocess.run(["flock", "--nonblock", f"{state}/lock", "true"], check=False).returncode == 1
+    finish(stage)
