@@ -47,6 +47,7 @@ int task_upgrade(struct task *task, struct err *e) MUST_CHECK;  /* task_upgrade.
 int task_donate(struct task *task, struct err *e) MUST_CHECK;   /* task_donate.c */
 int task_foresee(struct task *task, struct err *e) MUST_CHECK;  /* task_copy.c: would a copy work after a discard? */
 int task_copy(struct task *task, struct err *e) MUST_CHECK;     /* task_copy.c */
+int task_try_keep(struct task *task, struct err *e) MUST_CHECK; /* task_swap.c: would a discard work? */
 int task_discard(struct task *task, struct err *e) MUST_CHECK;  /* task_swap.c */
 int task_swap(struct task *task, struct err *e) MUST_CHECK;     /* task_swap.c */
 int task_clean(struct task *task, struct err *e) MUST_CHECK;    /* task_swap.c */

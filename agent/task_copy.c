@@ -133,6 +133,7 @@ int task_foresee(struct task *task, struct err *e)
     line_init(&line, DIAL_MS);
     int rv = begin(task, &line, &m, 1 + task_discardable_bytes(task), e);
     line_close(&line);
+    if (rv == 0) rv = task_try_keep(task, e);
     return rv == 0 && task->order->backup[0] != '\0' ? copy_check_backup(task, &m, e) : rv;
 }
 

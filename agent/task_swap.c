@@ -71,8 +71,25 @@ static void unblock_if_untouched(const struct task *task)
     if (is_untouched) (void)!role_unblock(task->site, NULL);
 }
 
+/* A discard frees room only after it has killed mysqld, and has written two directories and the host's own files. */
+int task_try_keep(struct task *task, struct err *e)
+{
+    const struct site *site = task->site;
+    const char *trial = PATH("%s/trial", site->work);
+    struct err why = {0};
+    if (role_is_blocked(site)) return 0; /* An earlier try has ended mysqld. */
+    int rv = layout_keep_own(site, PATH("%s/kept", trial), &why);
+    (void)!tree_remove(trial, NULL);
+    if (rv == 0) return 0;
+    const char *reason = strrchr(why.text, ':'); /* The paths before it would fill the text. */
+    return task_refuse(task, e, "its data stays, because --discard cannot save the host's own files in %.100s%s: make "
+                                "a little room there, and repeat the command",
+                       site->work, reason != NULL ? reason : "");
+}
+
 int task_discard(struct task *task, struct err *e)
 {
+    if (task_try_keep(task, e) != 0) return e->code; /* The disk may have filled since task_foresee(). */
     int rv = move_aside(task, e);
     if (rv != 0) unblock_if_untouched(task);
     return rv != 0 ? rv : remove_old(task, e);

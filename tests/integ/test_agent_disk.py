@@ -8,6 +8,7 @@ import subprocess
 import pytest
 from jepsen.stage.scene import wait_for
 from test_agent import events, finish, regent, set_up
+from test_copies import REBUILD, set_up_with
 
 pytestmark = [pytest.mark.only_in_full, pytest.mark.mariadb_in_full, pytest.mark.usefixtures("own_mounts")]
 
@@ -60,4 +61,19 @@ def test_agent_starts_on_a_read_only_state_dir(scene):
     stage.agents.wait_connected()
     subprocess.run(["mount", "-o", "remount,rw", state], check=True)
     assert subprocess.run(["flock", "--nonblock", f"{state}/lock", "true"], check=False).returncode == 1
+    finish(stage)
+
+
+def test_discard_on_a_full_data_disk_is_refused_before_the_kill(scene):
+    def lay_out(_, server):
+        give_own_disk(scene, server.data, "400M")
+        pathlib.Path(server.data, "own.pem").write_text("A file that outlasts the data.", encoding="ascii")
+
+    stage = set_up_with(scene, lay_out)
+    replica = stage.cluster.servers[2]
+    pid = replica.pid
+    with full(replica.data):
+        assert "No space left" in regent(stage, *REBUILD, "--discard", code=1)
+    assert replica.pid == pid and "quarantined" not in regent(stage, "status")
+    regent(stage, *REBUILD, "--discard")
     finish(stage)
