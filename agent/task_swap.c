@@ -290,8 +290,12 @@ static int give_up(const struct task *task, struct err *e)
     char *why;
     size_t size;
     if (file_read(FAILED(task), ERR_TEXT_SIZE, &why, &size, e) != 0) return e->code;
-    if (put_back(task, &then) != 0) {
+    int rv = put_back(task, &then);
+    if (rv != 0 && (tree_exists(OLD(task)) || tree_exists(MOVED(task)))) {
         (void)task_refuse(task, e, "the old data is still in %.100s: %s", OLD(task), then.text);
+    } else if (rv != 0) {
+        (void)task_refuse(task, e, "the old data is back, but is not started; rebuild again when this is corrected: %s",
+                          then.text);
     } else {
         bool runs = gauges_has_data(site->datadir) && mysqld_start(site, NULL) == 0;
         (void)task_refuse(task, e, "the old data is back%s, because the copy did not work: %s",

@@ -77,3 +77,34 @@ def test_discard_on_a_full_data_disk_is_refused_before_the_kill(scene):
     assert replica.pid == pid and "quarantined" not in regent(stage, "status")
     regent(stage, *REBUILD, "--discard")
     finish(stage)
+
+
+def test_old_data_is_said_to_be_back_when_a_later_write_fails(scene):
+    stage = set_up(scene)
+    replica, agent = stage.cluster.servers[2], stage.agents["db3"]
+    options = os.path.dirname(agent.option_file)
+    agent.stop()
+    give_own_disk(scene, options, "1M")
+    replica.force("CREATE TABLE shop.own (n INT)", logged=False)
+    agent.mysqld_program = scene.write("filling-mysqld", f"""#!/bin/sh
+        case "$*" in *--version*|*--print-defaults*|*--help*) ;; *)
+            if grep -q "For one start" {agent.option_file}; then exit 1; fi
+        esac
+        if [ -e {replica.data}.regent/failed-* ]; then cat /dev/zero >> {options}/ballast 2> /dev/null; fi
+        exec {agent.mysqld_program} "$@"
+        """)
+    os.chmod(agent.mysqld_program, 0o755)
+    agent.write_config()
+    agent.start()
+    stage.agents.wait_connected()
+    said = regent(stage, *REBUILD, code=1)
+    assert os.path.exists(f"{replica.data}/shop/own.frm") and not agent.old_data()
+    assert "the old data is back" in said and "No space left" in said
+    agent.stop()
+    agent.mysqld_program = replica.dialect.program()
+    agent.write_config()
+    os.unlink(f"{options}/ballast")
+    agent.start()
+    stage.agents.wait_connected()
+    regent(stage, *REBUILD)
+    finish(stage)
