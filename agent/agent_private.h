@@ -75,6 +75,7 @@ struct agent {
     /* orders.c */
     struct host_order order; /* The last one, without its password. */
     pid_t worker;
+    struct err store_error; /* Of the last write of STATE_DIR/job. */
     bool is_placed; /* The option file is that of the order's role. */
     struct mono place_at; /* It is not written before. */
     struct err place_error;
@@ -136,6 +137,8 @@ int orders_load(struct agent *a, struct err *e) MUST_CHECK;
 void orders_take(struct agent *a, const struct host_order *order);
 void orders_ended(struct agent *a, int status); /* The worker has ended. */
 void orders_cancel(struct agent *a);
+/* True while STATE_DIR/job cannot be written, so that every job would fail. Each call tries it again. */
+bool orders_have_problem(struct agent *a, char why[FSM_TEXT_SIZE]);
 
 /* options/options.c */
 void options_load(struct agent *a); /* Again after each job: a start may have taken options back. */

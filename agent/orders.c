@@ -44,14 +44,26 @@ int orders_load(struct agent *a, struct err *e)
     return rv;
 }
 
-static int store(struct agent *a, struct err *e)
+/* a->store_error has the reason of a failure. */
+static int store(struct agent *a)
 {
     const struct host_report *r = &a->report;
     char text[STATE_SIZE];
     int len = snprintf(text, sizeof text, "%llu %d %d\n%s", (unsigned long long)r->token, (int)r->state, r->is_final,
                        r->text);
     a->has_news = true;
-    return file_write_atomic(STATE_PATH(a), text, (size_t)len, 0600, e);
+    a->store_error = (struct err){0};
+    int rv = file_write_atomic(STATE_PATH(a), text, (size_t)len, 0600, &a->store_error);
+    if (rv != 0) a->package_at = MONO_NEVER; /* The leader would take more failed starts for damaged data. */
+    return rv;
+}
+
+bool orders_have_problem(struct agent *a, char why[FSM_TEXT_SIZE])
+{
+    if (a->store_error.code == 0 || store(a) == 0) return false;
+    (void)snprintf(why, FSM_TEXT_SIZE, "its agent cannot write to %.80s (%s), so it is neither restarted nor rebuilt: "
+                   "free space on that disk, or make it writable", a->config->state_dir, strerror(-a->store_error.code));
+    return true;
 }
 
 void orders_cancel(struct agent *a)
@@ -93,7 +105,6 @@ static void begin(struct agent *a, const struct host_order *order)
 void orders_ended(struct agent *a, int status)
 {
     const struct task_result *result = &a->shared->result;
-    struct err e = {0};
     (void)kill(-a->worker, SIGKILL); /* Its tools, if it has crashed. */
     a->worker = 0;
     a->report.state = PLAN_STATE_FINISHED;
@@ -102,7 +113,7 @@ void orders_ended(struct agent *a, int status)
     if (a->order.kind == JOB_BESIDE) beside_report(&a->site, &a->report);
     if (status != 0) fail(a, WIFSIGNALED(status) ? "the agent's worker was ended by a signal" : result->text);
     /* Without the file the step would be done once more after a restart, which each step allows. */
-    if (store(a, &e) != 0) log_err("agent.state", "text=\"%s\"", e.text);
+    if (store(a) != 0) log_err("agent.state", "text=\"%s\"", a->store_error.text);
     options_load(a);
     watch_refresh(a);
 }
@@ -129,7 +140,6 @@ static void remove_leftovers(struct agent *a)
 
 static void take_token(struct agent *a, const struct host_order *order)
 {
-    struct err e = {0};
     if (a->worker != 0) log_info("agent.cancelled", "token=%llu", (unsigned long long)a->report.token);
     orders_cancel(a);
     a->is_placed = false;
@@ -137,7 +147,7 @@ static void take_token(struct agent *a, const struct host_order *order)
     a->report.state = order->kind != fsm_job_kind_none ? PLAN_STATE_RUNNING : fsm_plan_state_none;
     a->report.is_final = false;
     a->report.text[0] = '\0';
-    if (store(a, &e) != 0 && order->kind != fsm_job_kind_none) fail(a, e.text);
+    if (store(a) != 0 && order->kind != fsm_job_kind_none) fail(a, a->store_error.text);
     remove_in_background(a, PROVE_DIR(&a->site));
     if (order->kind != fsm_job_kind_none) return;
     remove_leftovers(a);

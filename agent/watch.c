@@ -43,13 +43,13 @@ static void watch_package(struct agent *a)
     char why[FSM_TEXT_SIZE];
     if (mono_before(clock_mono(), a->package_at)) return;
     a->package_changed_at_ns = package_changed_at_ns();
-    bool has_problem = package_has_problem(&a->site, a->report.is_running, why);
+    bool has_problem = package_has_problem(&a->site, a->report.is_running, why) || orders_have_problem(a, why);
     a->package_at = mono_add_ms(clock_mono(), has_problem || !a->report.is_running ? FIND_MS : SITE_MS);
     if (text_equal(why, a->report.package_problem)) return;
     (void)TEXT_COPY(a->report.package_problem, why);
     a->has_news = true;
     if (!has_problem) a->site_at = MONO_NEVER; /* It may be another version now. */
-    log_info("agent.package", "text=\"%s\"", has_problem ? why : "the server is installed again");
+    log_info("agent.package", "text=\"%s\"", has_problem ? why : "the agent takes jobs again");
 }
 
 static void read_site(struct agent *a)

@@ -131,7 +131,7 @@ struct host_report {
     struct wall time;
     bool is_running;  /* There is a process of mysqld. */
     bool may_rebuild; /* Without an operator's command. */
-    char package_problem[FSM_TEXT_SIZE]; /* Why it is to get no job now (agent/package.h); empty: it may. */
+    char package_problem[FSM_TEXT_SIZE]; /* Why it is to get no job now: its package, or its disk; empty: it may. */
     bool has_vip;         /* It is to hold a virtual IP while its server takes the writes, */
     uint32_t vip_left_ms; /* and holds it for so long, unless it renews it. */
     bool can_reject;       /* Connections to a silent master (plan/reject.h). */

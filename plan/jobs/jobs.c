@@ -6,8 +6,6 @@
  * away: its job fails, unless it may be replacing the data, which only the agent can finish. */
 #include "plan/jobs/jobs_private.h"
 
-#include <string.h>
-
 #include "fsm/brake.h"
 #include "fsm/channel.h"
 #include "fsm/fork.h"
@@ -97,18 +95,6 @@ uint32_t jobs_count_failed_starts(const struct work *w, uint8_t server)
     enum { RECENT_MS = 600000 }; /* Far above the longest pause between two starts. */
     const struct fsm_job *job = &w->cluster->servers[server].job;
     return job->kind == JOB_START && jobs_since_ms(w, job->changed) < RECENT_MS ? job->failures_n : 0;
-}
-
-/* By the words of the C library, which agents of all releases and mysqld itself pass on. */
-bool jobs_start_lacks_disk(const struct fsm_server *server)
-{
-    static const char *const causes[] = {"No space left on device", "Disk quota exceeded", "Read-only file system"};
-    const struct fsm_job *job = &server->job;
-    if (job->kind != JOB_START || job->state != PLAN_STATE_FAILED) return false;
-    for (unsigned i = 0; i < ARRAY_LEN(causes); i++) {
-        if (strstr(job->text, causes[i]) != NULL) return true;
-    }
-    return false;
 }
 
 bool jobs_may_be_watched(const struct work *w, uint8_t server)

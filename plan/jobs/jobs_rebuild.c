@@ -176,7 +176,6 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
     }
     if (!MUTANT(deletes_own_rows)) *flags |= JOB_KEEPS_OLD;
     if (jobs_count_failed_starts(w, server) >= STARTS_MAX && !w->in->hosts[server]->report.is_running) {
-        if (jobs_start_lacks_disk(s)) return NULL; /* That says nothing about its data, and a copy needs writes too. */
         return "its mysqld does not start";
     }
     if (verify_wants_rebuild(w->cluster, server)) return "a verification has found that its data differs";

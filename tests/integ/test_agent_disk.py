@@ -4,6 +4,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import time
 
 import pytest
 from jepsen.stage.scene import wait_for
@@ -45,9 +46,9 @@ def test_server_that_waits_for_a_full_state_dir_is_started_and_not_rebuilt(scene
     stage.agents.wait_connected()
     with full(state):
         agent.mysqld.kill()
-        wait_for("five jobs fail", 60, lambda: len(events(stage, "job.failed")) >= 5)
-        assert stage.agents.listed()["db3"]["job"]["kind"] == "start"
-        wait_for("status names the disk", 20, lambda: "No space left" in regent(stage, "status"))
+        wait_for("status names the disk", 20, lambda: "free space on that disk" in regent(stage, "status"))
+        time.sleep(5)  # Four starts would have failed by then, and a rebuild begun.
+        assert len(events(stage, "job.failed")) == 1 and stage.agents.listed()["db3"]["job"]["kind"] == "start"
     stage.agents.wait_job("db3", "it is started", lambda job: (job["kind"], job["state"]) == ("start", "finished"))
     finish(stage)
 

@@ -95,6 +95,15 @@ static void an_older_token_is_refused_also_after_a_restart(void **state)
     assert_int_equal(tree_remove(config.state_dir, NULL), 0);
     assert_false(begins(22));
     assert_int_equal(agent.report.state, PLAN_STATE_FAILED);
+
+    /* It asks for no further job until it can store one. */
+    char why[FSM_TEXT_SIZE];
+    assert_true(orders_have_problem(&agent, why));
+    assert_non_null(strstr(why, config.state_dir));
+    assert_int_equal(file_make_dirs(config.state_dir, 0700, NULL), 0);
+    assert_false(orders_have_problem(&agent, why));
+    assert_true(begins(23));
+    assert_int_equal(tree_remove(config.state_dir, NULL), 0);
 }
 
 /* Its leader still answers, so the last "yes" would hold the virtual IP for ever, also on a read-only server. */

@@ -74,25 +74,6 @@ static void pauses_between_starts_double_and_a_rebuild_follows(void **state)
     assert_true(job_of(DB4)->flags & JOB_KEEPS_OLD);
 }
 
-static void starts_that_fail_for_a_disk_are_no_reason_for_a_rebuild(void **state)
-{
-    static const char *const texts[] = {
-        "save /var/lib/regent-agent/job: No space left on device",
-        "save /var/lib/regent-agent/job: create /var/lib/regent-agent/job.new: Read-only file system",
-        "the option file was not placed: save /etc/my.cnf.d/zz-regent.cnf: Disk quota exceeded"};
-    (void)state;
-    kill_server(DB4);
-    for (unsigned n = 0; n < 9; n++) {
-        (void)await_job(DB4, JOB_START);
-        (void)TEXT_COPY(hosts[DB4].report.text, texts[n % ARRAY_LEN(texts)]);
-        report(DB4, PLAN_STATE_FAILED);
-    }
-    (void)await_job(DB4, JOB_START);
-    (void)TEXT_COPY(hosts[DB4].report.text, "mysqld does not start: [ERROR] InnoDB: Database page corruption");
-    report(DB4, PLAN_STATE_FAILED);
-    (void)await_job(DB4, JOB_REBUILD);
-}
-
 static void a_restore_beside_gives_way_only_to_the_start_of_its_server(void **state)
 {
     const struct fsm_cmd_job beside = {.act = JOB_ACT_BEGIN, .kind = JOB_BESIDE, .flags = JOB_FROM_STORE};
@@ -931,7 +912,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(pauses_between_starts_double_and_a_rebuild_follows),
-        TEST(starts_that_fail_for_a_disk_are_no_reason_for_a_rebuild),
         TEST(no_job_begins_while_the_package_is_changed),
         TEST(a_restore_beside_gives_way_only_to_the_start_of_its_server),
         TEST(a_paused_cluster_gets_no_job),

@@ -120,12 +120,6 @@ static void old_master_does_not_start(void)
                                               .state = PLAN_STATE_FAILED, .tries_n = 1, .failures_n = 1};
 }
 
-static void old_master_has_full_disk(void)
-{
-    old_master_does_not_start();
-    TEXT_COPY(shop->servers[DB4].job.text, "save /var/lib/regent-agent/job: No space left on device");
-}
-
 static void paused(void)
 {
     shop->paused = true;
@@ -569,7 +563,7 @@ static void situations(void **unused)
         void (*bend)(void);
     } rows[] = {
         ROW(master_down), ROW(master_and_semi_sync_replica_down),
-        ROW(old_master), ROW(old_master_with_agent), ROW(old_master_does_not_start), ROW(old_master_has_full_disk),
+        ROW(old_master), ROW(old_master_with_agent), ROW(old_master_does_not_start),
         ROW(paused_and_old_master_with_agent), ROW(paused_and_master_down), ROW(recovered_and_master_down),
         ROW(restore_in_maintenance),
         ROW(manager_down), ROW(no_quorum), ROW(no_quorum_and_master_down), ROW(certificate),

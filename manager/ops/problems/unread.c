@@ -27,11 +27,6 @@ static void advise_start_by_agent(const struct report_cluster *c, uint8_t server
         problem_doing(p, "Its agent is starting it. Then Regent %s.", then);
         return;
     }
-    if (jobs_start_lacks_disk(s)) {
-        problem_doing(p, "Its agent could not start it, and tries again: %s.", s->job.text);
-        problem_next(p, "Free space on that disk of %s, or make it writable.", s->name);
-        return;
-    }
     problem_doing(p, "Its agent could not start it, and tries again.");
     problem_next(p, "Read the error log of mysqld on %s, and correct the cause.", s->name);
 }
