@@ -173,6 +173,18 @@ bool stopped_by_plan(const struct work *w, uint8_t server)
     return fsm_kind_of(p)->stops_receivers && (p->state != PLAN_STATE_FINISHED || p->kind == PLAN_HALT);
 }
 
+/* After a restart FOLLOW starts the receiver only when the relay log is executed, and may end before. That log can have
+ * the reign row. */
+static bool is_draining_after_restart(const struct work *w, uint8_t server, const struct fsm_plan *promotion)
+{
+    const struct view_facts *f = facts_of(w, server);
+    char executed[FSM_GTID_SIZE];
+    if (!f->channels[0].applier || !received_before_restart(w, server)) return false;
+    (void)TEXT_COPY(executed, f->executed);
+    errant_leave_out(w, executed);
+    return position_contains(w->cluster->flavour, promotion->target, executed);
+}
+
 /* A backlog may outlast the record of that plan; the epoch on the server stays. */
 bool stopped_awaits_repointing(const struct work *w, uint8_t server)
 {
@@ -192,10 +204,8 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
         MARK(stopped_late_in_chain);
         return true;
     }
-    /* After a restart FOLLOW starts the receiver only when the relay log is executed, and may end before. */
-    bool is_draining = f->channels[0].applier && received_before_restart(w, server);
     char received[FSM_GTID_SIZE];
-    (void)TEXT_COPY(received, is_draining ? f->executed : f->channels[0].received);
+    (void)TEXT_COPY(received, f->channels[0].received);
     errant_leave_out(w, received); /* The target has none of them either. */
     if (position_contains(c->flavour, p->target, received)) {
         MARK(stopped_within_target);
@@ -212,6 +222,7 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
         MARK(stopped_after_change);
         return true;
     }
+    if (is_draining_after_restart(w, server, p)) return true;
     /* It may have more than the target: an errant transaction of the candidate, which the promotion made valid. */
     int64_t row_age_ms = (w->in->wall.us - p->step_at[STEP_ESTABLISH].us) / 1000; /* That step writes the row. */
     if (row_age_ms <= 0) return false; /* The clock does not tell, or this is a report, which has none. */
