@@ -182,8 +182,8 @@ static void reset_connections(const struct holder *h)
     log_warn("agent.lease", "text=\"clients of the ended mysqld may still get its last answers: %s\"", e.text);
 }
 
-/* Before rules are removed: true when they have closed the ports. While the kernel cannot be asked this waits, at most
- * for the latest end of the lease. That is as safe as a frozen agent: the rules stay, and nothing renews them. */
+/* Before rules are renewed or removed: true when they have closed the ports. While the kernel cannot be asked this
+ * waits, at most for the latest end of the lease. That is as safe as a frozen agent, which does neither. */
 static bool has_closed_ports(struct holder *h)
 {
     while (h->is_end_unknown && is_guarded(h) && !has_run_out(h)) {
@@ -216,7 +216,8 @@ static bool enforce(struct holder *h, const struct host_lease *lease, struct mon
     bool is_new = lease->token != h->lease.token;
     if (!is_guarded(h)) h->guard.process = mysqld_find(&h->a->site);
     if (!mysqld_runs(h->guard.process)) return err_set(e, -ESRCH, "its agent finds no mysqld") == 0;
-    if (has_run_out(h) || !mono_before(mono_add_ms(clock_mono(), lease->length_ms / RENEWALS_N), until)) {
+    /* Confirmers do not know that a leader has dropped the lease, and may have taken mysqld for dead since. */
+    if (has_closed_ports(h) || !mono_before(mono_add_ms(clock_mono(), lease->length_ms / RENEWALS_N), until)) {
         return err_set(e, -ETIMEDOUT, "its renewal has taken too long") == 0;
     }
     if (!is_guarded(h)) h->until = until; /* In case that nft fails after its commit. */

@@ -114,13 +114,13 @@ class Site:
         return subprocess.check_output([*self.hosts[name].nft_command(), script], text=True)
 
     @contextlib.contextmanager
-    def dropping(self, name, others, condition=""):
+    def dropping(self, name, others, condition="", table="cut"):
         peers = ", ".join(self.hosts[other].address for other in others if other != name)
-        self.nft(name, f"table ip cut {{ chain a {{ type filter hook input priority 0; ip saddr {{ {peers} }} "
+        self.nft(name, f"table ip {table} {{ chain a {{ type filter hook input priority 0; ip saddr {{ {peers} }} "
                        f"{condition} drop; }}; chain b {{ type filter hook output priority 0; ip daddr {{ {peers} }} "
                        f"{condition} drop; }}; }}")
         yield
-        self.nft(name, "delete table ip cut")
+        self.nft(name, f"delete table ip {table}")
 
     def pids(self, name, *programs):
         """The processes of these programs on that host, or all of them."""
@@ -312,7 +312,8 @@ def test_a_later_mysqld_behind_closed_ports_is_ended_too(scene):
 
 
 @FULL
-def test_a_restarted_agent_opens_no_ports_that_have_closed_since_its_start(scene):
+@pytest.mark.parametrize("silent", [["db2", "db3", "db4"], base.MANAGERS], ids=["leader-answers", "confirmers-answer"])
+def test_a_restarted_agent_opens_no_ports_that_have_closed_since_its_start(scene, silent):
     """It does not know how much of the lease is left. A leader that has dropped the lease takes mysqld for dead."""
     site = Site(scene, "async", lease_s=16)
     site.wait_held()
@@ -320,10 +321,11 @@ def test_a_restarted_agent_opens_no_ports_that_have_closed_since_its_start(scene
     site.service("db1", "stop")
     site.regent("cluster", "pause", "shop")
     site.watch_master(4)
-    with site.dropping("db1", site.hosts):
-        site.service("db1", "start")
-        wait_for("the ports close", 30, lambda: is_closed(server))
-    wait_for("the ports are open again", 60, lambda: not is_closed(server) or site.mysqld("db1") != process)
+    with site.dropping("db1", silent, table="silent"):
+        with site.dropping("db1", site.hosts):
+            site.service("db1", "start")
+            wait_for("the ports close", 30, lambda: is_closed(server))
+        wait_for("the ports are open again", 60, lambda: not is_closed(server) or site.mysqld("db1") != process)
     assert site.mysqld("db1") != process
 
 
