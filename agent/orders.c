@@ -62,7 +62,8 @@ bool orders_have_problem(struct agent *a, char why[FSM_TEXT_SIZE])
 {
     if (a->store_error.code == 0 || store(a) == 0) return false;
     (void)snprintf(why, FSM_TEXT_SIZE, "its agent cannot write to %.80s (%s), so it is neither restarted nor rebuilt: "
-                   "free space on that disk, or make it writable", a->config->state_dir, strerror(-a->store_error.code));
+                   "free space on that disk, or make it writable",
+                   a->config->state_dir, strerror(-a->store_error.code));
     return true;
 }
 
