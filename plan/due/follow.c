@@ -351,6 +351,10 @@ static const char *refusal(const struct work *w, uint8_t server)
     if (!has_master && choose_was_promoted(w, server) && is_diverged(w, server)) {
         return "a failover that did not finish has promoted it, and the next one may need its data: leave it as it is";
     }
+    if (!is_sole_reign(w) && choose_was_promoted(w, server) && is_diverged(w, server)) { /* A rebuild would wait. */
+        return "a failover that did not finish has promoted it, and no replica is repaired until one does: see regent "
+               "failover --dry-run";
+    }
     if (is_diverged(w, server)) {
         return "it has transactions that the master lacks: save its data directory, then rebuild it";
     }

@@ -671,6 +671,21 @@ static bool is_replaced_and_open(const struct check_site *cs, const struct fsm_c
     return mysqld_is_open(m) && !mysqld_is_full(m) && !is_led_half_deaf(cs);
 }
 
+/* A person has switched semi-sync off on a master whose failover had opened a candidate. Regent replaces no master that
+ * serves, and adds no replica to it while that candidate may have writes. Status must name the way out. */
+static bool awaits_operators_failover(const struct check_site *cs, const struct fsm_cluster *c)
+{
+    struct word word;
+    if (c->reigns_n == 1 || mysqld_has_source_flag(cs->site->servers[c->master]) || !ask(cs, &word)) return false;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        char buffer[FSM_TEXT_SIZE * 4];
+        struct text text = TEXT_ON(buffer);
+        (void)report_server_health(&word.report, i, &text);
+        if (strstr(buffer, "did not finish") && strstr(buffer, "regent failover")) return true;
+    }
+    return false;
+}
+
 static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
 {
     const struct fsm_server *s = &c->servers[server];
@@ -678,7 +693,7 @@ static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint
     if (how == NULL && is_replaced_and_open(cs, c, server)) how = "was replaced, and is still writable";
     /* The last acker waits for a successor, and a donor for its receiver. */
     bool is_due = fsm_job_runs(&s->job) && s->job.kind != JOB_DONATE && !fsm_is_last_acker(c, server) &&
-                  has_open_master(cs, c) && cs->site->world->is_all_healed;
+                  has_open_master(cs, c) && cs->site->world->is_all_healed && !awaits_operators_failover(cs, c);
     if (lasts(cs, &cs->job_since_us[server], is_due && cs->job_token[server] == s->job.token, PLACE_US))
         world_break(cs->site->world, WORLD_LIVENESS, "L2: the %s of %s stays at step %s",
                     fsm_job_kind_name(s->job.kind), name_of(cs, server), fsm_job_step_name(s->job.step));
