@@ -222,7 +222,10 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
         MARK(stopped_after_change);
         return true;
     }
-    if (is_draining_after_restart(w, server, p)) return true;
+    if (is_draining_after_restart(w, server, p)) {
+        MARK(stopped_while_draining);
+        return true;
+    }
     /* It may have more than the target: an errant transaction of the candidate, which the promotion made valid. */
     int64_t row_age_ms = (w->in->wall.us - p->step_at[STEP_ESTABLISH].us) / 1000; /* That step writes the row. */
     if (row_age_ms <= 0) return false; /* The clock does not tell, or this is a report, which has none. */

@@ -681,7 +681,9 @@ static bool awaits_operators_failover(const struct check_site *cs, const struct 
         char buffer[FSM_TEXT_SIZE * 4];
         struct text text = TEXT_ON(buffer);
         (void)report_server_health(&word.report, i, &text);
-        if (strstr(buffer, "did not finish") && strstr(buffer, "regent failover")) return true;
+        if (!strstr(buffer, "did not finish") || !strstr(buffer, "regent failover")) continue;
+        MARK(sim_job_awaits_failover);
+        return true;
     }
     return false;
 }
