@@ -168,6 +168,12 @@ void undo_reset_log(struct mysqld *m)
     log->purged_n = log->published_n = log->synced_n = m->flushed_n = n;
     for (size_t i = 0; is_mysql(m) && i < n; i++) log->e[i].t.flags |= F_NO_GTID;
     log_truncate(log, n);
+    /* No acknowledgement from before the reset holds for the transactions that take those places. */
+    struct commits *cs = &m->commits;
+    if (cs->acked_n > n) cs->acked_n = n;
+    for (unsigned i = 0; i < ACKERS_MAX; i++) {
+        if (cs->acks[i].n > n) cs->acks[i].n = n;
+    }
 }
 
 unsigned undo_set_purged(struct mysqld *m, const struct value *set)
