@@ -26,6 +26,7 @@ def give_state_own_disk(stage):
     agent = stage.agents["db3"]
     agent.stop()
     give_own_disk(stage.group.scene, f"{agent.dir}/state", "1M")
+    stage.group.scene.at_close(agent.mysqld.kill)  # Before that disk goes: it has the pid.
     return agent, f"{agent.dir}/state"
 
 
