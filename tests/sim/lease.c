@@ -267,7 +267,7 @@ static void enforce(struct holder *h)
     if (MUTANT(lease_from_receipt)) h->m.began = now_of(h), h->spare = mono_add_ms(h->m.began, length_ms);
     if (!is_guarded(h)) h->process = sim_incarnation(h->sim, h->node);
     bool is_late = !mono_before(mono_add_ms(now_of(h), length_ms / RENEWALS_N), mono_add_ms(h->m.began, length_ms));
-    if (!process_runs(h) || has_run_out(h) || is_late) {
+    if (!process_runs(h) || has_closed_ports(h) || is_late) {
         retry_later(h);
         return;
     }
