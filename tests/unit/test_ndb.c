@@ -403,6 +403,32 @@ static void a_catch_up_that_no_log_can_serve_leaves_the_channel_working(void **s
     assert_non_null(strstr(report.problem, "They come when a returns"));
 }
 
+static const char *state_of(const char *name)
+{
+    const struct fsm_cluster *to;
+    const struct fsm_channel *channel = fsm_channel_find(x->state, name, &to);
+    struct channel_report report = {0};
+    ndb_channel_report(at(fsm_cluster_index(x->state, to)), channel, &report);
+    return report.state;
+}
+
+/* So regent channel replace must not take these states for harmless. */
+static void a_reader_that_lacks_rows_may_be_waiting_or_stopped(void **state)
+{
+    (void)state;
+    set_up_ring("ab ac bc", false);
+    route("ab", "no-link", 0);
+    route("ac", "no-link", 0);
+    lose("a");
+    route("ac", NDB_SOURCE_LOST, 60);
+    route("ab", NDB_SOURCE_LOST, 100);
+    assert_string_equal(state_of("ac"), "cut");
+    assert_string_equal(state_of("bc"), "waiting");
+    seen(2, route("bc", "catch-up", 0).to)->facts.channels[0].applier = false;
+    assert_string_equal(state_of("ac"), "cut");
+    assert_string_equal(state_of("bc"), "stopped");
+}
+
 static void a_mesh_with_forwarded_epochs_is_not_moved(void **state)
 {
     (void)state;
@@ -817,6 +843,7 @@ int main(void)
         TEST(no_gap_is_passed_while_an_unread_sql_node_may_have_the_rows),
         TEST(a_return_says_that_read_only_holds_it_up),
         TEST(a_catch_up_that_no_log_can_serve_leaves_the_channel_working),
+        TEST(a_reader_that_lacks_rows_may_be_waiting_or_stopped),
         TEST(a_mesh_with_forwarded_epochs_is_not_moved),
         TEST(the_check_refuses_forwarded_epochs_in_a_mesh),
         TEST(a_seeded_source_is_a_copy_only_of_a_cluster_whose_epoch_it_has),

@@ -170,9 +170,9 @@ static int check_survivors(struct replacing *r)
     json_array_foreach(field_array(r->ring, "channels"), i, channel)
     {
         const char *to = field(channel, "to"), *state = field(channel, "state");
-        bool may_lack = text_equal(state, "blocked") || text_equal(state, "broken") || text_equal(state, "catching-up");
-        may_lack |= text_equal(state, "unknown"); /* A reader that cannot be read may be in any of these. */
-        if (!may_lack || json_object_get(r->others, to) == NULL) continue;
+        /* Any other state may hide a catch-up that has not begun, or has not ended. */
+        bool is_settled = text_equal(state, "ok") || text_equal(state, "detour") || text_equal(state, "cut");
+        if (is_settled || json_object_get(r->others, to) == NULL) continue;
         SAY(&r->s, "the channel %s is %s, so %s may lack rows of %s that others have\n", field(channel, "name"), state,
             to, r->name);
         if (r->s.cli->accept_loss) continue;
