@@ -377,6 +377,22 @@ static bool has_caught_up(const struct choosing *c)
            ndb_has(c->w, c->facts, c->cluster) >= route->until;
 }
 
+/* N1. The server at the sink's address has another identity or server id, so no plan can drop the link. True when that
+ * link may still apply. */
+static bool awaits_stranger(struct choosing *c, const struct view_facts *stranger)
+{
+    const struct fsm_server *sink = &c->w->cluster->servers[c->sink];
+    const struct view_channel *link = view_find_default(stranger);
+    uint8_t who = fsm_server_with_id(c->w->cluster, stranger->server_id);
+    bool is_other_member = who != c->sink && who != FSM_SERVER_NONE;
+    bool applies_here = !is_other_member && link != NULL && link->applier;
+    bool runs_elsewhere = who != c->sink && ndb_is_served(ndb_newest(c->w, c->w->in->cluster, 0), sink->server_id);
+    if (!applies_here && !runs_elsewhere) return false;
+    text_addf(&c->problem, "its sink %s answers as another server, and its link may still apply, so the channel is not "
+                           "moved: see regent status. If that cannot be corrected, stop the sink's mysqld", sink->name);
+    return true;
+}
+
 /* True when nothing else can be decided. Its applier would continue in the relay log when its data nodes return, though
  * they may return with less than it has executed. */
 static bool awaits_sink(struct choosing *c)
@@ -388,7 +404,8 @@ static bool awaits_sink(struct choosing *c)
         return true;
     }
     c->choice->from = FSM_SERVER_NONE;
-    if (ndb_is_gone(c->w, c->w->in->cluster, c->sink) || evidence_ok(c->w->cluster, o)) return false;
+    if (ndb_is_gone(c->w, c->w->in->cluster, c->sink)) return false;
+    if (evidence_ok(c->w->cluster, o)) return awaits_stranger(c, &o->facts);
     if (!evidence_fails(c->w->cluster, o) || ndb_newest(c->w, c->w->in->cluster, 0) == NULL) return true;
     text_addf(&c->problem, "its sink %s does not answer, but the data nodes still serve it, so it may still apply: "
                            "bring it back. If you cannot, stop its mysqld", work_name(c->w, c->sink));

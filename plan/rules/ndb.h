@@ -24,6 +24,8 @@ uint64_t ndb_epoch(const struct work *w, uint8_t cluster);
 uint64_t ndb_logged(const struct work *w, uint8_t cluster);
 /* True when 'epoch' is from before the data nodes of that cluster have lost their data, and their count with it. */
 bool ndb_is_ahead(const struct work *w, uint8_t cluster, uint64_t epoch);
+/* True when these facts (may be NULL) show that the data nodes serve the SQL node with that id. */
+bool ndb_is_served(const struct view_facts *facts, uint32_t server_id);
 /* N1: true when an SQL node of w's cluster that cannot be read certainly applies nothing. */
 bool ndb_is_gone(const struct work *w, uint8_t cluster, uint8_t server);
 /* True for a member that the leader does not read, and that is not known to be gone. */

@@ -89,6 +89,14 @@ uint64_t ndb_logged(const struct work *w, uint8_t cluster)
     return newest;
 }
 
+bool ndb_is_served(const struct view_facts *facts, uint32_t server_id)
+{
+    for (uint8_t i = 0; facts != NULL && i < facts->ndb.attached_n; i++) {
+        if (facts->ndb.attached[i] == server_id) return true;
+    }
+    return false;
+}
+
 /* The managers are not believed: they may only be cut off from it. The data nodes know whom they serve. */
 bool ndb_is_gone(const struct work *w, uint8_t cluster, uint8_t server)
 {
@@ -96,10 +104,7 @@ bool ndb_is_gone(const struct work *w, uint8_t cluster, uint8_t server)
     if (o == NULL || o->outcome == VIEW_OK || o->outcome == VIEW_NONE) return false;
     const struct view_facts *other = ndb_newest(w, cluster, o->ok_age_ms + 1);
     if (other == NULL || other->ndb.attached_n == 0) return other != NULL && o->outcome == VIEW_REFUSED;
-    for (uint8_t i = 0; i < other->ndb.attached_n; i++) {
-        if (other->ndb.attached[i] == w->in->state->clusters[cluster].servers[server].server_id) return false;
-    }
-    return true;
+    return !ndb_is_served(other, w->in->state->clusters[cluster].servers[server].server_id);
 }
 
 bool ndb_runs_unread(const struct work *w, uint8_t cluster, uint8_t server)

@@ -295,6 +295,26 @@ static void a_sink_is_replaced_only_when_the_data_nodes_have_dropped_it(void **s
     assert_int_equal(route("ab", "sink-gone", 0).to, 1);
 }
 
+static void a_sink_that_answers_as_another_server_is_not_replaced_while_it_may_apply(void **state)
+{
+    (void)state;
+    set_up_ring("ab", false);
+    assert_int_equal(route("ab", "no-link", 0).to, 0);
+    struct view_facts *sink = &seen(1, 0)->facts;
+    sink->identity[0] = '\0'; /* Its fence row was deleted. */
+    assert_null(choose("ab").verdict);
+    assert_non_null(strstr(choose("ab").problem, "may still apply"));
+    sink->channels[0].applier = false;
+    assert_string_equal(choose("ab").verdict, "sink-gone");
+
+    *sink = seen(1, 1)->facts; /* Its address leads to the other SQL node. */
+    sink->identity[0] = 'j';
+    assert_null(choose("ab").verdict);
+    assert_non_null(strstr(choose("ab").problem, "may still apply"));
+    seen(1, 1)->facts.ndb.attached[0] = 22;
+    assert_int_equal(route("ab", "sink-gone", 0).to, 1);
+}
+
 static void the_error_of_a_route_makes_no_code(void **state)
 {
     static struct plan_update update;
@@ -837,6 +857,7 @@ int main(void)
         TEST(a_verification_is_refused),
         TEST(the_state_refuses_a_second_route_and_other_plans),
         TEST(a_sink_is_replaced_only_when_the_data_nodes_have_dropped_it),
+        TEST(a_sink_that_answers_as_another_server_is_not_replaced_while_it_may_apply),
         TEST(the_error_of_a_route_makes_no_code),
         TEST(each_source_is_tried_once_at_a_gap),
         TEST(a_failed_plan_says_nothing_of_a_gap_unless_the_log_is_too_short),
