@@ -190,6 +190,17 @@ static bool is_source_down(const struct choosing *c)
     return evidence_fails(from, o) && is_sure;
 }
 
+/* False when the link is known to miss updates. A source that only the managers do not reach may send all. */
+static bool may_bring_all(const struct choosing *c)
+{
+    const struct view_observation *o = ndb_observed(c->w, c->cluster, c->source);
+    const struct view_facts *f = ndb_facts(c->w, c->cluster, c->source);
+    bool forwards = !ring_equal(c->aim.carries, ring_one(c->aim.cluster));
+    if (c->link->io != VIEW_IO_YES) return false;
+    if (o->outcome == VIEW_DETACHED) return false; /* Without data nodes it sends only heartbeats. */
+    return f == NULL || (f->ndb.logs && (f->log_replica_updates || !forwards));
+}
+
 static bool reads_its_source(const struct choosing *c)
 {
     char host[FSM_ADDRESS_SIZE];
@@ -343,7 +354,7 @@ static void choose_route(struct choosing *c)
     if (at_gap) route->has = ndb_has(c->w, c->facts, c->cluster);
     if (choose_ends(c, verdict, at_gap)) c->choice->verdict = verdict;
     else if (at_gap) stop_at_gap(c);
-    else if (!text_equal(verdict, NDB_SOURCE_DOWN) || c->link->io != VIEW_IO_YES) explain_ends(c);
+    else if (!text_equal(verdict, NDB_SOURCE_DOWN) || !may_bring_all(c)) explain_ends(c);
 }
 
 /* N2: what a lost cluster has sent is executed, and counted, before the channel reads another one. */

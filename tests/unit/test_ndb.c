@@ -449,6 +449,31 @@ static void a_reader_that_lacks_rows_may_be_waiting_or_stopped(void **state)
     assert_string_equal(state_of("bc"), "stopped");
 }
 
+static void a_channel_whose_source_logs_nothing_is_not_ok(void **state)
+{
+    (void)state;
+    set_up_ring("ab bc", true);
+    assert_int_equal(route("bc", "no-link", 0).link.source.server_id, 21);
+    applied(2, 11, 40);
+    applied(2, 21, 50);
+    struct view_observation *source = seen(1, 0);
+    seen(1, 1)->facts.ndb.logs = false; /* So the channel cannot move. */
+    assert_string_equal(state_of("bc"), "ok");
+    source->facts.ndb.logs = false;
+    assert_string_equal(state_of("bc"), "blocked");
+    source->facts.ndb.logs = true;
+    source->facts.log_replica_updates = false;
+    assert_string_equal(state_of("bc"), "blocked");
+    source->facts.log_replica_updates = true;
+    source->facts.ndb.logs_orig = false; /* It still sends all rows. */
+    assert_string_equal(state_of("bc"), "ok");
+    source->outcome = VIEW_DETACHED;
+    assert_string_equal(state_of("bc"), "blocked");
+    source->outcome = VIEW_TIMED_OUT; /* Only the managers may be cut off from it. */
+    source->failing_ms = 60000;
+    assert_string_equal(state_of("bc"), "ok");
+}
+
 static void a_mesh_with_forwarded_epochs_is_not_moved(void **state)
 {
     (void)state;
@@ -865,6 +890,7 @@ int main(void)
         TEST(a_return_says_that_read_only_holds_it_up),
         TEST(a_catch_up_that_no_log_can_serve_leaves_the_channel_working),
         TEST(a_reader_that_lacks_rows_may_be_waiting_or_stopped),
+        TEST(a_channel_whose_source_logs_nothing_is_not_ok),
         TEST(a_mesh_with_forwarded_epochs_is_not_moved),
         TEST(the_check_refuses_forwarded_epochs_in_a_mesh),
         TEST(a_seeded_source_is_a_copy_only_of_a_cluster_whose_epoch_it_has),
