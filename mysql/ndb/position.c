@@ -5,7 +5,7 @@
  * After a detour the sink is ahead in the updates that the source passes on: the link ignores those, and stops where
  * the source had got as far (N5).
  * Failure modes: the log does not reach back so far (refused: another source may do); the source has not logged yet
- * what its cluster has applied (the verb waits). */
+ * what its cluster has applied, or what the sink has (the verb waits). */
 #include "mysql/mysql/module.h"
 #include "mysql/ndb/module.h"
 
@@ -174,6 +174,21 @@ static bool find_start(struct script *s, uint64_t own)
     return true;
 }
 
+/* N3: each SQL node logs at its own pace. Behind the last epoch of one that lags, the link would repeat epochs and
+ * statements that another one has sent, while ndb_apply_status stays ahead. */
+static bool awaits_log(struct script *s)
+{
+    const struct verb_route *route = &s->run->verb.route;
+    uint64_t has = s->run->ndb.has[route->source];
+
+    if (route->only_fetches || ndb_number(s, "own", 0) == has) return false;
+    if (ndb_engine_number(s->result, "latest_handled_binlog_epoch", 0) >= has) return false;
+    if (ndb_engine_number(s->result, "latest_epoch", 0) < has) return false; /* A crash has taken that epoch back. */
+    text_add(&s->error, "not in time: its source has not logged yet what the sink has");
+    s->run->wait_ms = APPLYING_MS;
+    return true;
+}
+
 static void judge_epochs(struct script *s)
 {
     const struct verb_route *route = &s->run->verb.route;
@@ -185,7 +200,7 @@ static void judge_epochs(struct script *s)
         return;
     }
     if (own == 0) refuse(s, route->source);
-    if (own == 0 || !find_start(s, own)) return;
+    if (own == 0 || awaits_log(s) || !find_start(s, own)) return;
     ndb->rewinds = ndb->start < own;
     ndb->overlap = route->only_fetches || ndb->until > own ? ndb->until : own;
     if (ndb->until <= ndb->start) ndb->until = 0;

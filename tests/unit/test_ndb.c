@@ -732,6 +732,22 @@ static void the_link_begins_behind_an_epoch_that_the_sink_has(void **state)
     assert_string_equal(run.outcome.error, "its binary log does not reach back to epoch 0/500 of b");
 }
 
+static void no_link_begins_in_a_log_that_is_still_behind_the_sink(void **state)
+{
+    static const char *const behind[6] = {"480"};
+    static struct verb_run run;
+    (void)state;
+    assert_int_equal(answer(&run, false, behind, "latest_epoch=601, latest_handled_binlog_epoch=480"), VERB_WAIT);
+    assert_true(!run.ndb.is_found && run.wait_ms > 0);
+    /* This SQL node had nothing to log in the later epochs. */
+    assert_int_equal(answer(&run, false, behind, "latest_epoch=601, latest_handled_binlog_epoch=500"),
+                     VERB_SEND_TO_SOURCE);
+    /* A crash has taken the epochs of its cluster back. */
+    assert_int_equal(answer(&run, false, behind, "latest_epoch=490, latest_handled_binlog_epoch=489"),
+                     VERB_SEND_TO_SOURCE);
+    assert_int_equal(run.ndb.start, 480);
+}
+
 /* --- statements --- */
 
 /* Lets a link begin at offset 100, with servers whose logs have these events from there on, one byte each. "gap" is an
@@ -895,6 +911,7 @@ int main(void)
         TEST(the_check_refuses_forwarded_epochs_in_a_mesh),
         TEST(a_seeded_source_is_a_copy_only_of_a_cluster_whose_epoch_it_has),
         TEST(the_link_begins_behind_an_epoch_that_the_sink_has),
+        TEST(no_link_begins_in_a_log_that_is_still_behind_the_sink),
         TEST(a_source_that_was_handed_over_during_the_plan_is_not_taken),
         TEST(the_relay_log_of_a_failed_source_is_executed_before_the_move),
         TEST(echoes_are_passed_in_place),
