@@ -478,6 +478,18 @@ static void restore_of_a_cluster_is_refused_during_a_rotation(void **state)
     assert_int_equal(real(r), CLIENT_OK);
 }
 
+/* The undo cancels the restart that runs, so the command must not follow it as if it were its own. */
+static void restart_is_refused_while_a_change_of_options_is_undone(void **state)
+{
+    (void)state;
+    h->state.version = h->node.version = 3;
+    shop->roll = (struct fsm_roll){.id = 9, .token = 9, .state = PLAN_STATE_RUNNING};
+    shop->options_change = (struct fsm_options_change){.id = 7, .token = 10, .restart_token = 8, .step = OPTIONS_UNDO};
+    assert_both_refused(request(CLIENT_CLUSTER_RESTART, ""), "the options of shop are being changed");
+    shop->options_change.step = OPTIONS_UNDONE;
+    assert_int_equal(real(request(CLIENT_CLUSTER_RESTART, "")), CLIENT_OK);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -492,6 +504,7 @@ int main(void)
         TEST(rebuild_waits_for_the_end_of_a_start),
         TEST(rebuild_waits_for_an_open_master),
         TEST(restore_of_a_cluster_is_refused_during_a_rotation),
+        TEST(restart_is_refused_while_a_change_of_options_is_undone),
         TEST(removals_name_their_steps),
         TEST(actions_of_a_healthy_cluster),
         TEST(actions_of_an_agent),
