@@ -20,7 +20,8 @@ static void add_remains(const struct fsm_cluster *cluster, const struct plan_inp
     for (uint8_t i = 0; input != NULL && i < cluster->servers_n; i++) {
         const struct host_options *found = options_found(input, i);
         if (cluster->servers[i].options_change != cluster->options_change.id) continue;
-        if (found != NULL && !found->needs_restart) continue;
+        /* Any finding counts: its agent may have failed to set the old value, or to write the option file. */
+        if (found != NULL && found->text[0] == '\0') continue;
         text_addf(t, "%s%s", before, cluster->servers[i].name);
         before = ", ";
     }

@@ -6,6 +6,8 @@
 
 #include <cmocka.h>
 
+#include "lib/json.h"
+#include "manager/ops/report.h"
 #include "plan/jobs.h"
 #include "plan/options.h"
 #include "plan/roll.h"
@@ -187,6 +189,19 @@ static void refused_value_does_not_reach_the_master(void **state)
     assert_end("32", "", "db2: its finding");
 }
 
+static void undo_names_a_server_that_keeps_the_new_value(void **state)
+{
+    (void)state;
+    scene.refuse = FSM_BIT(DB2);
+    assert_end("32", "", "db2: its finding");
+    hosts[DB2].report.options.text[0] = '\0';
+    (void)TEXT_COPY(hosts[DB3].report.options.text, "the agent cannot keep them: see its log");
+    json_t *change = report_options_change(shop, &in);
+    assert_string_equal(text_at(change, "text"), "the change was taken back, and the declaration is as before: db2: "
+                                                 "its finding. Not yet as before, see regent status: db3");
+    json_decref(change);
+}
+
 static void crash_stops_the_change(void **state)
 {
     (void)state;
@@ -270,6 +285,7 @@ int main(void)
         TEST(cancelled_restart_takes_it_back), TEST(refusals), TEST(operator_cannot_restart_until_the_change_ends),
         TEST(operator_cannot_restart_while_the_change_is_undone),
         TEST(operator_can_bring_back_a_server_that_the_change_left_down),
+        TEST(undo_names_a_server_that_keeps_the_new_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
