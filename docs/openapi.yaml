@@ -741,6 +741,7 @@ components:
         server: {type: string}
         warning: {type: string}
         socket: {type: string}
+        restores_cluster: {type: boolean}
     sites:
       type: object
       required: [sets, stale]

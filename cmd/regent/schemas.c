@@ -101,7 +101,7 @@ static const struct schema {
               "last_backup? last_proven? restore_ms:integer? backups:backup[]"},
     {"log_positions?", "log log_pos:integer source_log received_pos:integer executed_pos:integer | age_ms:integer"},
     {"job", "id:integer working:boolean kind step state retries:boolean peer backup text changed? done_bytes:integer "
-            "total_bytes:integer left_s:integer | server warning socket"},
+            "total_bytes:integer left_s:integer | server warning socket restores_cluster:boolean"},
     {"sites", "sets:site_set[] stale:boolean"},
     {"site_set", "primary epoch:integer plan:site_plan sites:site[]"},
     {"site_plan?", "token:integer cluster kind state step | ..."},

@@ -49,13 +49,14 @@ static json_t *job_of(const struct fsm_server *s, const struct host_view *host, 
     bool is_working = is_reported && host->is_connected && host->report.state == PLAN_STATE_RUNNING;
     /* The comparison of a large copy takes hours, and is no reason to stop waiting. */
     is_working |= fsm_job_runs(job) && job->step == JOB_STEP_FOLLOW && is_compared;
-    return json_pack("{s:I, s:b, s:s, s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:I, s:I, s:I}", "id", (json_int_t)job->id,
-                     "working", is_working, "kind",
+    return json_pack("{s:I, s:b, s:s, s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:I, s:I, s:I, s:o*}", "id",
+                     (json_int_t)job->id, "working", is_working, "kind",
                      fsm_job_kind_name(job->kind), "step", fsm_job_step_name(job->step), "state",
                      fsm_plan_state_name(job->state), "retries", jobs_retries(s), "peer", report_string(job->peer),
                      "backup", report_string(job->backup), "text", report_string(job->text), "changed",
                      time_of(job->changed), "done_bytes", (json_int_t)p->done_bytes, "total_bytes",
-                     (json_int_t)p->total_bytes, "left_s", (json_int_t)p->left_s);
+                     (json_int_t)p->total_bytes, "left_s", (json_int_t)p->left_s, "restores_cluster",
+                     fsm_job_restores_cluster(job) ? json_true() : NULL);
 }
 
 void report_add_agent(json_t *to, const struct fsm_cluster *cluster, uint8_t server, const struct plan_input *input)

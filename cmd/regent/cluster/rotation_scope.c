@@ -41,6 +41,29 @@ static bool add_cluster(struct asker *k, const char *name, json_t *scope, struct
     return true;
 }
 
+/* While its backup is copied, only a job shows a restore. */
+static bool is_being_restored(json_t *cluster)
+{
+    json_t *restore = json_object_get(cluster, "restore"), *server;
+    size_t i;
+    json_array_foreach(field_array(cluster, "servers"), i, server)
+    {
+        json_t *job = json_object_get(server, "job");
+        if (flag_at(job, "restores_cluster") && text_equal(text_at(job, "state"), "running")) return true;
+    }
+    return json_is_object(restore) && !text_equal(text_at(restore, "state"), "finished");
+}
+
+/* The restored master gets the passwords that the leader has at one moment, and would refuse all others. Each stage
+ * asks again, which finds a restore that began before the note that bars it was written. */
+static bool check_no_restore(json_t *cluster, json_t *scope, struct client_answer *a)
+{
+    const char *name = text_at(cluster, "name");
+    if (find_named(scope, "clusters", name) == NULL || !is_being_restored(cluster)) return true;
+    return REFUSE(a, "%s is being restored, and could refuse new passwords afterwards: wait for the end of that, see "
+                     "regent status %s", name, name);
+}
+
 /* In the order of the group, so that a ring has the same origin whichever cluster is named. */
 static bool add_clusters(struct asker *k, const char *named, json_t *scope, struct client_answer *a)
 {
@@ -51,6 +74,7 @@ static bool add_clusters(struct asker *k, const char *named, json_t *scope, stru
     json_array_foreach(field_array(status, "clusters"), i, cluster)
     {
         is_whole = is_whole && add_cluster(k, text_at(cluster, "name"), scope, a);
+        is_whole = is_whole && check_no_restore(cluster, scope, a);
     }
     json_decref(status);
     return is_whole;
