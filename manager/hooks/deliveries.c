@@ -24,6 +24,7 @@
 enum {
     QUEUE_MAX = 2048,
     ALARM_QUEUE_MAX = 1024, /* The rest is for the hooks that move clients. */
+    QUEUE_OWN_MAX = 16,     /* So many runs of each alarm hook get in also when those of another fill it. */
     RUNNING_MAX = 16,
     RUNNING_OWN_MAX = 4,    /* So many runs of each hook start also when those of another hang. */
     TAKE_OVER_MS = 600000, /* A cause is delivered late by this much, or by the hook's time for retries. */
@@ -56,8 +57,9 @@ struct deliveries {
     struct alarm alone; /* As it was raised. */
     bool led;
     uint64_t term;
-    uint64_t index, events_n;     /* How far the state was searched, */
-    uint64_t plans[FSM_ALL_PLANS_MAX]; /* and the tokens that were found. */
+    uint64_t index;                      /* How far the state was searched, */
+    uint64_t events_n[CONFIG_HOOKS_MAX]; /* its events for each alarm hook, */
+    uint64_t plans[FSM_ALL_PLANS_MAX];   /* and the tokens that were found. */
     struct delivery *all[QUEUE_MAX]; /* In the order of their causes. */
     unsigned all_n, running_n;
     unsigned running_of_n[CONFIG_HOOKS_MAX];
@@ -158,10 +160,18 @@ static bool is_in_line(const struct delivery *a, const struct delivery *b)
     return a->hook == b->hook && text_equal(a->cluster, b->cluster) && !a->is_void && !b->is_void;
 }
 
+static bool has_room(const struct deliveries *d, const struct config_hook *hook)
+{
+    unsigned own_n = 0;
+    if (d->all_n >= QUEUE_MAX) return false;
+    if (hook->point != POINT_ALARM || d->all_n < ALARM_QUEUE_MAX) return true;
+    for (unsigned i = 0; i < d->all_n; i++) own_n += d->all[i]->hook == hook;
+    return own_n < QUEUE_OWN_MAX;
+}
+
 static void enqueue(struct deliveries *d, const struct delivery *made)
 {
-    unsigned limit = made->hook->point == POINT_ALARM ? ALARM_QUEUE_MAX : QUEUE_MAX;
-    struct delivery *added = d->all_n < limit ? malloc(sizeof *added) : NULL;
+    struct delivery *added = has_room(d, made->hook) ? malloc(sizeof *added) : NULL;
     if (added == NULL) {
         log_limited(LOG_LEVEL_ERR, "hook.full", "hook=%s text=\"%u runs of hooks wait, and this one is left out: see "
                     "regent events\"", made->hook->name, d->all_n);
@@ -178,17 +188,32 @@ static void enqueue(struct deliveries *d, const struct delivery *made)
     }
 }
 
+static int64_t age_ms_of(struct wall time)
+{
+    return time.us < clock_wall().us ? (clock_wall().us - time.us) / 1000 : 0;
+}
+
+static bool is_too_old(const struct config_hook *hook, struct wall time)
+{
+    return age_ms_of(time) > TAKE_OVER_MS && age_ms_of(time) > hook->retry_ms;
+}
+
+/* Borrows 'message'. The time for retries begins at 'time'. */
+static void offer_to(struct deliveries *d, const struct config_hook *hook, uint64_t cause, struct wall time,
+                     json_t *message)
+{
+    struct delivery made = {.hook = hook, .cause = cause, .message = message, .pause_ms = PAUSE_FIRST_MS};
+    if (is_too_old(hook, time)) return;
+    (void)TEXT_COPY(made.cluster, text_at(message, "cluster"));
+    made.last_at = mono_add_ms(clock_mono(), (int64_t)hook->retry_ms - age_ms_of(time));
+    if (cause == 0 || !is_recorded(consensus_state(d->consensus), &made)) enqueue(d, &made);
+}
+
 /* Offers a cause to all hooks at a point. Releases 'message'. */
 static void offer(struct deliveries *d, enum config_point point, uint64_t cause, struct wall time, json_t *message)
 {
-    const char *cluster = json_string_value(json_object_get(message, "cluster"));
-    int64_t age_ms = (clock_wall().us - time.us) / 1000;
     for (const struct config_hook *h = d->config->hooks; h < d->config->hooks + d->config->hooks_n; h++) {
-        struct delivery made = {.hook = h, .cause = cause, .message = message, .pause_ms = PAUSE_FIRST_MS};
-        if (h->point != point || (age_ms > TAKE_OVER_MS && age_ms > h->retry_ms)) continue;
-        (void)TEXT_COPY(made.cluster, cluster != NULL ? cluster : "");
-        made.last_at = mono_add_ms(clock_mono(), (int64_t)h->retry_ms - (age_ms > 0 ? age_ms : 0));
-        if (cause == 0 || !is_recorded(consensus_state(d->consensus), &made)) enqueue(d, &made);
+        if (h->point == point) offer_to(d, h, cause, time, message);
     }
     json_decref(message);
 }
@@ -238,14 +263,24 @@ static void find_plans(struct deliveries *d, const struct fsm_state *state)
     }
 }
 
-static void find_alarms(struct deliveries *d, const struct fsm_state *state)
+/* An alarm that finds no room waits in the events. So do those after it, which must not overtake it. */
+static void find_alarms(struct deliveries *d, const struct fsm_state *state, const struct config_hook *hook)
 {
-    if (d->events_n < fsm_events_first(state)) d->events_n = fsm_events_first(state);
-    for (; d->events_n < state->events_n; d->events_n++) {
-        const struct fsm_event *event = fsm_event_at(state, d->events_n);
+    uint64_t *n = &d->events_n[hook - d->config->hooks];
+    if (*n < fsm_events_first(state)) *n = fsm_events_first(state);
+    for (; *n < state->events_n; (*n)++) {
+        const struct fsm_event *event = fsm_event_at(state, *n);
         struct alarm alarm;
         if (text_equal(event->kind, ALARM_OPEN) || !alarm_read(event, &alarm)) continue;
-        offer(d, POINT_ALARM, event->index, event->time, message_alarm(&alarm, text_equal(event->kind, ALARM_RAISED)));
+        if (!has_room(d, hook)) {
+            log_limited(LOG_LEVEL_ERR, "hook.full", "hook=%s text=\"%u runs of hooks wait, so this hook gets further "
+                        "alarms late: see regent alarm list\"", hook->name, d->all_n);
+            return;
+        }
+        if (is_too_old(hook, event->time)) continue;
+        json_t *message = message_alarm(&alarm, text_equal(event->kind, ALARM_RAISED));
+        offer_to(d, hook, event->index, event->time, message);
+        json_decref(message);
     }
 }
 
@@ -403,7 +438,8 @@ static void resign(struct deliveries *d)
         d->all[i]->is_void = d->all[i]->cause != 0;
         if (d->all[i]->is_void) subprocess_kill(&d->all[i]->process.child);
     }
-    d->index = d->events_n = 0;
+    d->index = 0;
+    memset(d->events_n, 0, sizeof d->events_n);
     memset(d->plans, 0, sizeof d->plans);
 }
 
@@ -419,12 +455,16 @@ bool deliveries_run(struct deliveries *d, bool leads, bool has_leader)
     if (leads && d->index != state->index) {
         d->index = state->index;
         find_plans(d, state);
-        find_alarms(d, state);
+        for (const struct config_hook *h = d->config->hooks; h < d->config->hooks + d->config->hooks_n; h++) {
+            if (h->point == POINT_ALARM) find_alarms(d, state, h);
+        }
     }
     watch_leader(d, has_leader);
+    unsigned queued_n = d->all_n;
     for (unsigned i = 0; i < d->all_n;) {
         if (run_one(d, i)) i++;
         else drop(d, i);
     }
+    if (d->all_n < queued_n) d->index = 0; /* An alarm may wait for that room. */
     return d->running_n > 0;
 }

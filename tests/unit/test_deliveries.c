@@ -1,0 +1,151 @@
+/* No alarm and no post- hook is lost unseen. manager/hooks/deliveries.c is compiled into this test, with made-up
+ * programs and without a Raft group. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#define consensus_state made_up_state
+#define consensus_is_established made_up_term
+#define record_event made_up_record
+#define process_start made_up_start
+#define process_poll made_up_poll
+#include "fsm/version.h"
+#include "manager/hooks/deliveries.c"
+#include "tests/unit/handmade.h"
+
+enum { MAIL, PAGER, CHAT, HOOKS_N, HOUR_S = 3600 };
+
+static struct handmade *h;
+static struct config config;
+static struct deliveries *deliveries;
+static uint64_t leader_term;
+static bool keeps_records;
+static struct receiver {
+    int exit_code;
+    unsigned runs_n, critical_n;
+} receivers[HOOKS_N];
+
+const struct fsm_state *made_up_state(const struct consensus *consensus)
+{
+    (void)consensus;
+    return &h->state;
+}
+
+bool made_up_term(const struct consensus *consensus, uint64_t *term)
+{
+    (void)consensus;
+    *term = leader_term;
+    return true;
+}
+
+static void commit(const struct fsm_cmd_event *event, int64_t age_s)
+{
+    struct fsm_event *e = &h->state.events[h->state.events_n++ % FSM_EVENTS_MIN];
+    *e = (struct fsm_event){.index = ++h->state.index, .time = {clock_wall().us - age_s * 1000000}};
+    TEXT_COPY(e->kind, event->kind);
+    TEXT_COPY(e->cluster, event->cluster);
+    TEXT_COPY(e->text, event->text);
+}
+
+bool made_up_record(struct consensus *consensus, const struct fsm_cmd_event *event, port_proposed_fn *done, void *arg)
+{
+    (void)consensus, (void)done, (void)arg;
+    if (keeps_records) commit(event, 0);
+    return true;
+}
+
+void made_up_start(struct process *process, const struct config_hook *hook, json_t *message, int pid_socket)
+{
+    struct receiver *r = &receivers[hook - config.hooks];
+    (void)pid_socket;
+    *process = (struct process){.child.exit_code = r->exit_code};
+    r->runs_n++;
+    r->critical_n += r->exit_code == 0 && text_equal(text_at(message, "severity"), "critical");
+}
+
+bool made_up_poll(struct process *process)
+{
+    (void)process;
+    return true;
+}
+
+static void fill_world(void *arg, struct answer_world *world)
+{
+    (void)arg;
+    *world = h->world;
+}
+
+static int begin(void **state)
+{
+    static const char *const names[HOOKS_N] = {"mail", "pager", "chat"};
+    (void)state;
+    h = handmade_new();
+    h->state.version = FSM_VERSION_MAX;
+    config = (struct config){.hooks_n = HOOKS_N, .data_dir = "/nonexistent"};
+    for (unsigned i = 0; i < HOOKS_N; i++) {
+        config.hooks[i] = (struct config_hook){.point = POINT_ALARM, .retry_ms = HOUR_S * 1000};
+        TEXT_COPY(config.hooks[i].name, names[i]);
+        receivers[i] = (struct receiver){0};
+    }
+    keeps_records = true;
+    deliveries = deliveries_new(&config, NULL, &(struct serve_hooks){NULL, fill_world, NULL});
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    deliveries_free(deliveries);
+    free(h);
+    return 0;
+}
+
+static void commit_alarm(const char *kind, enum alarm_cause cause, int64_t age_s)
+{
+    struct fsm_cmd_event event = {.cluster = "shop"};
+    TEXT_COPY(event.kind, kind);
+    alarm_write(&(struct alarm){.cause = cause, .cluster = "shop", .text = "why"}, h->state.version, &event);
+    commit(&event, age_s);
+}
+
+/* The pauses before retries are over in each. */
+static void run_rounds(unsigned n)
+{
+    while (n-- > 0) {
+        for (unsigned i = 0; i < deliveries->all_n; i++) deliveries->all[i]->due_at = MONO_NEVER;
+        (void)deliveries_run(deliveries, true, true);
+    }
+}
+
+static void a_full_queue_loses_no_alarm_and_delays_no_other_hook(void **state)
+{
+    enum { WARNINGS_N = 600 };
+    (void)state;
+    keeps_records = false; /* This state has room for few events. */
+    receivers[MAIL].exit_code = receivers[CHAT].exit_code = PROCESS_EXIT_RETRY;
+    for (unsigned i = 0; i < WARNINGS_N; i++) {
+        commit_alarm(i % 2 == 0 ? ALARM_RAISED : ALARM_RESOLVED, ALARM_AT_RISK, 0);
+        (void)deliveries_run(deliveries, true, true);
+    }
+    commit_alarm(ALARM_RAISED, ALARM_NO_WRITES, 0);
+    run_rounds(1);
+    assert_int_equal(receivers[PAGER].critical_n, 1);
+    assert_int_equal(receivers[PAGER].runs_n, WARNINGS_N + 1);
+    receivers[MAIL] = receivers[CHAT] = (struct receiver){0};
+    run_rounds(3);
+    assert_int_equal(receivers[MAIL].runs_n, WARNINGS_N + 1);
+    assert_int_equal(receivers[CHAT].runs_n, WARNINGS_N + 1);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+    const struct CMUnitTest tests[] = {
+        TEST(a_full_queue_loses_no_alarm_and_delays_no_other_hook),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
