@@ -263,6 +263,17 @@ static void find_plans(struct deliveries *d, const struct fsm_state *state)
     }
 }
 
+/* True when the alarm of event 'n' was raised there, and has not been resolved since. */
+static bool is_still_open(const struct fsm_state *state, uint64_t n, const struct alarm *alarm)
+{
+    for (struct alarm other; n < state->events_n; n++) {
+        const struct fsm_event *e = fsm_event_at(state, n);
+        if (!text_equal(e->kind, ALARM_RESOLVED) || !alarm_read(e, &other)) continue;
+        if (alarm_is_same(alarm, &other)) return false;
+    }
+    return true;
+}
+
 /* An alarm that finds no room waits in the events. So do those after it, which must not overtake it. */
 static void find_alarms(struct deliveries *d, const struct fsm_state *state, const struct config_hook *hook)
 {
@@ -277,9 +288,11 @@ static void find_alarms(struct deliveries *d, const struct fsm_state *state, con
                         "alarms late: see regent alarm list\"", hook->name, d->all_n);
             return;
         }
-        if (is_too_old(hook, event->time)) continue;
+        /* No leader raises an open alarm again, so it is sent however late, with a new time for retries. */
+        bool is_late = is_too_old(hook, event->time);
+        if (is_late && !is_still_open(state, *n, &alarm)) continue;
         json_t *message = message_alarm(&alarm, text_equal(event->kind, ALARM_RAISED));
-        offer_to(d, hook, event->index, event->time, message);
+        offer_to(d, hook, event->index, is_late ? clock_wall() : event->time, message);
         json_decref(message);
     }
 }

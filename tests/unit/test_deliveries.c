@@ -141,11 +141,31 @@ static void a_full_queue_loses_no_alarm_and_delays_no_other_hook(void **state)
     assert_int_equal(receivers[CHAT].runs_n, WARNINGS_N + 1);
 }
 
+/* The outage that raised it also kept its mail from being sent, and then the managers had no leader for hours. */
+static void an_open_alarm_is_sent_however_late(void **state)
+{
+    (void)state;
+    commit_alarm(ALARM_RAISED, ALARM_NO_WRITES, 5 * HOUR_S);
+    commit_alarm(ALARM_RESOLVED, ALARM_NO_WRITES, 4 * HOUR_S);
+    commit_alarm(ALARM_RAISED, ALARM_NO_WRITES, 3 * HOUR_S);
+    commit_alarm(ALARM_OPEN, ALARM_NO_WRITES, 2 * HOUR_S);
+    commit_alarm(ALARM_RESOLVED, ALARM_AT_RISK, 2 * HOUR_S);
+    receivers[MAIL].exit_code = PROCESS_EXIT_RETRY; /* Its server comes back later than the managers. */
+    run_rounds(2);
+    receivers[MAIL].exit_code = 0;
+    run_rounds(2);
+    assert_int_equal(receivers[MAIL].critical_n, 1);
+    leader_term++;
+    run_rounds(2);
+    assert_int_equal(receivers[PAGER].runs_n, 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         TEST(a_full_queue_loses_no_alarm_and_delays_no_other_hook),
+        TEST(an_open_alarm_is_sent_however_late),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
