@@ -43,6 +43,7 @@ struct delivery {
     int64_t pause_ms;
     struct mono tell_at;         /* When an event about its retries is due again. */
     bool runs;
+    bool is_missed; /* Its time ran out between two leaders: it is recorded as failed, and not run. */
     bool is_void; /* This manager does not lead any more. */
     bool has_yielded; /* It was killed for a later move, or may have been by its guard. */
     struct process process;
@@ -112,6 +113,17 @@ static bool is_recorded(const struct fsm_state *state, const struct delivery *ca
         /* The move of a site is recorded for the site that was primary then. */
         if (recorded == cause->cause && cause->hook->point != POINT_ALARM) return true;
         if (recorded >= cause->cause && text_equal(EVENT_FIELD(e, "cluster"), cause->cluster)) return true;
+    }
+    return false;
+}
+
+/* True when a leader has recorded that it tries this run again. So the hook is older than its cause. */
+static bool was_retried(const struct fsm_state *state, const struct delivery *cause)
+{
+    for (uint64_t n = fsm_events_from(state, cause->cause % FSM_TOKEN_STEP); n < state->events_n; n++) {
+        const struct fsm_event *e = fsm_event_at(state, n);
+        if (!text_equal(e->kind, "hook.retry") || !text_equal(EVENT_FIELD(e, "hook"), cause->hook->name)) continue;
+        if (strtoull(EVENT_FIELD(e, "cause"), NULL, 10) == cause->cause) return true;
     }
     return false;
 }
@@ -203,7 +215,8 @@ static void offer_to(struct deliveries *d, const struct config_hook *hook, uint6
                      json_t *message)
 {
     struct delivery made = {.hook = hook, .cause = cause, .message = message, .pause_ms = PAUSE_FIRST_MS};
-    if (is_too_old(hook, time)) return;
+    made.is_missed = is_too_old(hook, time);
+    if (made.is_missed && !was_retried(consensus_state(d->consensus), &made)) return;
     (void)TEXT_COPY(made.cluster, text_at(message, "cluster"));
     made.last_at = mono_add_ms(clock_mono(), (int64_t)hook->retry_ms - age_ms_of(time));
     if (cause == 0 || !is_recorded(consensus_state(d->consensus), &made)) enqueue(d, &made);
@@ -429,6 +442,12 @@ static bool run_one(struct deliveries *d, unsigned i)
     if (!one->runs && one->is_void) return false;
     if (!one->runs && !may_start(d, i)) return true;
     enum yield yield = judge(d, one);
+    if (one->is_missed && yield != YIELD_FOR_GOOD) {
+        one->process = (struct process){.child.exit_code = SUBPROCESS_NO_EXIT,
+                                        .result = "not run again: its time for retries has run out"};
+        record(d, one);
+        return false;
+    }
     if (!one->runs && yield == YIELD_FOR_NOW) return true;
     if (!one->runs && yield == YIELD_FOR_GOOD) {
         one->process = (struct process){.result = "not run: the cluster is a standby by now, or is not managed"};

@@ -160,12 +160,42 @@ static void an_open_alarm_is_sent_however_late(void **state)
     assert_int_equal(receivers[PAGER].runs_n, 1);
 }
 
+static unsigned count_events(const char *kind)
+{
+    unsigned n = 0;
+    for (uint64_t i = 0; i < h->state.events_n; i++) n += text_equal(fsm_event_at(&h->state, i)->kind, kind);
+    return n;
+}
+
+/* Else its warning would promise a retry, and then end, while DNS still names the old master. */
+static void a_hook_whose_retries_ran_out_without_a_leader_has_failed(void **state)
+{
+    struct fsm_plan *plan = handmade_plan(h, PLAN_STATE_FINISHED, STEP_REPOINT);
+    (void)state;
+    plan->step_at[STEP_REPOINT] = clock_wall();
+    config.hooks_n = 1;
+    config.hooks[MAIL].point = POINT_POST_FAILOVER;
+    receivers[MAIL].exit_code = PROCESS_EXIT_RETRY;
+    run_rounds(5);
+    assert_int_equal(count_events("hook.retry"), 1);
+    plan->step_at[STEP_REPOINT].us -= 2 * HOUR_S * INT64_C(1000000);
+    config.hooks[config.hooks_n++].point = POINT_POST_FAILOVER; /* A new hook owes nothing for an old move. */
+    for (unsigned i = 0; i < 2; i++) {
+        leader_term++;
+        run_rounds(2);
+        assert_int_equal(count_events("hook.failed"), 1);
+    }
+    assert_int_equal(receivers[MAIL].runs_n, 5);
+    assert_int_equal(receivers[PAGER].runs_n, 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         TEST(a_full_queue_loses_no_alarm_and_delays_no_other_hook),
         TEST(an_open_alarm_is_sent_however_late),
+        TEST(a_hook_whose_retries_ran_out_without_a_leader_has_failed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
