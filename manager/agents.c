@@ -367,6 +367,17 @@ void agents_poke(struct agents *agents, uint8_t cluster)
     agents->poked[cluster] = true;
 }
 
+/* A former master that was removed while it was cut off may still have the virtual IP. But the agent of a renamed
+ * master is not declared either, and must keep it: so it is taken away only when the master's agent has it. */
+static enum traffic_answer judge_undeclared(struct agents *a, const struct fsm_cluster *c)
+{
+    const struct host_view *hosts[FSM_SERVERS_MAX] = {0};
+    if (c == NULL || c->watch_only || c->master == FSM_SERVER_NONE) return TRAFFIC_UNSURE;
+    agents_hosts(a, fsm_cluster_index(state_of(a), c), hosts);
+    const struct host_view *master = hosts[c->master];
+    return master != NULL && (int64_t)master->report.vip_left_ms > master->age_ms ? TRAFFIC_NO : TRAFFIC_UNSURE;
+}
+
 /* False when the order has to wait. After a new declaration the old probes must end, and the server be probed again.
  * Until then an order would tell the agent that its server is not declared, or has no duties. */
 static bool make_order(struct agent *agent, struct host_order *order)
@@ -376,6 +387,7 @@ static bool make_order(struct agent *agent, struct host_order *order)
     uint8_t server = c != NULL ? fsm_server_find(c, agent->view.report.server) : FSM_SERVER_NONE;
     const char *user, *password;
     struct plan_input input;
+    if (server == FSM_SERVER_NONE && agent->view.report.has_vip) order->writes = judge_undeclared(a, c);
     if (server == FSM_SERVER_NONE || c->watch_only) return true; /* The empty order (W1). */
     if (!driver_input(a->driver, fsm_cluster_index(state_of(a), c), &input)) return false;
     const struct view_observation *seen = evidence_self(input.view, server);

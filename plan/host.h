@@ -189,7 +189,7 @@ enum { HOST_REJECT_WAIT_MS = 100 }; /* A failover waits so long for an agent, fr
 struct host_order {
     bool is_redirect;              /* This manager does not lead. Only 'leader' is set, or empty. */
     char leader[FSM_ADDRESS_SIZE];
-    enum fsm_flavour flavour;      /* None: the server is no part of an enrolled cluster, and nothing else is set. */
+    enum fsm_flavour flavour;      /* None: the server is in no enrolled cluster, and only 'writes' may be set. */
     bool is_master;
     bool wants_positions;
     bool has_leases;      /* The masters of its cluster have one, so it is to confirm them, */

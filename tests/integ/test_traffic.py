@@ -201,6 +201,31 @@ def test_the_address_of_another_tool_stays_on_a_watched_cluster(lan):
 
 
 @pytest.mark.mariadb_in_full
+def test_removed_master_that_returns_gives_the_virtual_ip_up(lan):
+    """Without a client on its side no commit stalls there, and once it is removed no manager makes it read-only."""
+    group, (db1, db2, _) = lan.group, lan.cluster.servers
+    lan.set_up(durability="lossless", timeout="3s")
+    lan.add_agents(vip=json.dumps({"address": VIP}))
+
+    def holds(server):
+        return inside(server, "ip", "address", "show", "to", VIP).stdout
+
+    wait_for("db1 has the address", 20, lambda: holds(db1))
+    interface = holds(db1).split()[1].split("@")[0].rstrip(":")
+    inside(db1, "ip", "link", "set", interface, "down").check_returncode()
+    wait_for("db2 has the address", 60, lambda: holds(db2))
+    group.wait_cluster(lambda c: not c["plan"], "the failover ends")
+    group.regent("server", "remove", "shop", "db1", "--gone", "--yes", seconds=60)
+    assert holds(db1)
+    inside(db1, "ip", "link", "set", interface, "up").check_returncode()
+    wait_for("db1 gives it up", 30, lambda: not holds(db1))
+
+    group.wait_cluster(lambda c: not c["plan"], "no plan runs")
+    group.regent("server", "rename", "shop", "db2", "main")
+    stays("a master keeps it while its agent has the old name", LIFETIME_S + 2, lambda: holds(db2))
+
+
+@pytest.mark.mariadb_in_full
 def test_virtual_ip_without_its_agent(lan):
     group, (db1, _, db3) = lan.group, lan.cluster.servers
     Api(group, alarms={"after": "1s"})
