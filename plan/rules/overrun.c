@@ -129,8 +129,8 @@ bool overrun_is_of_other_data(const struct fsm_cluster *cluster, const struct fs
     return is_before_enrolment && !position_contains(cluster->flavour, position, s->tail.after);
 }
 
-/* A server uses the GTIDs of its undone tail again, in the reign that plan 'p' begins. True when 'position' has one of
- * them, old or new. */
+/* A server uses the GTIDs of its tail again, in the reign that plan 'p' begins. True when 'position' has one of them,
+ * old or new. The target shows that the tail is gone: it was undone, or a rebuild has removed it and kept the UUID. */
 static bool has_reused(const struct work *w, const char *position, const struct fsm_plan *p)
 {
     const struct fsm_state *state = w->in->state;
@@ -138,7 +138,7 @@ static bool has_reused(const struct work *w, const char *position, const struct 
     /* The removal of the old master takes its reign out of the record. */
     bool has_ended_reign = p->ended_reigns_n > 0 || (p->from == FSM_SERVER_NONE && p->kind != PLAN_ADOPT);
     for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
-        if (!s->is_undone || s->id > p->token || !text_equal(s->cluster, w->cluster->name)) continue;
+        if (s->id > p->token || !text_equal(s->cluster, w->cluster->name)) continue;
         if (!has_ended_reign || !text_equal(s->server, work_name(w, p->to))) continue;
         if (overrun_is_of_other_data(w->cluster, s, p->target)) continue;
         if (traits_of(w->cluster)->has_gtid_domains) {
