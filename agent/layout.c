@@ -9,7 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/bounded.h"
 #include "lib/base/text.h"
+
+enum { RESOLVE_STORE_MS = 5000 }; /* Well within the patience of a dry run. */
 
 static const char *const log_options[] = {"log_bin", "relay_log", "log_bin_index", "relay_log_index"};
 
@@ -34,15 +37,41 @@ static const char *below_datadir(const struct site *site, const char *path)
 
 /* --- what is refused --- */
 
+/* 'below': what follows the data directory in the path of 'dir'; NULL: it is outside. */
+static bool goes_with_data(const char *dir, const char *below, struct err *e)
+{
+    if (below == NULL || below[0] == '.') return false; /* What is hidden is not moved. */
+    (void)err_set(e, -ENOTSUP, "%.120s is inside its data directory, and would be deleted with it: move it", dir);
+    return true;
+}
+
 static bool would_lose(const struct site *site, const char *dir, struct err *e)
 {
     char real[PATH_MAX];
     if (dir[0] != '/') return false;
     const char *path = PATH("%.*s/", FSM_PATH_SIZE, realpath(dir, real) != NULL ? real : dir);
-    const char *below = below_datadir(site, path);
-    if (below == NULL || below[0] == '.') return false; /* What is hidden is not moved. */
-    (void)err_set(e, -ENOTSUP, "%.120s is inside its data directory, and would be deleted with it: move it", dir);
-    return true;
+    return goes_with_data(dir, below_datadir(site, path), e);
+}
+
+struct store_place {
+    const struct site *site;
+    const char *store;
+};
+
+static int check_store_place(const void *arg, struct err *e)
+{
+    const struct store_place *place = arg;
+    return would_lose(place->site, place->store, e) ? e->code : 0;
+}
+
+/* A rebuild from a donor needs no store, so a mount that hangs must not hold it up. */
+static bool would_lose_store(const struct site *site, const char *store, struct err *e)
+{
+    if (store[0] != '/') return false;
+    int rv = bounded_run(check_store_place, &(struct store_place){site, store}, RESOLVE_STORE_MS, e);
+    if (rv != -ETIMEDOUT) return rv != 0;
+    /* What hangs is on another file system than the data, unless its very name says otherwise. */
+    return goes_with_data(store, below_real_datadir(site, PATH("%s/", store)), e);
 }
 
 /* A copy has these files in its own directory, and mysqld would take the old ones. */
@@ -89,7 +118,7 @@ bool layout_has_problem(const struct site *site, const char *store, struct err *
         return true;
     }
     if (would_lose(site, site->config->backup_dir, e) || would_lose(site, site->config->state_dir, e)) return true;
-    return would_lose(site, store, e) || has_data_outside(site, e) || has_mount_inside(site, e);
+    return would_lose_store(site, store, e) || has_data_outside(site, e) || has_mount_inside(site, e);
 }
 
 /* --- what stays --- */

@@ -36,6 +36,8 @@
 #define SPARE(task) PATH("%s/spare", (task)->site->work)
 
 enum { SPARE_BYTES = 4 << 20 };
+/* So long a restored cluster waits for its store. On a remote that is up to forty runs of rclone. */
+enum { DIRECTORY_STORE_MS = 30000, REMOTE_STORE_MS = 180000 };
 
 static bool restores_cluster(const struct task *task)
 {
@@ -305,11 +307,13 @@ static int give_up(const struct task *task, struct err *e)
     return e->code;
 }
 
-/* A full store must not keep the cluster down. Without this record the archive begins again, with a new backup. */
+/* A store that is full or hangs must not keep the cluster down. Without this record the archive begins again, with a
+ * new backup. */
 static void branch_archive(const struct task *task, const struct manifest *m)
 {
     struct err e = {0};
-    if (stored_note_restore(task, m, &e) != 0) log_warn("agent.restore_not_archived", "text=\"%s\"", e.text);
+    int64_t limit_ms = task->order->store[0] == '/' ? DIRECTORY_STORE_MS : REMOTE_STORE_MS;
+    if (stored_note_restore(task, m, limit_ms, &e) != 0) log_warn("agent.restore_not_archived", "text=\"%s\"", e.text);
 }
 
 int task_swap(struct task *task, struct err *e)

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/bounded.h"
 #include "archive/log.h"
 #include "lib/clock.h"
 
@@ -92,9 +93,19 @@ int stored_put(struct task *task, const struct stored_upload *upload, const stru
     return rv;
 }
 
-int stored_note_restore(const struct task *task, const struct manifest *m, struct err *e)
+/* --- after the restore of a cluster --- */
+
+struct restored {
+    const struct task *task;
+    const struct manifest *manifest;
+};
+
+static int note_restore(const void *arg, struct err *e)
 {
     static struct archive_point start;
+    const struct restored *restored = arg;
+    const struct task *task = restored->task;
+    const struct manifest *m = restored->manifest;
     struct archive *a = NULL;
     start.history_id = task->order->history_id;
     start.until = clock_wall();
@@ -104,4 +115,10 @@ int stored_note_restore(const struct task *task, const struct manifest *m, struc
     if (rv == 0) rv = archive_begin_timeline(a, ARCHIVE_RESTORE, &start, e);
     archive_close(a);
     return rv;
+}
+
+int stored_note_restore(const struct task *task, const struct manifest *m, int64_t limit_ms, struct err *e)
+{
+    int rv = bounded_run(note_restore, &(struct restored){task, m}, limit_ms, e);
+    return rv == -ETIMEDOUT ? err_wrap(e, rv, "the store %s", task->order->store) : rv;
 }

@@ -13,8 +13,9 @@ int stored_read_manifest(const struct archive_backup *backup, struct manifest *m
 int stored_fetch(struct task *task, struct archive *a, const struct archive_backup *backup, const char *to,
                  struct err *e) MUST_CHECK;
 
-/* Records that the cluster continues from this data, which was rolled forward. It may be repeated. */
-int stored_note_restore(const struct task *task, const struct manifest *m, struct err *e) MUST_CHECK;
+/* Records that the cluster continues from this data, which was rolled forward. It may be repeated.
+ * -ETIMEDOUT: the store has not taken that within 'limit_ms'. */
+int stored_note_restore(const struct task *task, const struct manifest *m, int64_t limit_ms, struct err *e) MUST_CHECK;
 
 struct stored_upload {
     struct archive *archive;
