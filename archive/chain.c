@@ -17,6 +17,17 @@ static uint64_t start_of(const struct timeline *tip)
     return MAX(chain_root(tip)->start, tip->expired);
 }
 
+/* The segment that a backup is anchored in was whole once. While a cluster is busy, nothing else tells of it. */
+static void note_lost_end(struct chain *c)
+{
+    const struct archive_backup *b;
+    for (size_t i = 0; c->beyond.code != -EBADMSG && (b = archive_backup_at(c->archive, i)) != NULL; i++) {
+        if (!text_equal(b->anchor.timeline, c->tip->name) || b->anchor.segment <= c->end.place.segment) continue;
+        (void)store_blame(&c->archive->store, SEGMENT_NAME(c->tip->name, c->end.place.segment + 1),
+                          "missing or cut short", &c->beyond);
+    }
+}
+
 int chain_open(struct chain *c, const struct archive *a, const struct timeline *tip, struct err *e)
 {
     if (tip == NULL) {
@@ -26,7 +37,9 @@ int chain_open(struct chain *c, const struct archive *a, const struct timeline *
     c->archive = a;
     c->tip = tip;
     c->start = start_of(tip);
-    return segment_find_last(a, tip, &c->end, &c->beyond, e);
+    int rv = segment_find_last(a, tip, &c->end, &c->beyond, e);
+    if (rv == 0) note_lost_end(c);
+    return rv;
 }
 
 struct chain_part chain_part_of(const struct archive *a, const struct timeline *tip, uint64_t number)

@@ -625,6 +625,21 @@ TEST(a_short_last_segment_is_named_and_archived_again)
     RESTORES("a 0-1-1 0-1-2", .backup = NULL);
 }
 
+/* A busy cluster writes no file "idle". A copy of its store that was broken off looks like this. */
+TEST(a_backup_tells_of_lost_last_segments)
+{
+    commit(3);
+    back_up("b");
+    SH("mkdir away; mv " SEGMENT(2) " " SEGMENT(3) " away");
+    FAILS(RESTORE(.backup = NULL), -EBADMSG, "02.segment is missing");
+    RESTORES("a 0-1-1", .time = AT(11));
+    OK(archive_summarise(a, NULL, &summary, &e));
+    assert_non_null(strstr(summary.damage, "02.segment is missing"));
+    begin(ARCHIVE_CONTINUES);
+    commit(2);
+    RESTORES("a 0-1-1 0-1-2 0-1-3", .backup = NULL);
+}
+
 TEST(a_timeline_has_a_spare_record)
 {
     static const char newer[] = "{\"format\":2}";
@@ -858,6 +873,7 @@ int main(void)
         CASE(a_list_cannot_name_a_file_outside),
         CASE(a_damaged_segment_stops_only_what_needs_it),
         CASE(a_short_last_segment_is_named_and_archived_again),
+        CASE(a_backup_tells_of_lost_last_segments),
         CASE(a_timeline_has_a_spare_record),
         CASE(a_lost_record_does_not_end_the_archive_early),
         CASE(a_store_that_is_gone_is_not_empty),
