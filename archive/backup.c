@@ -62,13 +62,20 @@ int archive_anchor_backup(struct archive *a, struct archive_backup *backup, cons
     return rv != 0 ? rv : find_anchor(&c, backup, before, e);
 }
 
+/* A gap hides transactions, but not that the cluster has gone back before it. */
+static const struct timeline *timeline_before(const struct archive *a, const struct timeline *t)
+{
+    return t->reason == ARCHIVE_GAP && t > a->catalogue.timelines ? t - 1 : t->parent;
+}
+
+/* A first timeline counts too: it follows a restore from a named backup, and one that the store has not taken. */
 bool archive_has_left_backup(const struct archive *a, const struct archive_backup *backup)
 {
     const struct timeline *own = catalogue_timeline(a, backup->anchor.timeline);
-    for (const struct timeline *t = catalogue_newest(a); own != NULL && t != NULL && t > own; t = t->parent) {
-        if (t->reason != ARCHIVE_RESTORE && t->reason != ARCHIVE_BRANCH) continue;
-        if (text_equal(t->origin, own->origin) && !position_contains(a->flavour, t->position, backup->at_least))
-            return true;
+    for (const struct timeline *t = catalogue_newest(a); own != NULL && t != NULL && t > own;
+         t = timeline_before(a, t)) {
+        if (t->reason == ARCHIVE_CONTINUES || t->reason == ARCHIVE_GAP) continue;
+        if (!position_contains(a->flavour, t->position, backup->at_least)) return true;
     }
     return false;
 }

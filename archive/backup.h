@@ -63,7 +63,8 @@ const struct archive_backup *archive_backup_at(const struct archive *a, size_t i
 int archive_find_backup(const struct archive *a, const char *name, const struct archive_backup **backup,
                         struct err *e) MUST_CHECK;
 
-/* True when a restore or a failover has since gone back before a transaction of the backup. */
+/* True when a restore or a failover has since gone back before a transaction of the backup, or the archive has begun
+ * again without one. */
 bool archive_has_left_backup(const struct archive *a, const struct archive_backup *backup);
 
 /* Checks that the store has all its files with their sizes. It reads no data. */

@@ -451,6 +451,48 @@ TEST(nor_one_in_the_archive_of_another_cluster)
     FAILS(back_up_at("b", "0-1-1", &before), -ERANGE, "other data");
 }
 
+static bool has_left(const char *name)
+{
+    const struct archive_backup *b;
+    OK(archive_refresh(a, &e));
+    OK(archive_find_backup(a, name, &b, &e));
+    return archive_has_left_backup(a, b);
+}
+
+TEST(a_backup_that_was_given_up_stays_so_after_a_gap)
+{
+    commit(4);
+    back_up("b");
+    OK(RESTORE(.time = AT(11)));
+    begin_at(ARCHIVE_RESTORE, "0-1-1");
+    assert_true(has_left("b"));
+    begin_at(ARCHIVE_GAP, "0-1-3");
+    assert_true(has_left("b"));
+    assert_false(has_left("a"));
+}
+
+/* After a restore from a named backup, or one that the store did not take, the archive begins again. */
+TEST(a_backup_beyond_a_new_beginning_was_given_up)
+{
+    commit(1);
+    back_up("b");
+    commit(3);
+    back_up("c");
+    begin_at(ARCHIVE_FIRST, "0-1-1");
+    commit(5);
+    assert_true(has_left("c"));
+    assert_false(has_left("b"));
+    back_up("d");
+    assert_false(has_left("d"));
+    OK(RESTORE(.time = AT(14)));
+    begin_at(ARCHIVE_RESTORE, "0-1-4");
+    assert_false(has_left("c"));
+    assert_true(has_left("d"));
+    begin_at(ARCHIVE_FIRST, "0-1-1");
+    begin_at(ARCHIVE_FIRST, "0-1-4"); /* That went too far back, and is redone. */
+    assert_false(has_left("c"));
+}
+
 static void die(void *arg, uint64_t done_bytes)
 {
     (void)arg, (void)done_bytes;
@@ -864,6 +906,8 @@ int main(void)
         CASE(a_backup_with_an_undone_tail_never_counts),
         CASE(nor_does_one_that_spans_a_discard),
         CASE(nor_one_in_the_archive_of_another_cluster),
+        CASE(a_backup_that_was_given_up_stays_so_after_a_gap),
+        CASE(a_backup_beyond_a_new_beginning_was_given_up),
         CASE(the_rest_of_an_upload_is_deleted),
         CASE(damage_in_a_backup_is_named),
         CASE(a_backup_that_lacks_a_file_is_not_recoverable),
