@@ -56,11 +56,13 @@ static bool is_log_too_short(const struct work *w, uint8_t lost, uint32_t server
     return false;
 }
 
-static bool are_all_logs_too_short(const struct work *w, uint8_t lost, uint8_t donor)
+static bool are_all_logs_too_short(const struct work *w, uint8_t lost, const struct fsm_link *link)
 {
+    uint8_t donor = ring_place(w->in->state, link->source.cluster);
     for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
         const struct view_facts *f = ndb_facts(w, donor, i);
         if (f != NULL ? !f->ndb.logs : !ndb_runs_unread(w, donor, i)) continue;
+        if (ndb_source_bar(w, donor, i, link->route.carries) != NULL) continue; /* No plan will try its log. */
         if (!is_log_too_short(w, lost, w->in->state->clusters[donor].servers[i].server_id)) return false;
     }
     return true;
@@ -74,7 +76,7 @@ const struct fsm_plan *ndb_refused_catch_up(const struct work *w, uint8_t lost)
         if (!is_catch_up(w, p, lost)) continue;
         if (phrase_has(p->reason, PHRASE_would_repeat) && !ring->may_mix) return p;
         if (!phrase_has(p->reason, PHRASE_log_too_short)) continue;
-        if (are_all_logs_too_short(w, lost, ring_place(w->in->state, p->link.source.cluster))) return p;
+        if (are_all_logs_too_short(w, lost, &p->link)) return p;
     }
     return NULL;
 }

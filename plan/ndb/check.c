@@ -98,19 +98,52 @@ static void check_receiving(struct checking *c)
     }
 }
 
-static void check_settings(struct checking *c)
-{
-    enum { SOURCE = 1, SINK = 2, RELAY = 4 };
-    static const struct {
-        unsigned ends;
-        const char *name, *value;
-        bool is_dynamic;
-        const char *why;
-    } rows[] = {
+enum { SOURCE = 1, SINK = 2, RELAY = 4, BARS_SOURCE = 8, BARS_SINK = 16, DAMAGES = 32 };
+
+static const struct {
+    unsigned ends;
+    const char *name, *value;
+    bool is_dynamic;
+    const char *why;
+} rows[] = {
 #define SETTING(end, name, condition, ...) {end, name, __VA_ARGS__},
 #include "model/ndb_settings.h"
 #undef SETTING
-    };
+};
+
+static const char *find_unfit(const struct view_facts *facts, unsigned any_of, unsigned none_of)
+{
+    for (size_t i = 0; facts != NULL && i < ARRAY_LEN(rows); i++) {
+        bool counts = (rows[i].ends & any_of) != 0 && (rows[i].ends & none_of) == 0;
+        if (counts && (facts->ndb.unfit >> i & 1) != 0) return rows[i].why;
+    }
+    return NULL;
+}
+
+const char *ndb_source_damage(const struct work *w, uint8_t cluster, uint8_t server, ring_set carries)
+{
+    const struct view_facts *facts = ndb_facts(w, cluster, server);
+    if (facts == NULL) return NULL;
+    /* N5: the readers of a cluster that returns ignore what they got on their detours. */
+    bool returns = w->in->state->clusters[cluster].ring.absence == ABSENCE_OPENING;
+    ring_set ignored = ring_minus(ring_upstream(w->in->state, cluster), returns ? RING_EMPTY : carries);
+    bool logs_ignored = facts->log_replica_updates && !ring_is_empty(ignored);
+    return find_unfit(facts, DAMAGES, logs_ignored ? 0 : RELAY);
+}
+
+const char *ndb_source_bar(const struct work *w, uint8_t cluster, uint8_t server, ring_set carries)
+{
+    const char *damage = ndb_source_damage(w, cluster, server, carries);
+    return damage != NULL ? damage : find_unfit(ndb_facts(w, cluster, server), BARS_SOURCE, 0);
+}
+
+const char *ndb_sink_bar(const struct work *w, uint8_t server)
+{
+    return find_unfit(ndb_facts(w, w->in->cluster, server), BARS_SINK, 0);
+}
+
+static void check_settings(struct checking *c)
+{
     unsigned ends = c->w->cluster->channels_n > 0 ? SINK : 0;
     if (!ring_is_empty(ring_downstream(c->w->in->state, c->w->in->cluster))) ends |= SOURCE;
     if (ends == (SOURCE | SINK) && c->facts->log_replica_updates) ends |= RELAY;

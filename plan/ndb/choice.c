@@ -16,6 +16,7 @@ struct choosing {
     uint8_t sink, cluster, source;   /* As committed; RING_NONE: none. */
     const struct view_facts *facts;  /* Of that sink; NULL: it is not read. */
     const struct view_channel *link; /* Its link, or NULL. */
+    uint8_t barred_sink, barred_source; /* The first ends that only a setting has kept from being taken. */
 };
 
 static const struct fsm_cluster *cluster_at(const struct choosing *c, uint8_t place)
@@ -80,6 +81,20 @@ static bool can_receive(const struct choosing *c, uint8_t server)
     return link == NULL || (is_idle && ndb_link_source(c->w->in->state, link, ring) != RING_NONE);
 }
 
+static const char *source_bar(const struct choosing *c, uint8_t source)
+{
+    return ndb_source_bar(c->w, c->aim.cluster, source, c->aim.carries);
+}
+
+static bool is_barred(struct choosing *c, uint8_t sink, uint8_t source)
+{
+    if (source_bar(c, source) == NULL && ndb_sink_bar(c->w, sink) == NULL) return false;
+    if (c->barred_sink != FSM_SERVER_NONE) return true;
+    c->barred_sink = sink;
+    c->barred_source = source;
+    return true;
+}
+
 /* True when another cluster has read that SQL node since the sink's position, so that its log may have echoes. */
 static bool was_read_by_others(const struct choosing *c, uint8_t source)
 {
@@ -105,7 +120,8 @@ static unsigned rank_of(const struct choosing *c, uint8_t sink, uint8_t source)
     }
     for (uint8_t i = 0; i < from->servers_n; i++) { /* Its log has the fewest gaps. */
         uint64_t started_s = ndb_facts(c->w, c->aim.cluster, source)->started_s;
-        is_oldest &= !can_send(c, i) || ndb_facts(c->w, c->aim.cluster, i)->started_s + 60 > started_s;
+        if (!can_send(c, i) || source_bar(c, i) != NULL) continue;
+        is_oldest &= ndb_facts(c->w, c->aim.cluster, i)->started_s + 60 > started_s;
     }
     bool is_named = text_equal(spec->from, from->name) && text_equal(spec->source, from->servers[source].name);
     const bool merits[] = {text_equal(spec->sink, to->servers[sink].name), sink == c->sink, !is_wanted,
@@ -152,7 +168,8 @@ static bool choose_ends(struct choosing *c, const char *verdict, bool at_gap)
             if (!can_send(c, source) || !can_receive(c, sink)) continue;
             uint64_t tried = ndb_is_retry(verdict) ? last_tried(c, sink, source, at_gap) : 0;
             unsigned rank = rank_of(c, sink, source) + 1;
-            if ((at_gap && tried != 0) || tried > best_tried || (tried == best_tried && rank <= best_rank)) continue;
+            if ((at_gap && tried != 0) || is_barred(c, sink, source)) continue;
+            if (tried > best_tried || (tried == best_tried && rank <= best_rank)) continue;
             best_tried = tried;
             best_rank = rank;
             take_ends(c, sink, source);
@@ -161,8 +178,36 @@ static bool choose_ends(struct choosing *c, const char *verdict, bool at_gap)
     return best_rank != 0;
 }
 
+static bool explains_bar(struct choosing *c)
+{
+    if (c->barred_sink == FSM_SERVER_NONE) return false;
+    const struct fsm_cluster *from = cluster_at(c, c->aim.cluster);
+    const char *why = source_bar(c, c->barred_source);
+    if (why != NULL) {
+        text_addf(&c->problem, "%s of %s cannot send: %s", from->servers[c->barred_source].name, from->name, why);
+    } else {
+        text_addf(&c->problem, "%s of %s cannot receive: %s", work_name(c->w, c->barred_sink), c->w->cluster->name,
+                  ndb_sink_bar(c->w, c->barred_sink));
+    }
+    text_add(&c->problem, ". Regent sets up no link there: make the repair that regent channel check prints");
+    return true;
+}
+
+/* Of the link as it is committed. */
+static const char *find_damage(const struct choosing *c)
+{
+    return ndb_source_damage(c->w, c->cluster, c->source, c->channel->route.carries);
+}
+
 static void explain_ends(struct choosing *c)
 {
+    if (find_damage(c) != NULL) {
+        text_addf(&c->problem, "its source %s of %s damages what it sends: %s. The channel cannot move: make the "
+                               "repair that regent channel check prints, then compare the tables",
+                  cluster_at(c, c->cluster)->servers[c->source].name, cluster_at(c, c->cluster)->name, find_damage(c));
+        return;
+    }
+    if (explains_bar(c)) return;
     bool has_sink = false;
     for (uint8_t i = 0; i < c->w->cluster->servers_n; i++) has_sink |= can_receive(c, i);
     text_addf(&c->problem, "no SQL node of %s %s: see regent status and regent channel check",
@@ -184,6 +229,7 @@ static bool is_source_down(const struct choosing *c)
 {
     const struct view_observation *o = ndb_observed(c->w, c->cluster, c->source);
     const struct fsm_cluster *from = cluster_at(c, c->cluster);
+    if (find_damage(c) != NULL) return true;
     if (o == NULL || ndb_facts(c->w, c->cluster, c->source) != NULL) return o != NULL && !can_send(c, c->source);
     if (o->outcome == VIEW_FAILED) return o->ok_age_ms >= from->timeout_ms; /* So NDB answers while it reconnects. */
     bool is_sure = o->outcome == VIEW_REFUSED || o->outcome == VIEW_DETACHED || o->failing_ms >= from->timeout_ms;
@@ -196,7 +242,7 @@ static bool may_bring_all(const struct choosing *c)
     const struct view_observation *o = ndb_observed(c->w, c->cluster, c->source);
     const struct view_facts *f = ndb_facts(c->w, c->cluster, c->source);
     bool forwards = !ring_equal(c->aim.carries, ring_one(c->aim.cluster));
-    if (c->link->io != VIEW_IO_YES) return false;
+    if (c->link->io != VIEW_IO_YES || find_damage(c) != NULL) return false;
     if (o->outcome == VIEW_DETACHED) return false; /* Without data nodes it sends only heartbeats. */
     return f == NULL || (f->ndb.logs && (f->log_replica_updates || !forwards));
 }
@@ -248,6 +294,7 @@ static bool takes_shortest_gap(struct choosing *c)
         const struct fsm_plan *tried = fsm_plan_find(c->w->in->state, last_tried(c, c->sink, i, true));
         if (tried == NULL || tried->state != PLAN_STATE_FINISHED) continue;
         if (best != NULL && f->started_s >= best->started_s) continue;
+        if (is_barred(c, c->sink, i)) continue;
         best = f;
         take_ends(c, c->sink, i);
         c->choice->verdict = "gap";
@@ -272,6 +319,7 @@ static void stop_at_gap(struct choosing *c)
 {
     const struct fsm_cluster *from = cluster_at(c, c->cluster);
     if (takes_shortest_gap(c)) return;
+    if (explains_bar(c)) return; /* A log that was not tried may have no gap. */
     if (ndb_newest(c->w, c->cluster, 0) != NULL && awaits_unread_source(c)) return;
     if (from->ring.absence == ABSENCE_OPENING && ndb_newest(c->w, c->cluster, 0) != NULL) { /* An operator knows. */
         c->choice->verdict = NDB_PASSES_GAP;
@@ -430,7 +478,7 @@ void ndb_choose(const struct work *w, const struct fsm_channel *channel, struct 
     struct choosing c = {.w = w, .channel = channel, .choice = choice, .problem = TEXT_ON(choice->problem),
                          .shape = ndb_shape(w->in->state, w->in->cluster), .sink = sink,
                          .cluster = ring_place(w->in->state, channel->source.cluster), .source = FSM_SERVER_NONE,
-                         .facts = ndb_facts(w, w->in->cluster, sink)};
+                         .facts = ndb_facts(w, w->in->cluster, sink), .barred_sink = FSM_SERVER_NONE};
     c.link = view_find_default(c.facts);
     if (c.cluster != RING_NONE) c.source = fsm_server_with_id(cluster_at(&c, c.cluster), channel->source.server_id);
     (void)TEXT_COPY(choice->link.channel, channel->spec.name);

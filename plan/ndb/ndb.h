@@ -105,5 +105,10 @@ void ndb_channel_report(const struct work *w, const struct fsm_channel *channel,
 void ndb_preview(const struct work *w, void (*each)(void *arg, const struct verb *, const struct view_facts *),
                  void *arg);
 void ndb_check(const struct work *w, void (*each)(void *arg, const struct ring_finding *), void *arg);
+/* Each gives the reason of a row of model/ndb_settings.h, or NULL, also for an SQL node that is not read. Why a link
+ * that carries these updates from it loses or repeats rows; why no such link is set up; why none is set up on it. */
+const char *ndb_source_damage(const struct work *w, uint8_t cluster, uint8_t server, ring_set carries);
+const char *ndb_source_bar(const struct work *w, uint8_t cluster, uint8_t server, ring_set carries);
+const char *ndb_sink_bar(const struct work *w, uint8_t server);
 
 #endif

@@ -676,6 +676,124 @@ static void the_relay_log_of_a_failed_source_is_executed_before_the_move(void **
     assert_false(asks_to_drain());
 }
 
+/* --- settings of the ends --- */
+
+static void set_wrong(uint8_t cluster, uint8_t server, const char *setting)
+{
+    static const char *const names[] = {
+#define SETTING(end, name, ...) name,
+#include "model/ndb_settings.h"
+#undef SETTING
+    };
+    uint32_t *unfit = &seen(cluster, server)->facts.ndb.unfit;
+    *unfit = 0;
+    for (unsigned i = 0; i < ARRAY_LEN(names); i++) *unfit |= (uint32_t)text_equal(names[i], setting) << i;
+    assert_true(*unfit != 0 || setting[0] == '\0');
+}
+
+static void assert_blocked(const char *name, const char *words)
+{
+    struct ndb_choice choice = choose(name);
+    assert_null(choice.verdict);
+    if (strstr(choice.problem, words) == NULL) fail_msg("%s", choice.problem);
+    assert_string_equal(state_of(name), "blocked");
+}
+
+static void a_setting_bars_an_sql_node_only_from_the_end_at_which_it_does_harm(void **state)
+{
+    static const struct { const char *setting; bool may_send, may_receive; } rows[] = {
+        {"binlog_format", true, false},
+        {"ndb_log_binlog_index", false, true},
+        {"ndb_log_transaction_compression", false, true},
+        {"ndb_log_row_slice_count", false, true},
+        {"replica_parallel_workers", true, false},
+        {"replica_preserve_commit_order", true, false},
+        {"replica_max_allowed_packet", true, true},
+        {"ndb_allow_copying_alter_table", true, true},
+        {"ndb_use_transactions", true, false},
+        {"replica_transaction_retries", true, true},
+    };
+    (void)state;
+    set_up_ring("ab ba", false);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        set_wrong(0, 0, rows[i].setting);
+        assert_int_equal(choose("ab").link.source.server_id, rows[i].may_send ? 11 : 12);
+        assert_int_equal(choose("ba").to, rows[i].may_receive ? 0 : 1);
+    }
+}
+
+static void compression_bars_a_source_only_where_the_link_has_to_ignore_updates(void **state)
+{
+    (void)state;
+    set_up_ring("ab bc", true);
+    set_wrong(0, 0, "ndb_log_transaction_compression");
+    set_wrong(1, 0, "ndb_log_transaction_compression");
+    assert_int_equal(choose("ab").link.source.server_id, 11);
+    assert_int_equal(choose("bc").link.source.server_id, 21);
+    x->state->clusters[1].ring.absence = ABSENCE_OPENING; /* N5 */
+    assert_int_equal(choose("bc").link.source.server_id, 22);
+}
+
+static void a_working_link_stays_on_ends_that_no_new_one_would_get(void **state)
+{
+    (void)state;
+    set_up_ring("ab", false);
+    route("ab", "no-link", 0);
+    applied(1, 11, 40);
+    set_wrong(0, 0, "ndb_log_binlog_index");
+    set_wrong(1, 0, "replica_preserve_commit_order");
+    assert_string_equal(state_of("ab"), "ok");
+    set_wrong(0, 1, "ndb_log_row_slice_count");
+    seen(0, 0)->outcome = VIEW_TIMED_OUT; /* Only the managers may be cut off from it. */
+    seen(0, 0)->failing_ms = 60000;
+    assert_string_equal(state_of("ab"), "ok");
+    seen(1, 0)->facts.channels[0].io = VIEW_IO_CONNECTING;
+    assert_blocked("ab", "s2 of a cannot send: it logs only a slice");
+    set_wrong(0, 1, "");
+    assert_int_equal(route("ab", NDB_SOURCE_DOWN, 0).to, 1);
+}
+
+static void a_link_that_gets_only_a_slice_of_the_rows_is_not_ok(void **state)
+{
+    (void)state;
+    set_up_ring("ab", false);
+    route("ab", "no-link", 0);
+    applied(1, 11, 40);
+    set_wrong(0, 0, "ndb_log_row_slice_count");
+    set_wrong(0, 1, "ndb_log_binlog_index");
+    assert_blocked("ab", "its source s1 of a damages");
+    set_wrong(0, 1, "");
+    assert_int_equal(route("ab", NDB_SOURCE_DOWN, 0).link.source.server_id, 12);
+}
+
+static void no_gap_is_passed_while_a_setting_keeps_a_log_from_being_tried(void **state)
+{
+    (void)state;
+    stop_at_gap_of_s1();
+    x->state->clusters[0].ring.absence = ABSENCE_OPENING;
+    set_wrong(0, 1, "ndb_log_binlog_index");
+    assert_blocked("ab", "s2 of a cannot send");
+    set_wrong(0, 1, "");
+    for (uint8_t i = 0; i < 2; i++) set_wrong(1, i, "replica_preserve_commit_order");
+    assert_blocked("ab", "of b cannot receive");
+}
+
+static void a_catch_up_does_not_wait_for_the_log_of_a_barred_source(void **state)
+{
+    (void)state;
+    set_up_ring("ab ac bc", false);
+    route("ab", "no-link", 0);
+    route("ac", "no-link", 0);
+    lose("a");
+    route("ac", NDB_SOURCE_LOST, 60);
+    route("ab", NDB_SOURCE_LOST, 100);
+    set_wrong(1, 1, "ndb_log_binlog_index");
+    fail_route("bc", "catch-up", STEP_REPOINT, TOO_SHORT);
+    assert_int_equal(route("bc", NDB_ROUTE_CHANGED, 0).link.route.carries.words[0], 0x2);
+}
+
+/* --- others --- */
+
 static void bad_files_get_one_clear_error(void **state)
 {
     static const char *const rows[][2] = {
@@ -761,6 +879,12 @@ int main(void)
         TEST(echoes_are_passed_in_place),
         TEST(a_removed_sql_node_is_read_while_needed_and_leaves_its_id),
         TEST(a_missed_probe_drops_no_relay_log_of_a_lost_cluster),
+        TEST(a_setting_bars_an_sql_node_only_from_the_end_at_which_it_does_harm),
+        TEST(compression_bars_a_source_only_where_the_link_has_to_ignore_updates),
+        TEST(a_working_link_stays_on_ends_that_no_new_one_would_get),
+        TEST(a_link_that_gets_only_a_slice_of_the_rows_is_not_ok),
+        TEST(no_gap_is_passed_while_a_setting_keeps_a_log_from_being_tried),
+        TEST(a_catch_up_does_not_wait_for_the_log_of_a_barred_source),
         TEST(bad_files_get_one_clear_error),
         TEST(only_a_stop_by_a_failed_plan_is_ended),
     };
