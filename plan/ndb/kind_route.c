@@ -106,6 +106,33 @@ static uint8_t find_leftover(const struct work *w, bool is_read)
     return FSM_SERVER_NONE;
 }
 
+/* True when a plan has dropped the link that the last reading of that server shows. */
+static bool is_dropped_since(const struct work *w, uint8_t server)
+{
+    const struct view_observation *o = ndb_observed(w, w->in->cluster, server);
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_ROUTE || p->from != server) continue;
+        if (p->state != PLAN_STATE_FINISHED && p->step == STEP_REVOKE) continue;
+        if (p->state == PLAN_STATE_RUNNING || work_since_ms(w, p) <= o->ok_age_ms) return true;
+    }
+    return false;
+}
+
+uint8_t ndb_second_applier(const struct work *w, const struct fsm_channel *channel)
+{
+    const struct fsm_state *state = w->in->state;
+    ring_set declared[FSM_CHANNELS_MAX];
+    ndb_carries_declared(state, w->in->cluster, declared);
+    ring_set its = ring_union(channel->route.carries, declared[channel - w->cluster->channels]);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!has_leftover(w, i) || !find_link(w, i)->applier || is_dropped_since(w, i)) continue;
+        if (ndb_is_gone(w, w->in->cluster, i)) continue; /* N1: without data nodes it applies nothing. */
+        uint8_t from = ndb_link_source(state, find_link(w, i), ring_upstream(state, w->in->cluster));
+        if (ring_has(its, from) || ring_overlap(its, ring_upstream(state, from))) return i;
+    }
+    return FSM_SERVER_NONE;
+}
+
 bool route_begin(struct work *w)
 {
     struct ndb_choice drop = {.verdict = NDB_LEFTOVER, .from = find_leftover(w, true), .to = FSM_SERVER_NONE};

@@ -75,6 +75,8 @@ const struct fsm_plan *ndb_plan_before(const struct work *w, const char *channel
 /* Completes a verb ROUTE that sets 'link' up for 'channel'. */
 void ndb_fill_route(const struct work *w, const struct fsm_channel *channel, const struct fsm_link *link,
                     struct verb *verb);
+/* An SQL node that is no sink, and may apply the updates of 'channel' too; FSM_SERVER_NONE: there is none. */
+uint8_t ndb_second_applier(const struct work *w, const struct fsm_channel *channel);
 bool route_begin(struct work *w); /* True when it proposed. */
 
 /* --- kind_enlist.c --- */

@@ -93,6 +93,25 @@ static const char *judge_positions(const struct work *w, const struct fsm_channe
     return NULL;
 }
 
+/* N1. NULL: there is none. */
+static const char *judge_second_link(const struct work *w, const struct fsm_channel *channel, struct text *t)
+{
+    uint8_t server = ndb_second_applier(w, channel);
+    if (server == FSM_SERVER_NONE) return NULL;
+    const struct fsm_plan *last = ndb_plan_before(w, "", UINT64_MAX);
+    if (last != NULL && last->state == PLAN_STATE_RUNNING) last = ndb_plan_before(w, "", last->token);
+    bool has_failed = last != NULL && last->state == PLAN_STATE_FAILED && last->from == server;
+    text_addf(t, "%s has a link that belongs to no channel, so updates may be applied twice. ", work_name(w, server));
+    if (!w->cluster->paused && !has_failed) {
+        text_add(t, "Regent is about to drop it");
+        return "waiting";
+    }
+    text_addf(t, "Regent %s: run STOP REPLICA on %s. If you cannot, stop its mysqld",
+              w->cluster->paused ? "drops no link in a paused cluster" : "could not drop it, and retries",
+              work_name(w, server));
+    return "blocked";
+}
+
 static const char *judge(const struct work *w, const struct fsm_channel *channel, struct text *t)
 {
     const struct view_facts *sink = ndb_facts(w, w->in->cluster, ndb_sink(w->cluster, channel));
@@ -104,6 +123,8 @@ static const char *judge(const struct work *w, const struct fsm_channel *channel
     if (channel->is_leaving) return "leaving";
     if (ndb_newest(w, w->in->cluster, 0) == NULL) text_addf(t, "no SQL node of %s can be read", w->cluster->name);
     if (t->len > 0) return "unknown";
+    const char *trouble = judge_second_link(w, channel, t);
+    if (trouble != NULL) return trouble;
     ndb_choose(w, channel, &choice);
     text_add(t, choice.problem);
     if (t->len > 0) return "blocked";
@@ -111,7 +132,7 @@ static const char *judge(const struct work *w, const struct fsm_channel *channel
     if (channel->source.server_id == 0) return judge_cut(w, channel, t);
     if (link == NULL) text_add(t, "its sink cannot be read");
     if (link == NULL) return "unknown";
-    const char *trouble = judge_link(w, channel, link, t);
+    trouble = judge_link(w, channel, link, t);
     if (trouble != NULL) return trouble;
     if (!ring_is_empty(channel->route.fetches)) {
         text_addf(t, "it fetches the last updates of %s from %s", lost_name(w, channel->route.fetches),
