@@ -100,6 +100,16 @@ bool ndb_is_before(const struct ndb_place *a, const struct ndb_place *b)
     return text_equal(a->file, b->file) ? a->offset < b->offset : strcmp(a->file, b->file) < 0;
 }
 
+ndb_origins ndb_origin_of(const struct verb_route *route, uint64_t id)
+{
+    for (unsigned k = 0; k < route->origins_n; k++) {
+        for (uint8_t i = 0; i < route->origins[k].ids_n; i++) {
+            if (route->origins[k].ids[i] == id) return NDB_ORIGIN(k);
+        }
+    }
+    return 0;
+}
+
 ndb_origins ndb_let_through(const struct verb_run *run)
 {
     ndb_origins carried = 0;

@@ -84,6 +84,8 @@ uint64_t ndb_number(const struct script *s, const char *name, unsigned k);
 #define NDB_READ_PLACE(s, name, place) ndb_read_place((s)->result, name "_file", name "_offset", place)
 bool ndb_read_place(const struct db_result *result, const char *file, const char *offset, struct ndb_place *place);
 bool ndb_is_before(const struct ndb_place *a, const struct ndb_place *b);
+/* The origin that has the SQL node with that id; 0: none. */
+ndb_origins ndb_origin_of(const struct verb_route *route, uint64_t id);
 /* The origins that the link does not ignore. */
 ndb_origins ndb_let_through(const struct verb_run *run);
 

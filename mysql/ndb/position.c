@@ -277,8 +277,10 @@ enum verb_next ndb_find_position(struct script *s)
     }
     const struct verb_origin *source = &route->origins[route->source];
     uint64_t applied = view_ndb_applied(&s->facts->ndb, source->ids, source->ids_n);
-    ndb->is_decided =
-        ndb_number(s, "decided_source", 0) == route->source_id && ndb_number(s, "decided_epoch", 0) == applied;
+    uint64_t decided_for = ndb_number(s, "decided_source", 0);
+    bool is_at_epoch = ndb_number(s, "decided_epoch", 0) == applied;
+    ndb->was_in_doubt = is_at_epoch && ndb_origin_of(route, decided_for) == NDB_ORIGIN(route->source);
+    ndb->is_decided = is_at_epoch && decided_for == route->source_id && ndb_number(s, "decided_used", 0) == 0;
     ndb->decided_n = ndb_number(s, "decided_n", 0);
     return ndb_take_step(s, ask_epochs);
 }

@@ -53,7 +53,8 @@ void ndb_write_probe_for_verb(struct text *sql, const struct verb *verb, bool wi
     text_add(sql, "ROLLBACK;\n"); /* An earlier verb may have failed in its transaction. */
     if (kind == VERB_ROUTE) {
         text_addf(sql, NDB_ASK_ENGINE "%sSELECT epoch AS decided_epoch_0, start_pos AS decided_source_0, end_pos AS"
-                       " decided_n_0 FROM " NDB_STATUS " WHERE server_id = %u;\n", ask_applied, VIEW_NDB_DECISION_ID);
+                       " decided_n_0, log_name <> '' AS decided_used_0 FROM " NDB_STATUS " WHERE server_id = %u;\n",
+                  ask_applied, VIEW_NDB_DECISION_ID);
     }
     if (kind == VERB_ENLIST) {
         text_add(sql, "SELECT COUNT(*) AS has_pulse, @@GLOBAL.ndb_log_bin AS ndb_logs FROM information_schema.TABLES"

@@ -63,6 +63,7 @@ struct ndb_run {
     /* statements.c */
     bool is_decided; /* An operator has said how many statements to skip: */
     uint64_t decided_n;
+    bool was_in_doubt; /* An operator had to count at this epoch, for whichever link. */
     struct ndb_scan scan;
     ndb_origins unchecked;
     bool is_harmless;   /* The link may repeat all statements at its beginning. */

@@ -47,16 +47,6 @@ static void count_statement(struct ndb_scan *scan, ndb_origins origin, const cha
     scan->harmful |= origin;
 }
 
-static ndb_origins origin_of(const struct verb_route *route, uint32_t id)
-{
-    for (unsigned k = 0; k < route->origins_n; k++) {
-        for (uint8_t i = 0; i < route->origins[k].ids_n; i++) {
-            if (route->origins[k].ids[i] == id) return NDB_ORIGIN(k);
-        }
-    }
-    return 0;
-}
-
 static bool is_statement(const char *text)
 {
     static const char *const of_transactions[] = {"BEGIN", "COMMIT", "ROLLBACK", "SAVEPOINT", "XA "};
@@ -72,7 +62,7 @@ static bool pass_event(struct verb_run *run, struct db_reader *in, uint32_t row)
 {
     struct ndb_scan *scan = &run->ndb.scan;
     const char *type = db_text(in, row, "Event_type"), *text = db_text(in, row, "Info");
-    ndb_origins origin = origin_of(&run->verb.route, db_read_u32(in, row, "Server_id")) & scan->origins;
+    ndb_origins origin = ndb_origin_of(&run->verb.route, db_read_u32(in, row, "Server_id")) & scan->origins;
     uint64_t end = db_read_u64(in, row, "End_log_pos", 0);
     bool is_query = text_equal(type, "Query");
 

@@ -85,8 +85,9 @@ static void look_up(struct script *s)
 static void take_executed(struct script *s)
 {
     struct ndb_run *ndb = &s->run->ndb;
+    bool may_have_run_elsewhere = s->run->verb.route.is_new_sink || ndb->was_in_doubt;
 
-    if (ndb->scan.has_failed || (ndb->scan.has_gap && s->run->verb.route.is_new_sink)) {
+    if (ndb->scan.has_failed || (ndb->scan.has_gap && may_have_run_elsewhere)) {
         doubt(s, "and the sink's log does not show whether it has run");
     } else if (ndb->scan.n == 0) {
         allow(s);

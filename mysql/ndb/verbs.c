@@ -179,6 +179,18 @@ static void write_positions(struct script *s)
     if (ndb->has[route->source] == 0) ndb_log_position(s, ndb->start);
 }
 
+/* N5: this link may execute more statements before the next epoch, so an operator's number of them holds no longer. The
+ * row stays, since it shows that the sink's log could not tell. */
+static void use_up_decision(struct script *s)
+{
+    ndb_origins origin = ndb_origin_of(&s->run->verb.route, ndb_number(s, "decided_source", 0));
+
+    if ((origin & ndb_let_through(s->run)) == 0) return; /* There is none, or it is meant for another channel. */
+    if (ndb_number(s, "decided_used", 0) != 0) return;
+    script_guard(s);
+    text_addf(&s->sql, "UPDATE " NDB_STATUS " SET log_name = 'used' WHERE server_id = %u;\n", VIEW_NDB_DECISION_ID);
+}
+
 static void add_place(struct text *sql, const struct ndb_place *place)
 {
     text_add(sql, "SOURCE_LOG_FILE=");
@@ -202,6 +214,7 @@ static enum verb_next point_link(struct script *s)
 {
     struct verb_run *run = s->run;
 
+    use_up_decision(s);
     if (!run->verb.route.only_fetches) write_positions(s);
     if (s->facts->net_timeout_s > VIEW_NET_TIMEOUT_S) script_set_net_timeout(s);
     my_begin_change(s, run->repl_user, run->repl_password, true);

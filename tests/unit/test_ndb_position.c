@@ -139,6 +139,68 @@ static void a_link_begins_behind_the_statements_that_have_run(void **state)
     assert_string_equal(run.outcome.error, NDB_NEEDS_GRANT);
 }
 
+/* --- an operator's number --- */
+
+/* The row in which it is given, for epoch 5. */
+struct decision {
+    const char *source, *n, *is_used;
+};
+
+/* Lets a link to that SQL node of cluster a take one step of its verb, on a sink that has epoch 5 and that row. */
+static void take_step(struct verb_run *run, uint32_t source_id, const struct decision *row, bool is_found)
+{
+    static const char *const names[] = {"decided_epoch_0", "decided_source_0", "decided_n_0", "decided_used_0"};
+    static const struct view_facts facts = {.ndb = {.applied_n = 1, .applied_ids = {11}, .applied = {5}}};
+    const char *const cells[] = {"5", row->source, row->n, row->is_used};
+    const struct db_result result = {.sets_n = 1, .sets = {{1, 4, names, cells, 0}}};
+    *run = (struct verb_run){.flavour = FLAVOUR_NDB, .left_ms = 20000, .repl_user = "r", .repl_password = "p",
+                             .ndb = {.is_found = is_found, .has = {5}}};
+    run->verb.kind = VERB_ROUTE;
+    run->verb.route = (struct verb_route){.origins_n = 1, .source_id = source_id,
+                                          .origins = {{"a", 2, {11, 12}, .is_carried = true}}};
+    struct script s = {.dialect = flavour_ndb.dialect, .run = run, .facts = &facts, .result = &result,
+                       .sql = TEXT_ON(run->sql), .error = TEXT_ON(run->outcome.error)};
+    assert_int_equal(ndb_route(&s), is_found ? VERB_SEND : VERB_SEND_TO_SOURCE);
+}
+
+static void a_link_uses_up_the_number_before_it_starts(void **state)
+{
+    static const char used[] = "SET log_name = 'used' WHERE server_id = 4294967294";
+    static struct verb_run run;
+    (void)state;
+    for (uint32_t id = 11; id <= 12; id++) { /* Through either SQL node more statements may run. */
+        take_step(&run, id, &(struct decision){"11", "1", "0"}, true);
+        assert_non_null(strstr(run.sql, used));
+        assert_non_null(strstr(strstr(run.sql, used), "START REPLICA"));
+        assert_non_null(strstr(run.sql, "log_name <> '' AS decided_used_0"));
+    }
+    take_step(&run, 11, &(struct decision){"31", "1", "0"}, true); /* It is meant for another channel. */
+    assert_null(strstr(run.sql, used));
+}
+
+/* As begin_between(), on the sink of the last link. */
+static uint64_t begin_with(uint32_t source_id, const struct decision *row, const char *const *sink)
+{
+    static const char *const source[3] = {"TRUNCATE t", "TRUNCATE u"};
+    static struct verb_run run;
+    take_step(&run, source_id, row, false);
+    run.verb.route.origins_n = 0;
+    return begin_between(&run, source, sink);
+}
+
+static void a_number_that_was_used_is_not_followed_again(void **state)
+{
+    static const char *const whole[3] = {"TRUNCATE t", "TRUNCATE u"}, *const with_gap[3] = {"gap"};
+    const struct decision fresh = {"11", "1", "0"}, used = {"11", "1", "1"};
+    (void)state;
+    assert_int_equal(begin_with(11, &fresh, with_gap), 101);
+    assert_int_equal(begin_with(11, &used, whole), 102); /* The first link has executed one more. */
+    /* The gap hides what the operator has counted, although the sink is not new any more. */
+    assert_int_equal(begin_with(11, &used, with_gap), 0);
+    assert_int_equal(begin_with(12, &used, with_gap), 0);
+    assert_int_equal(begin_with(11, &(struct decision){"31", "1", "1"}, with_gap), 100);
+}
+
 /* The question about the epochs is the longest. */
 static void the_largest_ring_fits_into_a_request(void **state)
 {
@@ -162,6 +224,8 @@ int main(void)
         cmocka_unit_test(the_link_begins_behind_an_epoch_that_the_sink_has),
         cmocka_unit_test(no_link_begins_in_a_log_that_is_still_behind_the_sink),
         cmocka_unit_test(a_link_begins_behind_the_statements_that_have_run),
+        cmocka_unit_test(a_link_uses_up_the_number_before_it_starts),
+        cmocka_unit_test(a_number_that_was_used_is_not_followed_again),
         cmocka_unit_test(the_largest_ring_fits_into_a_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
