@@ -5,6 +5,9 @@
 #include "fsm/roll.h"
 #include "plan/plan.h"
 
+/* True when its maintenance was last asked for by a roll, and not by a command such as `server stop`. */
+bool roll_owns_window(const struct fsm_server *server);
+
 /* FSM_OK, or the refusal of this BEGIN with its text in 'why'. FSM_BUSY: ask again in a moment. */
 enum fsm_code roll_judge(const struct plan_input *input, const struct fsm_cmd_roll *begin, struct text *why);
 /* Appends the steps of a BEGIN that is not refused, one a line. */

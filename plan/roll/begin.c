@@ -82,6 +82,13 @@ enum fsm_code roll_judge(const struct plan_input *input, const struct fsm_cmd_ro
         text_addf(why, "the servers of %s were not read since its last plan: try again", w.cluster->name);
         return FSM_BUSY;
     }
+    /* A server keeps its step after the end of a roll, so the state takes any later stop for that of the roll. */
+    if (rest.current != FSM_SERVER_NONE && !roll_owns_window(&w.cluster->servers[rest.current])) {
+        const char *name = work_name(&w, rest.current);
+        text_addf(why, "%s: an operator has stopped it, so no restart begins: when it may run again, regent server "
+                       "start %s %s", name, w.cluster->name, name);
+        return FSM_UNSAFE;
+    }
     /* A server that was left down is brought back, however the others are. */
     fsm_set needed = rest.current != FSM_SERVER_NONE ? FSM_BIT(rest.current) : rest.waiting;
     for (uint8_t i = 0; i < w.cluster->servers_n; i++) {

@@ -156,13 +156,26 @@ enum readiness ready_managers(const struct work *w, uint8_t server, const struct
     return NOT_READY;
 }
 
+static void add_window_reason(struct text *reason)
+{
+    PHRASE_ADD(reason, 2, for_stop); /* As `server stop` has it, so that `server start` ends it. */
+    text_add(reason, "cluster restart");
+}
+
+bool roll_owns_window(const struct fsm_server *server)
+{
+    char own[FSM_REASON_SIZE];
+    struct text reason = TEXT_ON(own);
+    add_window_reason(&reason);
+    return fsm_window_runs(&server->window) && text_equal(server->window.reason, own);
+}
+
 enum readiness ready_maintenance(const struct work *w, uint8_t server, struct fsm_cmd_maintenance *on,
                                  struct text *why)
 {
     *on = (struct fsm_cmd_maintenance){.act = MAINTENANCE_ON, .for_s = FSM_WINDOW_MAX_S};
     struct text reason = TEXT_ON(on->reason);
-    PHRASE_ADD(&reason, 2, for_stop); /* As `server stop` has it, so that `server start` ends it. */
-    text_add(&reason, "cluster restart");
+    add_window_reason(&reason);
     (void)TEXT_COPY(on->cluster, w->cluster->name);
     (void)TEXT_COPY(on->server, work_name(w, server));
     const char *problem = maintenance_judge(w->in, on);

@@ -347,6 +347,74 @@ static void halts_and_resumes(void **state)
     assert_ends(PLAN_STATE_FINISHED, "is the master", "33321");
 }
 
+/* As `server stop` does it. */
+static void stop_db3_by_operator(void)
+{
+    command = (struct fsm_command){.kind = CMD_MAINTENANCE, .u.maintenance = {"shop", "db3", MAINTENANCE_ON}};
+    command.u.maintenance.for_s = FSM_WINDOW_MAX_S;
+    (void)TEXT_COPY(command.u.maintenance.reason, "stopped by regent server stop");
+    assert_int_equal(apply(), FSM_OK);
+    RUN_UNTIL(shop->servers[DB3].maintenance);
+    kill_server(DB3);
+    run(2000);
+}
+
+/* As `server start` does it. */
+static void start_db3_by_operator(void)
+{
+    world_restart(&w->servers[DB3]);
+    command = (struct fsm_command){.kind = CMD_MAINTENANCE, .u.maintenance = {"shop", "db3", MAINTENANCE_OFF}};
+    assert_int_equal(apply(), FSM_OK);
+    run(20000);
+}
+
+static void assert_db3_stays_stopped(void)
+{
+    assert_has(ASK(0), "regent server start shop db3");
+    assert_false(fsm_roll_runs(shop));
+    start_db3_by_operator();
+    (void)ASK(0);
+    RUN_UNTIL(shop->roll.state == PLAN_STATE_FINISHED);
+}
+
+static void starts_no_server_that_an_operator_stopped_after_a_cancel(void **state)
+{
+    (void)state;
+    for (int gives_up = 0; gives_up <= 1; gives_up++) {
+        begin(3, DURABILITY_LOSSLESS);
+        (void)ASK(0);
+        RUN_UNTIL(shop->servers[DB3].roll_step == ROLL_START);
+        assert_int_equal(APPLY(ROLL_ACT_CANCEL, .text = "enough"), FSM_OK);
+        assert_ends(PLAN_STATE_FAILED, "enough", "3");
+        if (gives_up) assert_int_equal(APPLY(ROLL_ACT_CANCEL), FSM_OK);
+        run(20000);
+        stop_db3_by_operator();
+        assert_db3_stays_stopped();
+    }
+}
+
+static void give_up_with_db3_down(void)
+{
+    begin(3, DURABILITY_LOSSLESS);
+    scene.failing = JOB_START;
+    (void)ASK(0);
+    assert_ends(PLAN_STATE_FAILED, "the start of db3 has failed", "3");
+    scene.failing = fsm_job_kind_none;
+    assert_int_equal(APPLY(ROLL_ACT_CANCEL), FSM_OK);
+}
+
+static void brings_back_only_a_server_that_is_still_left_down(void **state)
+{
+    (void)state;
+    give_up_with_db3_down();
+    (void)ASK(0);
+    assert_ends(PLAN_STATE_FINISHED, "is the master", "3321");
+    give_up_with_db3_down();
+    start_db3_by_operator();
+    stop_db3_by_operator();
+    assert_db3_stays_stopped();
+}
+
 static void a_resumed_program_also_runs_on_new_servers(void **state)
 {
     (void)state;
@@ -539,6 +607,8 @@ int main(void)
         TEST(goes_on_without_a_manager_whose_return_would_change_nothing),
         TEST(asks_nobody_to_start_a_server_that_runs),
         TEST(halts_and_resumes),
+        TEST(starts_no_server_that_an_operator_stopped_after_a_cancel),
+        TEST(brings_back_only_a_server_that_is_still_left_down),
         TEST(a_resumed_program_also_runs_on_new_servers),
         TEST(waits_for_a_reboot_but_not_for_ever),
         TEST(survives_the_loss_of_the_master),

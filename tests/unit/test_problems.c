@@ -396,6 +396,22 @@ static void stopped_under_an_upgraded_master(void)
                             TEXT_COPY(f->channels[0].error, "You have an error in your SQL syntax")));
 }
 
+static void halt_restart_with_db4_down(const char *reason)
+{
+    struct fsm_server *s = &shop->servers[DB4];
+    shop->roll = (struct fsm_roll){.state = PLAN_STATE_FAILED, .text = "the start of db4 has failed"};
+    s->roll_step = ROLL_START;
+    s->maintenance = true;
+    s->window = (struct fsm_window){.phase = WINDOW_ON, .left_ms = 3600000};
+    (void)TEXT_COPY(s->window.reason, reason);
+}
+
+/* A resumption is refused, and does not take it back. */
+static void stopped_by_an_operator_after_a_halted_restart(void)
+{
+    halt_restart_with_db4_down("stopped by regent server stop");
+}
+
 /* START SLAVE would discard acknowledged writes. */
 static void semi_sync_replica_stopped_and_master_down(void)
 {
@@ -572,6 +588,7 @@ static void situations(void **unused)
         ROW(paused_and_quarantined_is_writable), ROW(old_master_is_writable), ROW(not_compared),
         ROW(reign_rows_denied), ROW(connecting_after_a_switchover),
         ROW(stopped), ROW(stopped_and_master_down), ROW(stopped_on_error), ROW(stopped_under_an_upgraded_master),
+        ROW(stopped_by_an_operator_after_a_halted_restart),
         ROW(semi_sync_replica_stopped_and_master_down), ROW(slow_failover_and_disk_low),
         ROW(paused_and_disk_full), ROW(manager_stores_nothing),
         ROW(master_cut_off), ROW(paused_and_master_cut_off), ROW(stalled_and_repair_failed),

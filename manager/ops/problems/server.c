@@ -13,6 +13,7 @@
 #include "plan/evidence.h"
 #include "plan/outside.h"
 #include "plan/promoted.h"
+#include "plan/roll.h"
 #include "plan/servers.h"
 #include "plan/stop_device.h"
 
@@ -237,7 +238,8 @@ static void find_maintenance(const struct report_cluster *c, uint8_t server, str
         return;
     }
     problem_is(p, PROBLEM_MAINTENANCE, "%s is %s.", p->subject, buffer);
-    if (server == fsm_roll_find_current(c->cluster) && c->cluster->roll.state != PLAN_STATE_ABORTED) {
+    bool is_resumable = c->cluster->roll.state == PLAN_STATE_FAILED && roll_owns_window(&c->cluster->servers[server]);
+    if (server == fsm_roll_find_current(c->cluster) && (fsm_roll_runs(c->cluster) || is_resumable)) {
         problem_doing(p, "The rolling restart takes it back%s.", fsm_roll_runs(c->cluster) ? "" : " once resumed");
         return;
     }
