@@ -7,6 +7,8 @@
 
 /* True when its maintenance was last asked for by a roll, and not by a command such as `server stop`. */
 bool roll_owns_window(const struct fsm_server *server);
+/* True when the halted roll is that of a change of options, and has skipped servers that needed no restart for it. */
+bool roll_is_halted_and_partial(const struct fsm_cluster *cluster);
 
 /* FSM_OK, or the refusal of this BEGIN with its text in 'why'. FSM_BUSY: ask again in a moment. */
 enum fsm_code roll_judge(const struct plan_input *input, const struct fsm_cmd_roll *begin, struct text *why);

@@ -20,6 +20,8 @@ enum answer_kind answer_roll(const struct answer_world *w, const struct client_r
     c->options = (struct fsm_roll_options){.returns = r->returns, .anyway = r->anyway, .kill_after_s = r->kill_after_s};
     (void)TEXT_COPY(c->options.program, r->program);
     (void)TEXT_COPY(c->cluster, r->cluster);
+    /* The operator asks for all servers. While options are on trial, only their change may begin a new roll. */
+    c->is_anew = roll_is_halted_and_partial(cluster) && !fsm_options_are_on_trial(&cluster->options_change);
     if (fsm_roll_runs(cluster) && !fsm_options_change_runs(&cluster->options_change)) return ANSWER_PROPOSE;
     (void)TEXT_COPY(read.server, cluster->servers[0].name); /* All are read with it. */
     if (answer_awaits_reading(w, &read, &input, a)) return ANSWER_NOW;

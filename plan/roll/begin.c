@@ -27,6 +27,16 @@ static struct rest find_rest(const struct work *w, const struct fsm_cmd_roll *be
     return rest;
 }
 
+bool roll_is_halted_and_partial(const struct fsm_cluster *cluster)
+{
+    if (cluster->roll.state != PLAN_STATE_FAILED) return false;
+    for (const struct fsm_server *s = cluster->servers; s < cluster->servers + cluster->servers_n; s++) {
+        /* A server that was added since the roll began has no step either, but has had no turn in a change. */
+        if (s->roll_step == fsm_roll_step_none && s->options_change != 0) return true;
+    }
+    return false;
+}
+
 /* --- refusals --- */
 
 static bool can_switch_over(const struct work *w, struct text *why)

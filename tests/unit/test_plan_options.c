@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "lib/json.h"
+#include "manager/ops/answer_private.h"
 #include "manager/ops/report.h"
 #include "plan/jobs.h"
 #include "plan/options.h"
@@ -169,6 +170,62 @@ static void operator_can_bring_back_a_server_that_the_change_left_down(void **st
     assert_int_equal(roll_judge(&in, &(struct fsm_cmd_roll){.act = ROLL_ACT_BEGIN}, &text), FSM_OK);
 }
 
+static bool give_input(void *ctx, uint8_t cluster, struct plan_input *out, const char **next)
+{
+    (void)ctx, (void)cluster, (void)next;
+    *out = in;
+    return true;
+}
+
+/* A plain `cluster restart`. False: it is refused. */
+static bool ask_for_restart(void)
+{
+    static struct fsm_command command;
+    const struct answer_world world = {.state = w->state, .plan_input = give_input};
+    struct client_answer a = {0};
+    command = (struct fsm_command){0};
+    enum answer_kind kind = answer_roll(&world, &(struct client_request){.cluster = "shop"}, &command, &a);
+    client_answer_fini(&a);
+    if (kind == ANSWER_PROPOSE) (void)world_propose(w, &command);
+    return kind == ANSWER_PROPOSE;
+}
+
+static void halt_once_stopped(const char *stopped)
+{
+    RUN_UNTIL(text_equal(scene.stopped, stopped));
+    roll_halt(&in, "its start has failed", w->update);
+    (void)world_propose(w, &w->update->command);
+}
+
+static void restart_after_a_halted_change_leaves_no_server_out(void **state)
+{
+    (void)state;
+    scene.need_restart = FSM_BIT(DB3);
+    halt_once_stopped("3");
+    assert_false(ask_for_restart());
+    RUN_UNTIL(shop->options_change.step == OPTIONS_UNDONE);
+    assert_true(ask_for_restart());
+    RUN_UNTIL(!fsm_roll_runs(shop));
+    assert_int_equal(shop->roll.state, PLAN_STATE_FINISHED);
+    assert_string_equal(scene.stopped, "321");
+}
+
+static void operators_restart_after_a_change_is_still_resumed(void **state)
+{
+    (void)state;
+    scene.need_restart = FSM_BIT(DB3);
+    halt_once_stopped("3");
+    RUN_UNTIL(shop->options_change.step == OPTIONS_UNDONE);
+    assert_true(ask_for_restart());
+    halt_once_stopped("32");
+    tick();
+    uint64_t id = shop->roll.id;
+    assert_true(ask_for_restart());
+    assert_true(fsm_roll_runs(shop));
+    assert_int_equal(shop->roll.id, id);
+    assert_int_equal(shop->servers[DB3].roll_step, ROLL_DONE);
+}
+
 static void master_comes_last(void **state)
 {
     (void)state;
@@ -285,6 +342,8 @@ int main(void)
         TEST(cancelled_restart_takes_it_back), TEST(refusals), TEST(operator_cannot_restart_until_the_change_ends),
         TEST(operator_cannot_restart_while_the_change_is_undone),
         TEST(operator_can_bring_back_a_server_that_the_change_left_down),
+        TEST(restart_after_a_halted_change_leaves_no_server_out),
+        TEST(operators_restart_after_a_change_is_still_resumed),
         TEST(undo_names_a_server_that_keeps_the_new_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

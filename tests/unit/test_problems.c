@@ -412,6 +412,13 @@ static void stopped_by_an_operator_after_a_halted_restart(void)
     halt_restart_with_db4_down("stopped by regent server stop");
 }
 
+/* The command that is offered does more than the halted restart had left to do. */
+static void restart_for_options_is_halted(void)
+{
+    halt_restart_with_db4_down("stopped by regent cluster restart");
+    for (uint8_t i = DB1; i <= DB4; i++) shop->servers[i].options_change = 9;
+}
+
 /* START SLAVE would discard acknowledged writes. */
 static void semi_sync_replica_stopped_and_master_down(void)
 {
@@ -588,7 +595,7 @@ static void situations(void **unused)
         ROW(paused_and_quarantined_is_writable), ROW(old_master_is_writable), ROW(not_compared),
         ROW(reign_rows_denied), ROW(connecting_after_a_switchover),
         ROW(stopped), ROW(stopped_and_master_down), ROW(stopped_on_error), ROW(stopped_under_an_upgraded_master),
-        ROW(stopped_by_an_operator_after_a_halted_restart),
+        ROW(stopped_by_an_operator_after_a_halted_restart), ROW(restart_for_options_is_halted),
         ROW(semi_sync_replica_stopped_and_master_down), ROW(slow_failover_and_disk_low),
         ROW(paused_and_disk_full), ROW(manager_stores_nothing),
         ROW(master_cut_off), ROW(paused_and_master_cut_off), ROW(stalled_and_repair_failed),

@@ -1,6 +1,7 @@
 /* A rolling restart that runs, or is halted. */
 #include "fsm/roll.h"
 #include "manager/ops/problems/private.h"
+#include "plan/roll.h"
 
 static void offer_resumption(const struct fsm_cluster *cluster, struct problem *p)
 {
@@ -53,7 +54,8 @@ void problems_of_roll(const struct problem_search *search, const struct report_c
     } else {
         problem_is(&p, PROBLEM_RESTART_HALTED, "The rolling restart is %s.", buffer);
         problem_doing(&p, "Regent restarts no other server.");
-        problem_next(&p, "Remove the cause, and resume it; regent cluster cancel %s gives it up.", c->cluster->name);
+        problem_next(&p, "Remove the cause, and %s; regent cluster cancel %s gives it up.",
+                     roll_is_halted_and_partial(c->cluster) ? "restart all servers" : "resume it", c->cluster->name);
         offer_resumption(c->cluster, &p);
         advise_upgrade_first(c, &p);
     }
