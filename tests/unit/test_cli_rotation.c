@@ -1,4 +1,4 @@
-/* When a rotation of passwords may go on: rotation_scope.c, with the answers of a handmade leader. */
+/* When a rotation of passwords may go on: rotation_scope.c and rotation_host.c, with a handmade leader. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,6 +8,8 @@
 #include <cmocka.h>
 
 #include "cmd/regent/cluster/declaration.c"
+#include "cmd/regent/cluster/password.c"
+#include "cmd/regent/cluster/rotation_host.c"
 #include "cmd/regent/cluster/rotation_scope.c"
 #include "cmd/regent/render/render_text.c"
 #include "fsm/restore.h"
@@ -32,6 +34,28 @@ json_t *ask_about(struct asker *k, enum client_op op, const char *cluster, struc
     assert_non_null(json);
     client_answer_fini(a);
     return json;
+}
+
+void print_json(json_t *json)
+{
+    (void)json;
+}
+
+/* No server is asked. */
+int rotation_check_old(json_t *order, const struct rotation_accounts *accounts, struct err *e)
+{
+    (void)order, (void)accounts, (void)e;
+    return 0;
+}
+
+int rotation_add(json_t *order, const struct rotation_accounts *accounts, struct err *e)
+{
+    return rotation_check_old(order, accounts, e);
+}
+
+int rotation_discard(json_t *order, const struct rotation_accounts *accounts, struct err *e)
+{
+    return rotation_check_old(order, accounts, e);
 }
 
 static int setup(void **state)
@@ -112,6 +136,65 @@ static void a_restore_counts_only_with_the_same_credentials(void **state)
     assert_true(may_rotate());
 }
 
+/* A step on a manager's host, while the cluster "far" has its credentials at 'path' in 'directory'. */
+static int run_step_beside(const char *step, const char *directory, const char *path, struct err *e)
+{
+    TEXT_FORMAT(h->state.clusters[1].defaults_file, "%s/%s", directory, path);
+    json_t *order = rotation_find_scope(NULL, "shop", &refusal);
+    assert_non_null(order);
+    set_at(order, "step", json_string(step));
+    set_at(order, "seed", json_string("seed"));
+    assert_int_equal(read_accounts(order, &known, e), 0);
+    *e = (struct err){0};
+    int rv = perform(order, "seed", e);
+    json_decref(order);
+    return rv;
+}
+
+static bool has_old_password(void)
+{
+    struct db_endpoint login = {0};
+    struct err e = {0};
+    assert_int_equal(db_endpoint_read(&login, shop->defaults_file, shop->group, &e), 0);
+    return text_equal(login.password, "old");
+}
+
+static void keeps_a_file_that_another_cluster_names_differently(void **state)
+{
+    static const char content[] = "[regent]\nuser = regent\npassword = old\n";
+    static const char *const spellings[] = {"/my.cnf", "./my.cnf", "link.cnf", "here/my.cnf"};
+    static const char *const names[] = {"my.cnf", "copy.cnf", "link.cnf", "here"};
+    char directory[] = "/tmp/regent-rotation-XXXXXX", paths[ARRAY_LEN(names)][FSM_PATH_SIZE];
+    struct fsm_cluster *far = &h->state.clusters[1];
+    struct err e = {0};
+    (void)state;
+    assert_non_null(mkdtemp(directory));
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) TEXT_FORMAT(paths[i], "%s/%s", directory, names[i]);
+    assert_int_equal(file_write_atomic(paths[0], content, strlen(content), 0600, &e), 0);
+    assert_int_equal(file_write_atomic(paths[1], content, strlen(content), 0600, &e), 0);
+    assert_int_equal(symlink("my.cnf", paths[2]), 0);
+    assert_int_equal(symlink(".", paths[3]), 0);
+    (void)TEXT_COPY(shop->defaults_file, paths[0]);
+    (void)TEXT_COPY(shop->group, "regent");
+    *far = *shop;
+    (void)TEXT_COPY(far->name, "far");
+    for (size_t i = 0; i < ARRAY_LEN(spellings); i++) {
+        int rv = run_step_beside("switch", directory, spellings[i], &e);
+        assert_true(has_old_password());
+        assert_int_not_equal(rv, 0);
+        assert_int_not_equal(run_step_beside("check", directory, spellings[i], &e), 0);
+        assert_non_null(strstr(e.text, "of far"));
+    }
+    assert_int_equal(run_step_beside("check", directory, "my.cnf", &e), 0);
+    assert_int_equal(run_step_beside("check", directory, "copy.cnf", &e), 0);
+    assert_int_equal(run_step_beside("check", directory, "missing.cnf", &e), 0);
+    (void)TEXT_COPY(far->group, "other");
+    assert_int_equal(run_step_beside("switch", directory, "link.cnf", &e), 0);
+    assert_false(has_old_password());
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) assert_int_equal(unlink(paths[i]), 0);
+    assert_int_equal(rmdir(directory), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -121,6 +204,7 @@ int main(void)
         TEST(refused_until_the_restored_master_is_open),
         TEST(a_rebuild_is_no_restore),
         TEST(a_restore_counts_only_with_the_same_credentials),
+        TEST(keeps_a_file_that_another_cluster_names_differently),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

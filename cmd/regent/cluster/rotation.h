@@ -3,7 +3,7 @@
  * The operator's machine leads (run_rotate.c). All that needs a password is a step of `regent` on a manager's host
  * (rotation_host.c), called over SSH with an order on its standard input:
  *
- *     {step, manager, config, seed, file, group,
+ *     {step, manager, config, seed, file, group, other_files: {cluster that has this group, and is left out: path},
  *      clusters: [{name, flavour, is_origin, servers: [{name, address}], channels: [name]}], masters: {cluster: name}}
  *
  * An origin gets the statements, and the other clusters get them by replication. */

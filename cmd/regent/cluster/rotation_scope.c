@@ -21,8 +21,12 @@ static bool add_cluster(struct asker *k, const char *name, json_t *scope, struct
         set_at(scope, "file", json_string(spec.defaults_file));
         set_at(scope, "group", json_string(spec.group));
     }
-    if (!text_equal(spec.defaults_file, text_at(scope, "file"))) return true;
     if (!text_equal(spec.group, text_at(scope, "group"))) return true;
+    if (!text_equal(spec.defaults_file, text_at(scope, "file"))) {
+        /* Only a manager's host can tell whether that path leads to the same file. */
+        set_at(json_object_get(scope, "other_files"), name, json_string(spec.defaults_file));
+        return true;
+    }
     if (spec.flavour == FLAVOUR_NDB)
         return REFUSE(a, "%s is an NDB cluster, whose accounts do not replicate: see docs/reference/accounts.md", name);
     if (fsm_filters_leave_out_accounts(spec.filters))
@@ -160,7 +164,7 @@ static bool add_managers(struct asker *k, json_t *scope, struct client_answer *a
 
 json_t *rotation_find_scope(struct asker *k, const char *cluster, struct client_answer *a)
 {
-    json_t *scope = json_pack("{s:[], s:{}, s:[]}", "clusters", "masters", "managers");
+    json_t *scope = json_pack("{s:[], s:{}, s:{}, s:[]}", "clusters", "masters", "other_files", "managers");
     json_t *ring = add_clusters(k, cluster, scope, a) ? ask_about(k, CLIENT_CHANNEL_LIST, "", a) : NULL;
     json_t *channels = field_array(ring, "channels");
     bool is_whole = ring != NULL && add_channels(channels, scope, a) &&

@@ -119,6 +119,7 @@ static int follow_group(struct rotation *r, struct err *e)
         r->is_overtaken |= !json_equal(json_object_get(now, fixed[i]), json_object_get(r->order, fixed[i]));
     }
     set_at(r->order, "masters", json_incref(json_object_get(now, "masters")));
+    set_at(r->order, "other_files", json_incref(json_object_get(now, "other_files")));
     json_decref(now);
     return r->is_overtaken ? err_set(e, -ESTALE, "the managers, servers or channels have changed meanwhile") : 0;
 }
