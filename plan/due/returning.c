@@ -9,6 +9,7 @@
 #include "plan/due/returning.h"
 
 #include "fsm/fork.h"
+#include "fsm/kind.h"
 #include "fsm/positions.h"
 #include "fsm/version.h"
 #include "lib/base/mark.h"
@@ -26,6 +27,8 @@
 #include "plan/rules/overrun.h"
 #include "plan/rules/proof.h"
 #include "plan/rules/ring.h"
+
+enum { PAUSE_MS = 5000 }; /* After the first plan that failed; then it doubles. */
 
 static const char AHEAD_IN_RING[] = "it has transactions of other clusters that the master has not received yet; if "
                                     "they never come, save its data directory and rebuild it";
@@ -452,6 +455,13 @@ void returning_judge(const struct work *w, uint8_t server, struct returning *r)
     if (r->failed_n >= RETURNING_ATTEMPTS_MAX) hinder(r, RETURNING_COMMAND, "all attempts failed: ", r->failed->reason);
 }
 
+bool returning_is_due(const struct work *w, const struct returning *r)
+{
+    if (r->awaits_check) return false;
+    if (r->failed_n >= RETURNING_ATTEMPTS_MAX || (r->needs != RETURNING_NOTHING && !r->is_to_save)) return false;
+    return r->failed_n == 0 || work_since_ms(w, r->failed) >= (int64_t)PAUSE_MS << (r->failed_n - 1);
+}
+
 void returning_explain(const struct work *w, const struct returning *r, struct text *t)
 {
     static const char *const options[] = {
@@ -463,19 +473,40 @@ void returning_explain(const struct work *w, const struct returning *r, struct t
               options[r->needs]);
 }
 
+static bool may_rejoin_without_master(const struct work *w, uint8_t reigns_n)
+{
+    if (w->in->state->version < FSM_VERSION_REJOIN_SOURCE) return false;
+    if (reigns_n != 1) return false; /* A candidate of a failed failover has a history of its own. */
+    return w->cluster->ring.absence == fsm_absence_none; /* Its ring may have it undo transactions. */
+}
+
+/* True when that replica could be opened with the ackers that there are. */
+static bool could_succeed(const struct work *idle, uint8_t server)
+{
+    return choose_problem(idle, server) == NULL && !ackers_are_too_few(idle, server, 0);
+}
+
+/* True when the master was to continue, no acker attached to it, and the replicas cannot do without it. */
+static bool is_master_unfollowed(const struct work *idle)
+{
+    const struct fsm_plan *last = work_newest_ended(idle, PLAN_FAILOVER);
+    if (last == NULL || last->epoch <= idle->cluster->epoch || last->to != idle->cluster->master) return false;
+    return phrase_has(last->reason, PHRASE_none_attaches) && work_select(idle, ~(fsm_set)0, could_succeed) == 0;
+}
+
 uint8_t returning_find_awaiting(const struct work *w)
 {
     const struct work *idle = &(struct work){.in = w->in, .cluster = w->cluster}; /* As after the running plan. */
     const struct fsm_cluster *c = w->cluster;
     struct diagnosis d;
-    if (w->in->state->version < FSM_VERSION_REJOIN_SOURCE) return FSM_SERVER_NONE;
-    if (c->reigns_n != 1) return FSM_SERVER_NONE; /* A candidate of a failed failover has a history of its own. */
-    if (c->ring.absence != fsm_absence_none) return FSM_SERVER_NONE; /* Its ring may have it undo transactions. */
+    if (!may_rejoin_without_master(w, c->reigns_n)) return FSM_SERVER_NONE;
     diagnose_verdict(c, w->in->view, &d);
     if (!d.acts) return FSM_SERVER_NONE;
     bool is_restarted = d.row == DIAGNOSIS_RESTARTED && work_reads(idle, c->master);
     bool may_continue = is_restarted && choose_master_proves(idle, &c->reigns[0]);
-    if (may_continue && !ackers_are_too_few(idle, c->master, 0)) return FSM_SERVER_NONE; /* That must not wait. */
+    if (may_continue && !ackers_are_too_few(idle, c->master, 0)) {
+        return is_master_unfollowed(idle) ? c->master : FSM_SERVER_NONE; /* Its own ackers are tried first. */
+    }
     uint8_t next = choose_candidate(idle, c->backup, choose_reached(idle));
     if (next == FSM_SERVER_NONE && may_continue) next = c->master;
     return next != FSM_SERVER_NONE && ackers_are_too_few(idle, next, 0) ? next : FSM_SERVER_NONE;
@@ -519,6 +550,20 @@ uint8_t returning_find_source(const struct work *w, const struct returning *r)
 {
     uint8_t source = returning_find_awaiting(w);
     return source != FSM_SERVER_NONE && returning_source_problem(w, r, source) == NULL ? source : FSM_SERVER_NONE;
+}
+
+bool returning_could_follow_master(const struct work *w)
+{
+    const struct work *idle = &(struct work){.in = w->in, .cluster = w->cluster}; /* As after the running plan. */
+    if (!may_rejoin_without_master(w, w->plan->ended_reigns_n)) return false;
+    if (work_select(idle, ~(fsm_set)0, could_succeed) != 0) return false; /* A failover would begin instead. */
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        struct returning r;
+        if (!returning_is_back(w, i) || fsm_rejoin_is_listed(w->cluster, i, false)) continue;
+        returning_judge(w, i, &r);
+        if (returning_is_due(w, &r) && returning_source_problem(w, &r, w->cluster->master) == NULL) return true;
+    }
+    return false;
 }
 
 void returning_fill(const struct work *w, const struct returning *r, struct fsm_cmd_plan_begin *b)

@@ -30,6 +30,8 @@ enum { RETURNING_ATTEMPTS_MAX = 8 };
 bool returning_is_back(const struct work *w, uint8_t server);
 /* Fills '*r' by the last reading of the server. */
 void returning_judge(const struct work *w, uint8_t server, struct returning *r);
+/* True when a plan is to begin for it without an operator. */
+bool returning_is_due(const struct work *w, const struct returning *r);
 /* Why the reign does not prove that the tail was never acknowledged; NULL: it does. Needs r->end. */
 const char *returning_doubt(const struct returning *r);
 /* For a server that is down: its failover, if that leaves no such doubt; else NULL. */
@@ -50,6 +52,8 @@ uint8_t returning_find_awaiting(const struct work *w);
 const char *returning_source_problem(const struct work *w, const struct returning *r, uint8_t source);
 /* That server, if the former master can follow it now; else FSM_SERVER_NONE. */
 uint8_t returning_find_source(const struct work *w, const struct returning *r);
+/* In a failover by which the master continues: true when a former master would follow it once that plan has failed. */
+bool returning_could_follow_master(const struct work *w);
 /* Fills the beginning of its plan. */
 void returning_fill(const struct work *w, const struct returning *r, struct fsm_cmd_plan_begin *b);
 /* Ends the quarantine of a server that was rebuilt after regent server rejoin --rebuild. True when it proposed. */

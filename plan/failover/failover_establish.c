@@ -8,6 +8,7 @@
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/position.h"
+#include "plan/due/returning.h"
 #include "plan/evidence.h"
 #include "plan/failover/failover.h"
 #include "plan/rules/ackers.h"
@@ -418,11 +419,19 @@ static bool could_replace_master(const struct work *w, uint8_t server)
     return true;
 }
 
+/* A former master may reach the master that no replica reaches, but rejoins only between two plans. */
+static bool could_get_acker(const struct work *w)
+{
+    if (!reopen_may_begin(w)) return false; /* No further plan would begin. */
+    return work_reads(w, w->plan->to) && returning_could_follow_master(w);
+}
+
 /* An operator's choice yields to no replica. */
 static bool has_other_way(const struct work *w)
 {
     const struct fsm_plan *p = w->plan;
-    if (p->from == p->to) return !p->by_operator && work_select(w, ~(fsm_set)0, could_replace_master) != 0;
+    if (p->from == p->to && p->by_operator) return false;
+    if (p->from == p->to) return work_select(w, ~(fsm_set)0, could_replace_master) != 0 || could_get_acker(w);
     return (!p->by_operator && has_other_candidate(w) && would_have_proof(w)) || is_master_back(w);
 }
 

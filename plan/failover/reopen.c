@@ -53,6 +53,14 @@ static bool has_yielded(const struct fsm_plan *failed)
            phrase_has(failed->reason, PHRASE_candidate_is_slow);
 }
 
+/* True when a former master has begun to follow the master since that failover, and so reaches it. */
+static bool has_new_follower(const struct work *w, const struct fsm_plan *failed)
+{
+    const struct fsm_plan *p = work_newest_ended(w, PLAN_REJOIN);
+    if (p == NULL || p->state != PLAN_STATE_FINISHED || p->token < failed->token) return false;
+    return p->to == w->cluster->master && failed->epoch > w->cluster->epoch;
+}
+
 bool reopen_may_begin(const struct work *w)
 {
     return !w->cluster->paused && !fsm_awaits_confirmation(w->cluster);
@@ -63,7 +71,7 @@ bool reopen_is_due(const struct work *w)
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
     bool is_of_now = last != NULL && text_equal(last->verdict, diagnosis_name(DIAGNOSIS_RESTARTED));
     /* The two ways alternate: after a failed failover to another server the master itself is tried, and the reverse. */
-    if (is_of_now && last->state == PLAN_STATE_FAILED) return last->from != last->to;
+    if (is_of_now && last->state == PLAN_STATE_FAILED) return last->from != last->to || has_new_follower(w, last);
     bool is_of_master = last != NULL && last->state == PLAN_STATE_FAILED && last->epoch > w->cluster->epoch;
     if (is_of_master && has_yielded(last)) return true;
     if (!can_anybody(w)) return true;

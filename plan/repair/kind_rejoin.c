@@ -24,15 +24,7 @@
 enum {
     GIVE_UP_MS = 6000,  /* Of a step; */
     PATIENT_MS = 20000, /* while the cluster needs no other plan, and the server may be searching a long binary log. */
-    PAUSE_MS = 5000,    /* After the first plan that failed; then it doubles. */
 };
-
-static bool is_due(const struct work *w, const struct returning *r)
-{
-    if (r->awaits_check) return false;
-    if (r->failed_n >= RETURNING_ATTEMPTS_MAX || (r->needs != RETURNING_NOTHING && !r->is_to_save)) return false;
-    return r->failed_n == 0 || work_since_ms(w, r->failed) >= (int64_t)PAUSE_MS << (r->failed_n - 1);
-}
 
 static bool propose(struct work *w, bool has_master)
 {
@@ -40,7 +32,7 @@ static bool propose(struct work *w, bool has_master)
         struct returning r;
         if (!returning_is_back(w, i) || fsm_rejoin_is_listed(w->cluster, i, false)) continue;
         returning_judge(w, i, &r);
-        if (!is_due(w, &r) || !work_is_read_since(w, i)) continue;
+        if (!returning_is_due(w, &r) || !work_is_read_since(w, i)) continue;
         if (!has_master && returning_find_source(w, &r) == FSM_SERVER_NONE) continue;
         MARK(rejoin_begins);
         struct fsm_cmd_plan_begin *b = &work_propose(w, CMD_PLAN_BEGIN)->u.plan_begin;
