@@ -250,6 +250,21 @@ static void enact_establish_again(const struct fsm_step_context *s)
     fsm_note_degraded(s);
 }
 
+/* True when the plan has taken the writes of that ended reign from its ackers. */
+static bool rests_on_ackers(const struct fsm_step_context *s, const struct fsm_reign *ended)
+{
+    const struct fsm_plan *plan = s->plan;
+
+    if (plan->fence == FENCE_F1_ACKS_REVOKED) return true;
+    if (s->a->state->version < 3) return false;
+    /* In a lossless reign a lease, a device or a dead process counts only with the proof of the ackers (A4). */
+    if (fsm_fence_stops(plan->fence)) return true;
+    if (plan->fence != FENCE_F2_CLOSED) return false;
+    if (!plan->found[plan->from].set) return true;
+    /* A closed master proves only its own reign, not that of an earlier candidate. */
+    return plan->from != plan->to && ended->master != plan->from && ended->master != plan->to;
+}
+
 /* The ended reigns are listed again if the opening fails. What the candidate acknowledged for them is now executed, and
  * received by its own acker: a restart cannot lose it with the relay log (A4). So is what it has fetched from other
  * ackers, and the proof of its own reign covers that: those only have to be stopped, in any incarnation. A candidate
@@ -259,14 +274,11 @@ static void trust_candidate(const struct fsm_step_context *s)
     bool is_lossless = fsm_step_reign(s)->lossless;
     if (s->a->state->version < (is_lossless ? 2 : 3)) return;
     if (s->cluster->durability == DURABILITY_ASYNC) return; /* PROMOTE has not made it durable (A10). */
-    /* In a lossless reign a lease, a device or a dead process counts only with the proof of the ackers (A4). */
-    bool is_gone = s->plan->fence == FENCE_F2_CLOSED && !s->plan->found[s->plan->from].set;
-    bool is_stopped = s->a->state->version >= 3 && (fsm_fence_stops(s->plan->fence) || is_gone);
-    if (s->plan->fence != FENCE_F1_ACKS_REVOKED && !is_stopped) return;
     if (s->cluster->servers[s->plan->to].relaxed_s != 0) return; /* PROMOTE may lack a privilege to end that (A10). */
     fsm_set trusted = fsm_set_one(s->plan->to) | (s->a->state->version >= 3 && is_lossless ? s->plan->revoked : 0);
-    if (!is_lossless) MARK(failover_trusts_lone_candidate);
     for (struct fsm_reign *r = s->plan->ended_reigns; r < s->plan->ended_reigns + s->plan->ended_reigns_n; r++) {
+        if (!rests_on_ackers(s, r)) continue;
+        if (!is_lossless) MARK(failover_trusts_lone_candidate);
         for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
             if (fsm_set_has(r->ackers & trusted, i)) r->started_s[i] = FSM_ANY_INCARNATION;
         }
