@@ -107,7 +107,7 @@ static int begin_timeline(struct writer *w, struct err *e)
 static struct wall find_until(const struct writer *w)
 {
     bool has_all = w->copy.is_at_limit && w->order.has_all;
-    int64_t us = has_all ? w->order.time.us : MIN(w->copy.last_time.us, w->order.time.us);
+    int64_t us = has_all ? w->order.time.us : MIN(w->copy.latest_time.us, w->order.time.us);
     return (struct wall){MAX(us, w->start.point.until.us)};
 }
 
@@ -138,7 +138,7 @@ static int copy(struct writer *w, struct err *e)
     tell(w, COPY_MAX_MS);
     if (open_spool(w->site, &w->spool, e) != 0) return e->code;
     if (w->log == NULL && local_log_open(&w->log, &w->site->login, &from, e) != 0) return e->code;
-    if (local_log_copy(w->log, w->order.limit, w->spool, &w->copy, e) != 0) return e->code;
+    if (local_log_copy(w->log, w->order.limit, w->order.time, w->spool, &w->copy, e) != 0) return e->code;
     w->copy_until = find_until(w);
     /* For a moment that is normal: a replica may log the transactions of two domains in another order. */
     w->stuck_n = w->copy.bytes == 0 && !w->copy.is_at_limit ? w->stuck_n + 1 : 0;

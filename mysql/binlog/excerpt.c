@@ -9,7 +9,6 @@
 
 enum {
     SECOND_US = 1000000,
-    AHEAD_MAX_S = 3600, /* Of a transaction's time, beyond the end of its log. */
 };
 
 static bool parse(const struct excerpt *x, union excerpt_position *to, const char *text)
@@ -46,16 +45,11 @@ bool excerpt_begin_log(struct excerpt *x, const char *limit, struct wall until)
     return limit == NULL || parse(x, &x->limit, limit);
 }
 
-static bool is_far_ahead(const struct excerpt *x, struct wall time)
-{
-    return (time.us - x->until.us) / SECOND_US > AHEAD_MAX_S;
-}
-
 static bool is_too_late(const struct excerpt *x, struct wall time)
 {
     if (x->target.time.us == 0) return false;
     /* A session may SET timestamp. Its transaction must not end each restore to an earlier time than that. */
-    if (is_far_ahead(x, time)) return false;
+    if ((time.us - x->until.us) / SECOND_US > EXCERPT_AHEAD_MAX_S) return false;
     return time.us + (x->has_sets ? 0 : SECOND_US) > x->target.time.us;
 }
 
@@ -67,8 +61,6 @@ static enum excerpt_verdict judge_transaction(struct excerpt *x, const struct ta
     struct wall time = tail_read_time(event);
     if (!tail_add_gtid(&t, event) || t.cut || !parse(x, &gtid, name)) return EXCERPT_DAMAGED;
     x->keeps = false;
-    /* A backlog is dated by its last transaction, which may have begun hours before those in front of it. */
-    if (time.us > x->until.us && !is_far_ahead(x, time)) x->until = time;
     if (contains(x, &x->start, &gtid)) return EXCERPT_SKIP;
     if (x->has_limit && !contains(x, &x->limit, &gtid)) return EXCERPT_SKIP;
     if (text_equal(name, x->target.before_gtid) || is_too_late(x, time)) {

@@ -10,6 +10,7 @@
 
 enum { EXCERPT_PREFACE_BYTES = TAIL_EVENT_HEAD + 8 + TAIL_CHECKSUM_SIZE };
 enum { EXCERPT_FORMAT_MAX = 256, EXCERPT_LAST_LOG_MAX = 2 * EXCERPT_FORMAT_MAX };
+enum { EXCERPT_AHEAD_MAX_S = 3600 }; /* A transaction that is further ahead of its log has set its own time. */
 enum excerpt_verdict { EXCERPT_KEEP, EXCERPT_SKIP, EXCERPT_STOP, EXCERPT_DAMAGED };
 
 union excerpt_position {

@@ -8,6 +8,7 @@
 #include <zlib.h>
 
 #include "lib/base/bytes.h"
+#include "mysql/binlog/excerpt.h"
 #include "mysql/binlog/tail_copy.h"
 #include "mysql/binlog/tail_event.h"
 #include "mysql/binlog/walk.h"
@@ -180,8 +181,15 @@ static int copy_event(struct local_log *log, FILE *to, struct local_log_copy *co
     return log->checksum_n == 0 || crc == CRC_OF_SIGNED ? 0 : unusable(e, "has a damaged event");
 }
 
+/* The last transaction need not be the latest: MariaDB dates a long ALTER by its start. */
+static void note_time(struct local_log_copy *copy, struct wall time, struct wall now)
+{
+    if ((time.us - now.us) / 1000000 > EXCERPT_AHEAD_MAX_S) return;
+    if (time.us > copy->latest_time.us) copy->latest_time = time;
+}
+
 /* Returns at the end of a transaction. */
-static int copy_events(struct local_log *log, FILE *to, struct local_log_copy *copy, struct err *e)
+static int copy_events(struct local_log *log, struct wall now, FILE *to, struct local_log_copy *copy, struct err *e)
 {
     const struct db_events *in = &log->in;
     for (;; log->has_event = false) {
@@ -198,19 +206,20 @@ static int copy_events(struct local_log *log, FILE *to, struct local_log_copy *c
         copy->has_more = may_end && step == WALK_BROKEN; /* What lies before is good; the next copy fails. */
         if (step == WALK_WAIT || copy->has_more) return 0;
         if (step == WALK_BROKEN) return unusable(e, log->walk.problem);
-        if (is_between && step == WALK_PART) copy->last_time = tail_read_time(&event);
+        if (is_between && step == WALK_PART) note_time(copy, tail_read_time(&event), now);
         if ((step == WALK_SKIP ? skip_event(log, e) : copy_event(log, to, copy, e)) != 0) return e->code;
     }
 }
 
-int local_log_copy(struct local_log *log, const char *limit, FILE *to, struct local_log_copy *copy, struct err *e)
+int local_log_copy(struct local_log *log, const char *limit, struct wall now, FILE *to, struct local_log_copy *copy,
+                   struct err *e)
 {
     copy->bytes = 0;
-    copy->last_time.us = 0;
+    copy->latest_time.us = 0;
     copy->has_more = false;
     log->heartbeats_n = 0;
     if (!walk_set_limit(&log->walk, limit)) return bad_position(e);
-    if (copy_events(log, to, copy, e) != 0) return e->code;
+    if (copy_events(log, now, to, copy, e) != 0) return e->code;
     if (fflush(to) != 0) return write_failed(e);
     copy->is_at_limit = walk_is_at_limit(&log->walk);
     return walk_print(&log->walk, copy->end, sizeof copy->end) ? 0 : bad_position(e);

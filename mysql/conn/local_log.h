@@ -21,7 +21,7 @@ struct local_log_start {
 
 struct local_log_copy {
     uint64_t bytes; /* 0: there was no transaction. */
-    struct wall last_time;
+    struct wall latest_time; /* Of its transactions, without those that SET timestamp has put far beyond 'now'. */
     bool is_at_limit;
     bool has_more; /* Under the same limit. With neither, the next transaction is beyond it. */
     char end[LONGTEXT_MAX + 1];
@@ -36,7 +36,7 @@ int local_log_attach(struct local_log **log, int fd, const struct local_log_star
 void local_log_close(struct local_log *log);
 
 /* Writes the next transactions as a binary log of their own. The server must have executed all of 'limit'. */
-int local_log_copy(struct local_log *log, const char *limit, FILE *to, struct local_log_copy *copy,
+int local_log_copy(struct local_log *log, const char *limit, struct wall now, FILE *to, struct local_log_copy *copy,
                    struct err *e) MUST_CHECK;
 
 #endif

@@ -93,19 +93,6 @@ static void mariadb_stops_before_the_second_of_the_target(void **state)
     }
 }
 
-/* An archiver that catches up dates a log by its last transaction, and MariaDB dates a long ALTER by its start. */
-static void a_log_that_is_dated_too_early_still_stops_at_the_target(void **state)
-{
-    (void)state;
-    begin(FLAVOUR_MARIADB, "0-1-3", (struct fsm_target){.time.us = (int64_t)(END_S + 9000) * SECOND_US});
-    for (uint8_t i = 1; i <= 3; i++) assert_int_equal(mariadb(0, 1, i, END_S + i * 1800u), EXCERPT_SKIP);
-    assert_int_equal(mariadb(0, 1, 4, END_S + 7200), EXCERPT_KEEP);
-    assert_int_equal(mariadb(0, 1, 5, END_S + 86400), EXCERPT_KEEP); /* After SET timestamp, */
-    assert_int_equal(mariadb(0, 1, 6, END_S + 86401), EXCERPT_KEEP);
-    assert_int_equal(mariadb(0, 1, 7, 1), EXCERPT_KEEP); /* also to the past. */
-    assert_int_equal(mariadb(0, 1, 8, END_S + 9000), EXCERPT_STOP);
-}
-
 static void mysql_goes_by_the_commit_on_the_master(void **state)
 {
     static const char tagged[] = "\x02\x6e\0\0\0\x02\xb9\x03\x98\x3c\xe1\x03\0\x96\x22\xc9\x03\x89\x02\xc9\x03\x04\xf1"
@@ -155,7 +142,6 @@ int main(void)
         cmocka_unit_test(what_the_backup_has_or_a_branch_has_left_is_skipped),
         cmocka_unit_test(only_the_very_gtid_stops_it),
         cmocka_unit_test(mariadb_stops_before_the_second_of_the_target),
-        cmocka_unit_test(a_log_that_is_dated_too_early_still_stops_at_the_target),
         cmocka_unit_test(mysql_goes_by_the_commit_on_the_master),
         cmocka_unit_test(what_cannot_be_read_is_refused),
     };

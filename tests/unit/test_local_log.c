@@ -17,11 +17,14 @@
 #include "mysql/conn/local_log.h"
 
 #define UUID "00000000-0000-0000-0000-000000000007"
+#define NOW ((struct wall){NOW_S * INT64_C(1000000)})
+enum { NOW_S = 1800000000 };
 enum { PACKET_MAX = 0xffffff, OVERHEAD = TAIL_EVENT_HEAD + TAIL_CHECKSUM_SIZE, FORMAT_BODY = 100 };
 enum { INTVAR = 5, INCIDENT = 26, XA_PREPARE = 38, COMPRESSED_QUERY = 165, STANDALONE = 1 };
 
 static uint8_t sent[PACKET_MAX + 4096], message[PACKET_MAX + 64];
 static size_t sent_n, heartbeat_at;
+static uint32_t event_time_s;
 static int ends[2];
 static pthread_t server;
 static struct local_log *reader;
@@ -43,6 +46,7 @@ static void event(uint8_t type, const void *body, size_t size)
 {
     uint8_t *head = message + 1;
     memset(message, 0, 1 + OVERHEAD + size);
+    bytes_put_u32(head, event_time_s);
     head[TAIL_EVENT_TYPE] = type;
     head[TAIL_EVENT_SERVER] = 1;
     bytes_put_u32(head + TAIL_EVENT_LENGTH, (uint32_t)(OVERHEAD + size));
@@ -99,7 +103,7 @@ static int attach(bool is_master, const char *position)
 static int begin(void **state)
 {
     (void)state;
-    sent_n = 0;
+    sent_n = event_time_s = 0;
     format();
     return 0;
 }
@@ -114,7 +118,7 @@ static void detach(void)
 static int copy(const char *limit)
 {
     FILE *to = tmpfile();
-    int rv = local_log_copy(reader, limit, to, &copied, &e);
+    int rv = local_log_copy(reader, limit, NOW, to, &copied, &e);
     if (rv == 0) assert_int_equal(ftell(to), copied.bytes);
     assert_int_equal(fclose(to), 0);
     return rv;
@@ -164,6 +168,17 @@ static void transactions_of_mysql_end(void **state)
     uuid_gtid(5), query("XA ROLLBACK X'61',X'',1");
     uuid_gtid(6), event(TAIL_COMPRESSED, NULL, 30);
     passes(false, UUID ":1", UUID ":1-6");
+}
+
+/* A restore to a time passes over each transaction that is far ahead of the date of its segment. */
+static void a_backlog_is_dated_by_its_latest_transaction(void **state)
+{
+    (void)state;
+    event_time_s = NOW_S - 600, transaction(0, 2);
+    event_time_s = NOW_S + 86400, transaction(0, 3); /* After SET timestamp. */
+    event_time_s = NOW_S - 9000, transaction(0, 4);  /* A long ALTER. */
+    passes(false, "0-1-1", "0-1-4");
+    assert_int_equal(copied.latest_time.us, (NOW_S - 600) * INT64_C(1000000));
 }
 
 static void nothing_beyond_the_limit_is_copied(void **state)
@@ -241,7 +256,7 @@ static void other_errors_are_no_gap(void **state)
     FILE *full = fopen("/dev/full", "w");
     transaction(0, 2);
     assert_int_equal(attach(true, "0-1-1"), 0);
-    assert_int_equal(local_log_copy(reader, "0-1-2", full, &copied, &e), -ENOSPC);
+    assert_int_equal(local_log_copy(reader, "0-1-2", NOW, full, &copied, &e), -ENOSPC);
     (void)fclose(full);
     detach();
 }
@@ -252,6 +267,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(transactions_of_mariadb_end),
         TEST(transactions_of_mysql_end),
+        TEST(a_backlog_is_dated_by_its_latest_transaction),
         TEST(nothing_beyond_the_limit_is_copied),
         TEST(an_event_may_fill_a_packet_or_more),
         TEST(only_a_master_may_leave_out_a_number),
