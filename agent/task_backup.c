@@ -170,7 +170,8 @@ static int find_in_store(const struct task *task, struct manifest *m, struct tex
     /* The master cannot tell: on MariaDB it uses those GTIDs again. */
     if (rv == 0 && (task->order->flags & JOB_RESTORES_CLUSTER) == 0 && archive_has_left_backup(a, backup)) {
         rv = err_set(e, -EBADMSG, "%s has transactions that the cluster has since given up, in a restore or a "
-                     "failover: use another backup, or regent server rebuild", backup->name);
+                     "failover, or lacked when its archive began again: use another backup, or regent server rebuild",
+                     backup->name);
     }
     if (rv == 0) rv = archive_check_backup(a, backup, e);
     if (rv == 0) rv = stored_read_manifest(backup, m, e);

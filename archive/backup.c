@@ -75,6 +75,8 @@ bool archive_has_left_backup(const struct archive *a, const struct archive_backu
     for (const struct timeline *t = catalogue_newest(a); own != NULL && t != NULL && t > own;
          t = timeline_before(a, t)) {
         if (t->reason == ARCHIVE_CONTINUES || t->reason == ARCHIVE_GAP) continue;
+        /* A first timeline may only have begun on a replica that lagged. On MySQL the master can tell. */
+        if (t->reason == ARCHIVE_FIRST && a->flavour != FLAVOUR_MARIADB) continue;
         if (!position_contains(a->flavour, t->position, backup->at_least)) return true;
     }
     return false;
