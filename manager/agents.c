@@ -375,7 +375,8 @@ static enum traffic_answer judge_undeclared(struct agents *a, const struct fsm_c
     if (c == NULL || c->watch_only || c->master == FSM_SERVER_NONE) return TRAFFIC_UNSURE;
     agents_hosts(a, fsm_cluster_index(state_of(a), c), hosts);
     const struct host_view *master = hosts[c->master];
-    return master != NULL && (int64_t)master->report.vip_left_ms > master->age_ms ? TRAFFIC_NO : TRAFFIC_UNSURE;
+    if (master == NULL || !master->is_connected) return TRAFFIC_UNSURE; /* It may be this one, under its old name. */
+    return (int64_t)master->report.vip_left_ms > master->age_ms ? TRAFFIC_NO : TRAFFIC_UNSURE;
 }
 
 /* False when the order has to wait. After a new declaration the old probes must end, and the server be probed again.
