@@ -287,6 +287,15 @@ static bool is_still_open(const struct fsm_state *state, uint64_t n, const struc
     return true;
 }
 
+/* Most old alarms were delivered, and that shows a few events later. The search for the end of one reads all. */
+static bool is_still_due(const struct fsm_state *state, const struct config_hook *hook, uint64_t n,
+                         const struct alarm *alarm)
+{
+    struct delivery sent = {.hook = hook, .cause = fsm_event_at(state, n)->index};
+    (void)TEXT_COPY(sent.cluster, alarm->cluster);
+    return !is_recorded(state, &sent) && is_still_open(state, n, alarm);
+}
+
 /* An alarm that finds no room waits in the events. So do those after it, which must not overtake it. */
 static void find_alarms(struct deliveries *d, const struct fsm_state *state, const struct config_hook *hook)
 {
@@ -303,7 +312,7 @@ static void find_alarms(struct deliveries *d, const struct fsm_state *state, con
         }
         /* No leader raises an open alarm again, so it is sent however late, with a new time for retries. */
         bool is_late = is_too_old(hook, event->time);
-        if (is_late && !is_still_open(state, *n, &alarm)) continue;
+        if (is_late && !is_still_due(state, hook, *n, &alarm)) continue;
         json_t *message = message_alarm(&alarm, text_equal(event->kind, ALARM_RAISED));
         offer_to(d, hook, event->index, is_late ? clock_wall() : event->time, message);
         json_decref(message);
