@@ -48,7 +48,7 @@ static bool can_switch_over(const struct work *w, struct text *why)
     return false;
 }
 
-static bool can_spare_each(const struct work *w, const struct rest *rest, const struct fsm_roll_options *options,
+static bool can_spare_each(const struct work *w, fsm_set servers, const struct fsm_roll_options *options,
                            struct text *why)
 {
     struct fsm_cmd_maintenance on;
@@ -59,12 +59,10 @@ static bool can_spare_each(const struct work *w, const struct rest *rest, const 
         return false;
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!fsm_set_has(rest->waiting, i)) continue;
-        if (ready_maintenance(w, i, &on, why) != READY) return false;
-        if (ready_ackers(w, &on, rest->done, options, why) != READY) return false;
-        if (ready_managers(w, i, options, why) != READY) return false;
+        if (fsm_set_has(servers, i) && ready_maintenance(w, i, &on, why) != READY) return false;
+        if (fsm_set_has(servers, i) && ready_managers(w, i, options, why) != READY) return false;
     }
-    return !fsm_set_has(rest->waiting, w->cluster->master) || can_switch_over(w, why);
+    return !fsm_set_has(servers, w->cluster->master) || can_switch_over(w, why);
 }
 
 static bool disturbs_options(const struct work *w, const struct fsm_cmd_roll *begin, const struct rest *rest)
@@ -105,7 +103,7 @@ enum fsm_code roll_judge(const struct plan_input *input, const struct fsm_cmd_ro
         if (fsm_set_has(needed, i) && ready_agent(&w, i, begin->options.program, why) != READY) return FSM_UNSAFE;
     }
     if (rest.current != FSM_SERVER_NONE) return FSM_OK;
-    return can_spare_each(&w, &rest, &begin->options, why) ? FSM_OK : FSM_UNSAFE;
+    return can_spare_each(&w, rest.waiting, &begin->options, why) ? FSM_OK : FSM_UNSAFE;
 }
 
 /* --- the dry run --- */

@@ -182,26 +182,6 @@ enum readiness ready_maintenance(const struct work *w, uint8_t server, struct fs
     return problem == NULL ? READY : say(NOT_READY, on->server, problem, why);
 }
 
-static bool fails_as_acker(const struct work *w, uint8_t server)
-{
-    if (w->cluster->servers[server].stopped != fsm_thread_none) return false; /* It is to stay behind. */
-    if (facts_of(w, server)->channels[0].delay_s > 0) return false;           /* It never acknowledges. */
-    return !attach_is_fit(w, server) || attach_is_refused(w, server);
-}
-
-/* What has made that server unfit, such as a new package, would do the same to the last acker. */
-enum readiness ready_ackers(const struct work *w, const struct fsm_cmd_maintenance *on, fsm_set restarted,
-                            const struct fsm_roll_options *options, struct text *why)
-{
-    if (!on->may_degrade || options->anyway) return READY;
-    fsm_set unfit = work_select(w, restarted & ~FSM_BIT(w->cluster->master), fails_as_acker);
-    if (unfit == 0) return READY;
-    work_names(why, w->cluster, unfit);
-    text_addf(why, " cannot acknowledge after its restart, so writes would be unprotected without %s: see regent "
-                   "status, and repair it (or add --anyway)", on->server);
-    return NOT_READY;
-}
-
 void ready_warn_of_upgrade(const struct work *w, uint8_t successor, struct text *t)
 {
     uint8_t master = w->cluster->master;

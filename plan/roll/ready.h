@@ -27,9 +27,6 @@ enum readiness ready_managers(const struct work *w, uint8_t server, const struct
 /* Its maintenance would be granted. '*on' gets the command for that. */
 enum readiness ready_maintenance(const struct work *w, uint8_t server, struct fsm_cmd_maintenance *on,
                                  struct text *why);
-/* That maintenance does not leave the writes without an acker because one of 'restarted' has come back unfit. */
-enum readiness ready_ackers(const struct work *w, const struct fsm_cmd_maintenance *on, fsm_set restarted,
-                            const struct fsm_roll_options *options, struct text *why);
 
 /* Appends that there is no way back once 'successor' is the master; nothing unless it is of a newer series. */
 void ready_warn_of_upgrade(const struct work *w, uint8_t successor, struct text *t);

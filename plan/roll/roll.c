@@ -73,11 +73,6 @@ static bool is_waiting(const struct work *w, uint8_t server)
     return w->cluster->servers[server].roll_step == ROLL_WAIT;
 }
 
-static bool is_done(const struct work *w, uint8_t server)
-{
-    return w->cluster->servers[server].roll_step == ROLL_DONE;
-}
-
 /* FSM_SERVER_NONE: all are restarted. */
 static uint8_t find_server(const struct work *w)
 {
@@ -199,10 +194,7 @@ static void prepare(struct work *w, uint8_t server)
     char buffer[WHY_SIZE];
     struct text why = TEXT_ON(buffer);
     if (!fsm_window_runs(&s->window)) {
-        fsm_set restarted = work_select(w, ~(fsm_set)0, is_done);
-        enum readiness readiness = ready_maintenance(w, server, &on, &why);
-        if (readiness == READY) readiness = ready_ackers(w, &on, restarted, &w->cluster->roll.options, &why);
-        if (readiness == READY) work_propose(w, CMD_MAINTENANCE)->u.maintenance = on;
+        if (ready_maintenance(w, server, &on, &why) == READY) work_propose(w, CMD_MAINTENANCE)->u.maintenance = on;
         else wait_or_halt(w, buffer);
     } else if (server == w->cluster->master) {
         switch_over(w, FSM_SERVER_NONE);

@@ -231,33 +231,6 @@ static void waits_for_a_catch_up_however_long(void **state)
     assert_ends(PLAN_STATE_FINISHED, "is the master", "321");
 }
 
-/* db3 replicates after its restart, but with a setting that lets it acknowledge no more. */
-static void keeps_the_last_acker_when_a_server_comes_back_unfit(void **state)
-{
-    (void)state;
-    begin(3, DURABILITY_PREFER_LOSSLESS);
-    assert_has(ASK(0), "a failover stays possible all the time");
-    RUN_UNTIL(shop->servers[DB3].roll_step == ROLL_START);
-    w->servers[DB3].drops_relay_log = true;
-    assert_ends(PLAN_STATE_FAILED, "db3 cannot acknowledge", "3");
-    assert_true(fsm_reign_current(shop)->lossless);
-    assert_has(ASK(0), "db3 cannot acknowledge");
-    assert_false(fsm_roll_runs(shop));
-    (void)ASK(.anyway = true);
-    RUN_UNTIL(shop->servers[DB2].roll_step == ROLL_DONE);
-}
-
-static void needs_no_acknowledgement_of_a_delayed_replica(void **state)
-{
-    (void)state;
-    begin(3, DURABILITY_PREFER_LOSSLESS);
-    w->servers[DB3].delay_s = 3600;
-    w->servers[DB3].drops_relay_log = true;
-    run(2000);
-    assert_has(ASK(0), "no replica acknowledges meanwhile");
-    assert_ends(PLAN_STATE_FINISHED, "db2 is the master", "321");
-}
-
 /* All servers are at 127.0.0.1. */
 static void place_managers(const char *first, const char *second, const char *third)
 {
@@ -601,8 +574,6 @@ int main(void)
         TEST(the_dry_run_says_what_the_servers_allow),
         TEST(refuses_before_any_change),
         TEST(waits_for_a_catch_up_however_long),
-        TEST(keeps_the_last_acker_when_a_server_comes_back_unfit),
-        TEST(needs_no_acknowledgement_of_a_delayed_replica),
         TEST(runs_no_program_beside_a_manager_that_the_majority_needs),
         TEST(goes_on_without_a_manager_whose_return_would_change_nothing),
         TEST(asks_nobody_to_start_a_server_that_runs),
