@@ -447,8 +447,9 @@ static bool awaits_stranger(struct choosing *c, const struct view_facts *strange
     bool applies_here = !is_other_member && link != NULL && link->applier;
     bool runs_elsewhere = who != c->sink && ndb_is_served(ndb_newest(c->w, c->w->in->cluster, 0), sink->server_id);
     if (!applies_here && !runs_elsewhere) return false;
-    text_addf(&c->problem, "its sink %s answers as another server, and its link may still apply, so the channel is not "
-                           "moved: see regent status. If that cannot be corrected, stop the sink's mysqld", sink->name);
+    text_addf(&c->problem, "its sink %s answers as another server, and its link may still apply, so that link is left "
+                           "as it is: see regent status. If that cannot be corrected, stop the sink's mysqld",
+              sink->name);
     return true;
 }
 

@@ -119,8 +119,11 @@ static const char *judge(const struct work *w, const struct fsm_channel *channel
     struct ndb_choice choice;
     if (!fsm_cluster_reads(w->cluster)) text_addf(t, "%s is out of the ring", w->cluster->name);
     if (!fsm_cluster_reads(w->cluster)) return "cut";
-    if (channel->is_leaving) text_add(t, "it is being removed");
-    if (channel->is_leaving) return "leaving";
+    if (channel->is_leaving) {
+        ndb_choose(w, channel, &choice);
+        text_addf(t, "it is being removed%s%s", choice.problem[0] != '\0' ? ", but " : "", choice.problem);
+        return "leaving";
+    }
     if (ndb_newest(w, w->in->cluster, 0) == NULL) text_addf(t, "no SQL node of %s can be read", w->cluster->name);
     if (t->len > 0) return "unknown";
     const char *trouble = judge_second_link(w, channel, t);

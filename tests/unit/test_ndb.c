@@ -421,13 +421,30 @@ static void a_catch_up_that_no_log_can_serve_leaves_the_channel_working(void **s
     assert_non_null(strstr(report.problem, "They come when a returns"));
 }
 
-static const char *state_of(const char *name)
+static struct channel_report report_of(const char *name)
 {
     const struct fsm_cluster *to;
     const struct fsm_channel *channel = fsm_channel_find(x->state, name, &to);
     struct channel_report report = {0};
     ndb_channel_report(at(fsm_cluster_index(x->state, to)), channel, &report);
-    return report.state;
+    return report;
+}
+
+static const char *state_of(const char *name)
+{
+    return report_of(name).state;
+}
+
+static void a_removal_says_what_holds_it_up(void **state)
+{
+    (void)state;
+    set_up_ring("ab", false);
+    route("ab", "no-link", 0);
+    x->state->clusters[1].channels[0].is_leaving = true;
+    assert_string_equal(report_of("ab").problem, "it is being removed");
+    seen(1, 0)->facts.identity[0] = '\0';
+    assert_string_equal(state_of("ab"), "leaving");
+    assert_non_null(strstr(report_of("ab").problem, "may still apply"));
 }
 
 /* So regent channel replace must not take these states for harmless. */
@@ -928,6 +945,7 @@ int main(void)
         TEST(the_state_refuses_a_second_route_and_other_plans),
         TEST(a_sink_is_replaced_only_when_the_data_nodes_have_dropped_it),
         TEST(a_sink_that_answers_as_another_server_is_not_replaced_while_it_may_apply),
+        TEST(a_removal_says_what_holds_it_up),
         TEST(the_error_of_a_route_makes_no_code),
         TEST(each_source_is_tried_once_at_a_gap),
         TEST(a_failed_plan_says_nothing_of_a_gap_unless_the_log_is_too_short),
