@@ -16,7 +16,7 @@ static void add_turns(const struct fsm_cluster *cluster, struct text *t)
 
 static void add_remains(const struct fsm_cluster *cluster, const struct plan_input *input, struct text *t)
 {
-    const char *before = ". Not yet as before, see regent status: ";
+    const char *before = ". Not as declared, see regent status: ";
     for (uint8_t i = 0; input != NULL && i < cluster->servers_n; i++) {
         const struct host_options *found = options_found(input, i);
         if (cluster->servers[i].options_change != cluster->options_change.id) continue;

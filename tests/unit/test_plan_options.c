@@ -255,7 +255,7 @@ static void undo_names_a_server_that_keeps_the_new_value(void **state)
     (void)TEXT_COPY(hosts[DB3].report.options.text, "the agent cannot keep them: see its log");
     json_t *change = report_options_change(shop, &in);
     assert_string_equal(text_at(change, "text"), "the change was taken back, and the declaration is as before: db2: "
-                                                 "its finding. Not yet as before, see regent status: db3");
+                                                 "its finding. Not as declared, see regent status: db3");
     json_decref(change);
 }
 

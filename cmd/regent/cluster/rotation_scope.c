@@ -64,8 +64,8 @@ static bool check_no_restore(json_t *cluster, json_t *scope, struct client_answe
 {
     const char *name = text_at(cluster, "name");
     if (find_named(scope, "clusters", name) == NULL || !is_being_restored(cluster)) return true;
-    return REFUSE(a, "%s is being restored, and could refuse new passwords afterwards: wait for the end of that, see "
-                     "regent status %s", name, name);
+    return REFUSE(a, "%s is being restored, and could refuse new passwords afterwards: repeat the command when its "
+                     "restore has succeeded, see regent status %s", name, name);
 }
 
 /* In the order of the group, so that a ring has the same origin whichever cluster is named. */
