@@ -17,6 +17,7 @@ struct revoke {
     fsm_set partial; /* Others, whose received position is lost, and that reported what they executed. */
     fsm_set stopped; /* Others that are revoked, but lost their received position: that ends a reign never opened. */
     fsm_set unsaved; /* Those of them whose relay log could not be executed: it may be the last copy. */
+    fsm_set overtaken; /* MariaDB: servers with a tail under whose numbers a later master has taken writes. */
     uint64_t started_s[FSM_SERVERS_MAX]; /* Their incarnations. */
     bool is_closed;  /* The old master is closed. */
     bool is_apart;   /* It lacks transactions that the followers have, and they lack some of its own. */

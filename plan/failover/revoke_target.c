@@ -58,6 +58,7 @@ static bool is_fit_to_send(const struct work *w, const struct revoke *r, uint8_t
     if (w->cluster->servers[server].state != SERVER_MEMBER) return false; /* Its rows are not trusted. */
     if (revoke_is_taken(w, r, server)) return false; /* A8: it may still receive from an earlier master. */
     if (fsm_set_has(r->errant, server)) return false; /* It would pass its errant transactions on. */
+    if (fsm_set_has(r->overtaken, server)) return false; /* It would send an old tail in place of newer writes. */
     if (filter_problem(w, server) != NULL) return false; /* Its position covers transactions that it has left out. */
     if (doubt_has_wrong_log(w, server)) return false;     /* Likewise, those that its source has left out. */
     if (overrun_problem(w, server) != NULL) return false; /* It would send undone transactions in place of new ones. */
@@ -269,11 +270,51 @@ static bool leaves_slow_holder(const struct work *w, struct revoke *r, fsm_set s
     return false;
 }
 
+/* True when a follower has more than the test write of that reign, from its master or from a later candidate. */
+static bool has_gone_on(const struct work *w, const struct revoke *r, const struct fsm_reign *reign,
+                        const struct position_authors *authors)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        for (unsigned k = 0; k < authors->n && fsm_set_has(r->done, i); k++) {
+            if (position_is_ahead(w->cluster->flavour, r->found[i].received, reign->since, authors->id[k])) return true;
+        }
+    }
+    return false;
+}
+
+/* MariaDB: the candidate of an unfinished failover has taken writes under the numbers of the old master's tail. Servers
+ * with that tail seem to have those writes, since positions are compared by number. They are not needed: the candidate
+ * had all that was acknowledged before it opened (A4). */
+static fsm_set find_overtaken(const struct work *w, const struct revoke *r)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_reign *end = c->reigns + c->reigns_n;
+    fsm_set read = r->done | r->partial | (r->is_closed ? FSM_BIT(old_master(w)) : 0), overtaken = 0;
+    if (fsm_site_stays_closed(c)) return 0; /* The primary site may continue a domain of this one. */
+    for (const struct fsm_reign *reign = c->reigns; reign < end; reign++) {
+        struct position_authors authors = {0};
+        if (reign->epoch <= c->epoch || !reign->opened || reign->loss_accepted) continue;
+        for (const struct fsm_reign *later = c->reigns; later < end; later++) {
+            if (later->epoch >= reign->epoch) authors.id[authors.n++] = c->servers[later->master].server_id;
+        }
+        if (!has_gone_on(w, r, reign, &authors)) continue;
+        for (uint8_t i = 0; i < c->servers_n; i++) {
+            if (!fsm_set_has(read, i)) continue;
+            if (position_is_foreign(c->flavour, r->found[i].received, reign->since, &authors)) overtaken |= FSM_BIT(i);
+        }
+    }
+    return overtaken;
+}
+
 bool revoke_choose_target(const struct work *w, struct revoke *r, bool with_master, uint8_t to, uint8_t *holder)
 {
     fsm_set followers = r->done & (~r->errant | r->ackers) & ~r->given_up;
     fsm_set sources = followers | (with_master ? FSM_BIT(old_master(w)) : 0);
-    r->set_aside = r->errant;
+    r->overtaken = find_overtaken(w, r);
+    r->set_aside = r->errant | (r->overtaken & followers);
+    sources &= ~r->overtaken;
+    if (r->overtaken != 0) MARK(revoke_leaves_overtaken_tail);
+    if (fsm_set_has(r->overtaken, to)) return false;
     if (to == old_master(w)) sources &= ~find_ahead_by_hand(w, r, sources);
     for (uint8_t i = 0; to == old_master(w) && i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(followers, i)) continue;
@@ -295,7 +336,7 @@ bool revoke_choose_target(const struct work *w, struct revoke *r, bool with_mast
     if (!keep_only(w, r, sources, kept)) return false;
     if (choose_among(w, r, kept, to, holder)) return true;
     /* No follower can send it: the closed master has at least what it acknowledged. */
-    if (!r->is_closed) return false;
+    if (!r->is_closed || fsm_set_has(r->overtaken, old_master(w))) return false;
     if (choose_among(w, r, kept | FSM_BIT(old_master(w)), to, holder)) return true;
     /* Only an operator gives up what no other server has. That is saved when it rejoins (S5). */
     bool can_go_on = to != old_master(w) && choose_among(w, r, kept & ~FSM_BIT(old_master(w)), to, holder);
