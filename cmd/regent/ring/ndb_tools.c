@@ -29,6 +29,8 @@ static void hear(struct said *said, char *line)
     const char *completed = strstr(line, " completed"), *backup = strstr(line, "Backup ");
     line[strcspn(line, "\r\n")] = '\0';
     if (completed != NULL && backup != NULL) said->backup = strtoull(backup + strlen("Backup "), NULL, 10);
+    /* ndb_mgm says only that it has failed, and gives the cause in the last of the lines that follow with a star. */
+    if (said->has_error && line[0] == '*') (void)TEXT_COPY(said->error, line + strspn(line, "* "));
     if (said->has_error || line[0] == '\0') return;
     (void)TEXT_COPY(said->error, line);
     said->has_error = strcasestr(line, "error") != NULL || strcasestr(line, "fail") != NULL ||
@@ -86,13 +88,21 @@ int ndb_tools_check(const struct fsm_cluster_spec *source, const struct fsm_clus
 }
 
 /* The id is the time. Each cluster would count from 1, also again after a loss of its data, and only the id tells the
- * files of two backups apart. */
+ * files of two backups apart. A backup may take less than a second, so each waits for a second of its own. */
+static unsigned take_backup_id(void)
+{
+    enum { SECOND_US = 1000000 };
+    int64_t now_us = clock_wall().us;
+    (void)usleep((useconds_t)(SECOND_US - now_us % SECOND_US));
+    return (unsigned)(now_us / SECOND_US + 1);
+}
+
 int ndb_tools_back_up(const struct fsm_cluster_spec *cluster, uint64_t *id, struct err *e)
 {
     char connect[CONNECT_SIZE], command[64];
     struct said said = {0};
     (void)write_connect(cluster, connect);
-    TEXT_FORMAT(command, "START BACKUP %u WAIT COMPLETED", (unsigned)(clock_wall().us / 1000000));
+    TEXT_FORMAT(command, "START BACKUP %u WAIT COMPLETED", take_backup_id());
     int rv = run((const char *const[]){"ndb_mgm", "--no-defaults", connect, "--connect-retries=1", "-e", command, NULL},
                  &said, e);
     *id = said.backup;
