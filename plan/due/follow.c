@@ -215,18 +215,29 @@ static bool may_pass_refusal(const struct work *w, uint8_t server)
     return attempts_n < allowed_n;
 }
 
+/* True when its token shows that 'move' or a later plan has given it a source. Some plans keep any source. */
+static bool was_pointed_since(const struct work *w, uint8_t server, const struct fsm_plan *move)
+{
+    uint64_t token = facts_of(w, server)->token;
+    const struct fsm_plan *last = fsm_plan_find(w->in->state, token);
+    if (last == NULL || token < move->token) return token >= move->token;
+    if (last->kind == PLAN_NEUTRALISE || last->kind == PLAN_TUNE) return false;
+    /* A failover may list an acker that it never reaches, which is detached afterwards. */
+    if (last->kind != PLAN_DETACH || move->kind != PLAN_FAILOVER || move->found[server].set) return true;
+    MARK(follow_detached_unreached);
+    return false;
+}
+
 /* True when its source was replaced as master by a plan that did not reach it, and is a member again. */
 static bool follows_returned_master(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
-    const struct fsm_plan *last = fsm_plan_find(w->in->state, f->token);
-    bool keeps_any_source = last != NULL && (last->kind == PLAN_NEUTRALISE || last->kind == PLAN_TUNE);
-    uint64_t pointed_by = keeps_any_source ? 0 : f->token;
     FOR_EACH_PLAN(w, p) {
-        if (p->token <= pointed_by || p->state != PLAN_STATE_FINISHED) continue;
+        if (p->state != PLAN_STATE_FINISHED) continue;
         if (!fsm_plan_moves_master(p) || p->from >= w->cluster->servers_n || p->from == w->cluster->master) continue;
         bool is_member = w->cluster->servers[p->from].state == SERVER_MEMBER;
-        if (is_member && evidence_channel_from(w->cluster, f, p->from) == only_channel(f)) return true;
+        if (!is_member || evidence_channel_from(w->cluster, f, p->from) != only_channel(f)) continue;
+        if (!was_pointed_since(w, server, p)) return true;
     }
     return false;
 }
