@@ -11,6 +11,7 @@
 #include "plan/due/brake.h"
 #include "plan/due/fork.h"
 #include "plan/due/neutralise.h"
+#include "plan/due/returning.h"
 #include "plan/errant.h"
 #include "plan/jobs.h"
 #include "plan/maintenance.h"
@@ -136,7 +137,7 @@ static void begin(struct work *w)
     if (w->cluster->epoch != 0 && filter_set_aside(w)) return;
     if (is_master_open(d->row) && (doubt_set_aside(w) || overrun_keep_out(w))) return;
     if (is_master_open(d->row) && (ahead_set_aside(w) || errant_set_aside(w) || errant_release(w))) return;
-    if (is_master_open(d->row) && skipped_set_aside(w)) return;
+    if (is_master_open(d->row) && (skipped_set_aside(w) || returning_set_aside_candidate(w))) return;
     if (is_master_read(d->row) && !is_closed_by_failover(w) && proof_withdraw(w)) return;
     if (switchover_begin_back(w) || restarted_begin(w)) return;
     if (d->acts && !w->cluster->paused && neutralise_precedes_failover(w)) {

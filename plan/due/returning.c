@@ -51,10 +51,19 @@ bool returning_is_back(const struct work *w, uint8_t server)
     return view_first_link(f) == NULL; /* Another cluster may still add to its binary log. */
 }
 
+/* True when that failover has ended the reign which an unfinished one had given to the server. */
+static bool has_ended_candidacy(const struct fsm_plan *p, uint8_t server)
+{
+    for (const struct fsm_reign *r = p->ended_reigns; r < p->ended_reigns + p->ended_reigns_n; r++) {
+        if (r->master == server) return p->kind == PLAN_FAILOVER && !r->is_prepared && !r->loss_accepted;
+    }
+    return false;
+}
+
 static void find_plans(const struct work *w, struct returning *r)
 {
     FOR_EACH_PLAN(w, p) {
-        if (p->from != r->server) continue;
+        if (p->from != r->server && !has_ended_candidacy(p, r->server)) continue;
         bool has_opened = p->kind == PLAN_FAILOVER && (p->step == STEP_REPOINT || p->step == STEP_DONE);
         if (p->kind == PLAN_SWITCHOVER || p->kind == PLAN_ADOPT) has_opened = p->ended_reigns_n > 0;
         if (has_opened && p->to != r->server && (r->end == NULL || p->token > r->end->token)) r->end = p;
@@ -111,6 +120,7 @@ const struct fsm_plan *returning_find_lossless_end(const struct work *w, uint8_t
     struct returning r = {.server = server, .facts = &down};
     find_plans(w, &r);
     if (r.end == NULL || r.end->kind != PLAN_FAILOVER || fsm_position_is_name(r.end->target)) return NULL;
+    if (r.end->from != server) return NULL; /* A former candidate: its tail is saved before it is removed. */
     return returning_doubt(&r) == NULL && r.end->target[0] != '\0' ? r.end : NULL;
 }
 
@@ -453,6 +463,54 @@ void returning_judge(const struct work *w, uint8_t server, struct returning *r)
         hinder(r, RETURNING_COMMAND, "it belongs to an epoch whose master was not fenced", "");
     }
     if (r->failed_n >= RETURNING_ATTEMPTS_MAX) hinder(r, RETURNING_COMMAND, "all attempts failed: ", r->failed->reason);
+}
+
+/* MariaDB: its position as a replica lacks what it wrote as master, also if its successor has all of that. */
+static bool seems_errant(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (!traits_of(w->cluster)->has_gtid_domains || !work_may_touch(w, server)) return false;
+    return position_has_own(w->cluster->flavour, f->binlog, f->executed, f);
+}
+
+static bool is_left_for_tail(const struct fsm_server *s)
+{
+    if (s->maintenance || fsm_job_runs(&s->job)) return false; /* An operator, or its agent, works on it. */
+    return s->state == SERVER_QUARANTINED && phrase_has(s->reason, PHRASE_ahead_of_master);
+}
+
+/* The failover that has replaced it as a candidate, if that shows where its reign ended; else NULL. */
+static const struct fsm_plan *find_end_of_candidate(const struct work *w, uint8_t server)
+{
+    struct returning r = {.server = server, .facts = facts_of(w, server)};
+    enum fsm_flavour flavour = w->cluster->flavour;
+    if (fsm_rejoin_is_listed(w->cluster, server, false)) return NULL; /* A8: a failover may still need it. */
+    find_plans(w, &r);
+    if (r.end == NULL || r.end->from == server) return NULL;
+    if (!has_old_channel(w, &r)) return NULL; /* It has followed since, so it got them as a replica. */
+    const char *end = find_end_of_reign(w, &r);
+    if (!position_contains(flavour, r.facts->binlog, end)) return NULL; /* No undo would take it there. */
+    if (!traits_of(w->cluster)->has_gtid_domains) return r.end;
+    /* Numbers alone do not show that the end is a transaction of this server. */
+    return position_has_own(flavour, end, r.facts->executed, r.facts) ? r.end : NULL;
+}
+
+bool returning_set_aside_candidate(struct work *w)
+{
+    if (w->in->state->version < 2) return false;
+    if (fsm_site_is_in_set(w->cluster)) return false; /* G5: no fork is kept for a candidate. */
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == w->cluster->master || !work_reads_replica(w, i)) continue;
+        if (!seems_errant(w, i) && !is_left_for_tail(&w->cluster->servers[i])) continue;
+        const struct fsm_plan *end = find_end_of_candidate(w, i);
+        if (end == NULL || !work_is_read_since(w, i)) continue;
+        MARK(rejoin_takes_former_candidate);
+        struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
+        WORK_SAY(w, &reason, replaced, work_name(w, end->to), PHRASE_NUMBER(end->epoch));
+        WORK_WHY(w, "an unfinished failover had promoted %s: it rejoins as a former master", work_name(w, i));
+        return true;
+    }
+    return false;
 }
 
 bool returning_is_due(const struct work *w, const struct returning *r)

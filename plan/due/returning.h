@@ -30,6 +30,9 @@ enum { RETURNING_ATTEMPTS_MAX = 8 };
 bool returning_is_back(const struct work *w, uint8_t server);
 /* Fills '*r' by the last reading of the server. */
 void returning_judge(const struct work *w, uint8_t server, struct returning *r);
+/* Quarantines the candidate of an unfinished failover as a former master, when it is back with transactions that
+ * keep it from following. True when it proposed. */
+bool returning_set_aside_candidate(struct work *w);
 /* True when a plan is to begin for it without an operator. */
 bool returning_is_due(const struct work *w, const struct returning *r);
 /* Why the reign does not prove that the tail was never acknowledged; NULL: it does. Needs r->end. */
