@@ -306,11 +306,28 @@ static fsm_set find_overtaken(const struct work *w, const struct revoke *r)
     return overtaken;
 }
 
+/* Earlier candidates with a tail that a later opening has left behind, if one of 'followers' can send the rest. */
+static fsm_set find_superseded(const struct work *w, const struct revoke *r, fsm_set followers)
+{
+    enum fsm_flavour flavour = w->cluster->flavour;
+    fsm_set superseded = 0, senders = find_senders(w, r, followers);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_plan *p = fsm_set_has(r->done | r->partial, i) ? choose_find_superseding(w, i) : NULL;
+        if (p == NULL || !position_has_own(flavour, r->found[i].received, p->target, facts_of(w, i))) continue;
+        for (uint8_t k = 0; k < w->cluster->servers_n; k++) {
+            if (k == i || !fsm_set_has(senders, k)) continue;
+            if (position_contains(flavour, r->found[k].received, p->target)) superseded |= FSM_BIT(i);
+        }
+    }
+    return superseded;
+}
+
 bool revoke_choose_target(const struct work *w, struct revoke *r, bool with_master, uint8_t to, uint8_t *holder)
 {
     fsm_set followers = r->done & (~r->errant | r->ackers) & ~r->given_up;
     fsm_set sources = followers | (with_master ? FSM_BIT(old_master(w)) : 0);
     r->overtaken = find_overtaken(w, r);
+    r->overtaken |= find_superseded(w, r, followers) & ~FSM_BIT(to);
     r->set_aside = r->errant | (r->overtaken & followers);
     sources &= ~r->overtaken;
     if (r->overtaken != 0) MARK(revoke_leaves_overtaken_tail);

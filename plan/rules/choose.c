@@ -245,6 +245,40 @@ static bool is_over(enum diagnosis_row row)
     return row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT || row == DIAGNOSIS_RESTARTED || row == DIAGNOSIS_CLOSED;
 }
 
+/* True when that failover has asked its candidate to open, with all reigns fenced and their writes executed (A4). */
+static bool has_opened_with_proof(const struct fsm_plan *p)
+{
+    if (p->kind != PLAN_FAILOVER || p->step_at[STEP_OPEN].us == 0) return false;
+    return p->fence != fsm_fence_none && p->fence != FENCE_UNFENCED;
+}
+
+const struct fsm_plan *choose_find_superseding(const struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_plan *first = NULL;
+    for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
+        if (r->master != server || r->epoch <= c->epoch || !r->opened || r->loss_accepted) continue;
+        FOR_EACH_PLAN(w, p) {
+            if (p->epoch <= r->epoch || p->to == server || !has_opened_with_proof(p)) continue;
+            if (first == NULL || p->epoch < first->epoch) first = p;
+        }
+    }
+    return first;
+}
+
+/* True when a later candidate was opened, and the reign of this one can be ended again without promoting it. */
+static bool is_dispensable(const struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    uint64_t started_s[FSM_SERVERS_MAX];
+    if (choose_find_superseding(w, server) == NULL) return false;
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) started_s[i] = facts_of(w, i)->started_s;
+    for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
+        if (r->master == server) return fsm_reign_is_revoked(c, r, choose_reached(w), started_s);
+    }
+    return false;
+}
+
 uint8_t choose_unfinished_successor(const struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->reigns_n; i++) {
@@ -252,6 +286,10 @@ uint8_t choose_unfinished_successor(const struct work *w)
         if (!r->opened || r->loss_accepted || !choose_was_promoted(w, r->master)) continue;
         if (is_over(choose_row(w, r->master, r->epoch))) {
             MARK(choose_open_is_over);
+            continue;
+        }
+        if (is_dispensable(w, r->master)) { /* F1: it is writable, but no commit of it ends. */
+            MARK(choose_open_is_superseded);
             continue;
         }
         MARK(choose_open_successor);
@@ -279,10 +317,11 @@ static bool has_master_continued(const struct work *w, const struct fsm_plan *fa
 
 /* True when the last failover failed with this candidate before it was asked to open: it applied nothing, could not
  * fetch from a server that is still there, or no acker attached to it. Other candidates are tried first, then this one
- * again. */
+ * again. Likewise one after which another candidate was opened: it may have a tail in place of newer writes. */
 static bool has_failed(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
+    if (is_dispensable(w, server)) return true;
     if (last == NULL || last->state != PLAN_STATE_FAILED || last->to != server) return false;
     if (last->epoch <= w->cluster->epoch || has_master_continued(w, last)) return false; /* That was another outage. */
     if (last->step != STEP_CATCH_UP) return last->step == STEP_APPLY || last->step == STEP_ESTABLISH;

@@ -31,9 +31,13 @@ uint8_t choose_preferred(const struct work *w, uint8_t chosen, fsm_set among);
 /* The verdict on 'server' as if it were the master already, of the reign of 'epoch'. */
 enum diagnosis_row choose_row(const struct work *w, uint8_t server, uint64_t epoch);
 
+/* For a candidate that was opened and is still listed: the first later failover that has fenced it, and has asked
+ * another server to open. What it has beyond the target of that plan was never acknowledged. NULL: there is none. */
+const struct fsm_plan *choose_find_superseding(const struct work *w, uint8_t server);
+
 /* The candidate of an earlier plan that failed after it may have opened this server, which is not known to be gone or
  * closed: it may commit its clients' writes, so a failover continues with it and promotes no other server (S6).
- * FSM_SERVER_NONE: there is none. */
+ * Not one that a later opening has fenced, while its ackers can prove that again. FSM_SERVER_NONE: there is none. */
 uint8_t choose_unfinished_successor(const struct work *w);
 
 /* The candidate of an earlier plan whose reign no acker can end (A7): only its own promotion can be proven, so
