@@ -135,6 +135,15 @@ static int64_t plan_age_ms(const struct work *w)
     return age_ms > work_step_ms(w) ? age_ms : work_step_ms(w);
 }
 
+/* An earlier candidate that this plan has not closed. */
+static bool may_be_open(const struct fsm_plan *plan, uint8_t server)
+{
+    for (const struct fsm_reign *r = plan->ended_reigns; r < plan->ended_reigns + plan->ended_reigns_n; r++) {
+        if (r->master == server && r->opened) return !plan->found[server].set;
+    }
+    return false;
+}
+
 /* MySQL takes a replica that has a part of the old master's tail, and so does MariaDB with gtid_ignore_duplicates. So
  * one that REVOKE has missed is read first. */
 static bool may_follow(const struct work *w, uint8_t server)
@@ -149,6 +158,7 @@ static bool may_follow(const struct work *w, uint8_t server)
         return false;
     }
     if (w->plan->kind != PLAN_FAILOVER) return true; /* No other plan leaves a tail. */
+    if (may_be_open(w->plan, server)) return false; /* With this epoch it would pass for one promoted by hand. */
     if (w->plan->fence == FENCE_NOT_NEEDED && !w->plan->found[server].set) return false; /* It may be ahead. */
     if (traits_of(w->cluster)->refuses_replica_ahead && !o->facts.ring.ignores_duplicates) return true;
     if (w->plan->found[server].set || work_outcome(w, server, VERB_FOLLOW) != NULL) return true;
