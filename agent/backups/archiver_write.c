@@ -135,10 +135,11 @@ static int store_copy(struct writer *w, struct err *e)
 static int copy(struct writer *w, struct err *e)
 {
     const struct local_log_start from = {w->site->is_mariadb, w->order.is_master, w->start.point.position};
+    const struct local_log_limit limit = {w->order.limit, w->order.time};
     tell(w, COPY_MAX_MS);
     if (open_spool(w->site, &w->spool, e) != 0) return e->code;
     if (w->log == NULL && local_log_open(&w->log, &w->site->login, &from, e) != 0) return e->code;
-    if (local_log_copy(w->log, w->order.limit, w->order.time, w->spool, &w->copy, e) != 0) return e->code;
+    if (local_log_copy(w->log, limit, w->spool, &w->copy, e) != 0) return e->code;
     w->copy_until = find_until(w);
     /* For a moment that is normal: a replica may log the transactions of two domains in another order. */
     w->stuck_n = w->copy.bytes == 0 && !w->copy.is_at_limit ? w->stuck_n + 1 : 0;

@@ -211,15 +211,15 @@ static int copy_events(struct local_log *log, struct wall now, FILE *to, struct 
     }
 }
 
-int local_log_copy(struct local_log *log, const char *limit, struct wall now, FILE *to, struct local_log_copy *copy,
+int local_log_copy(struct local_log *log, struct local_log_limit limit, FILE *to, struct local_log_copy *copy,
                    struct err *e)
 {
     copy->bytes = 0;
     copy->latest_time.us = 0;
     copy->has_more = false;
     log->heartbeats_n = 0;
-    if (!walk_set_limit(&log->walk, limit)) return bad_position(e);
-    if (copy_events(log, now, to, copy, e) != 0) return e->code;
+    if (!walk_set_limit(&log->walk, limit.position)) return bad_position(e);
+    if (copy_events(log, limit.time, to, copy, e) != 0) return e->code;
     if (fflush(to) != 0) return write_failed(e);
     copy->is_at_limit = walk_is_at_limit(&log->walk);
     return walk_print(&log->walk, copy->end, sizeof copy->end) ? 0 : bad_position(e);

@@ -19,9 +19,14 @@ struct local_log_start {
     const char *position;
 };
 
+struct local_log_limit {
+    const char *position; /* The server must have executed all of it. */
+    struct wall time;     /* When that was read. */
+};
+
 struct local_log_copy {
     uint64_t bytes; /* 0: there was no transaction. */
-    struct wall latest_time; /* Of its transactions, without those that SET timestamp has put far beyond 'now'. */
+    struct wall latest_time; /* Of its transactions, without those that SET timestamp has put far beyond the limit. */
     bool is_at_limit;
     bool has_more; /* Under the same limit. With neither, the next transaction is beyond it. */
     char end[LONGTEXT_MAX + 1];
@@ -35,8 +40,8 @@ int local_log_attach(struct local_log **log, int fd, const struct local_log_star
 /* Harmless for NULL. */
 void local_log_close(struct local_log *log);
 
-/* Writes the next transactions as a binary log of their own. The server must have executed all of 'limit'. */
-int local_log_copy(struct local_log *log, const char *limit, struct wall now, FILE *to, struct local_log_copy *copy,
+/* Writes the next transactions as a binary log of their own. */
+int local_log_copy(struct local_log *log, struct local_log_limit limit, FILE *to, struct local_log_copy *copy,
                    struct err *e) MUST_CHECK;
 
 #endif

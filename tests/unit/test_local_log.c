@@ -17,7 +17,7 @@
 #include "mysql/conn/local_log.h"
 
 #define UUID "00000000-0000-0000-0000-000000000007"
-#define NOW ((struct wall){NOW_S * INT64_C(1000000)})
+#define LIMIT(position) ((struct local_log_limit){position, {NOW_S * INT64_C(1000000)}})
 enum { NOW_S = 1800000000 };
 enum { PACKET_MAX = 0xffffff, OVERHEAD = TAIL_EVENT_HEAD + TAIL_CHECKSUM_SIZE, FORMAT_BODY = 100 };
 enum { INTVAR = 5, INCIDENT = 26, XA_PREPARE = 38, COMPRESSED_QUERY = 165, STANDALONE = 1 };
@@ -118,7 +118,7 @@ static void detach(void)
 static int copy(const char *limit)
 {
     FILE *to = tmpfile();
-    int rv = local_log_copy(reader, limit, NOW, to, &copied, &e);
+    int rv = local_log_copy(reader, LIMIT(limit), to, &copied, &e);
     if (rv == 0) assert_int_equal(ftell(to), copied.bytes);
     assert_int_equal(fclose(to), 0);
     return rv;
@@ -256,7 +256,7 @@ static void other_errors_are_no_gap(void **state)
     FILE *full = fopen("/dev/full", "w");
     transaction(0, 2);
     assert_int_equal(attach(true, "0-1-1"), 0);
-    assert_int_equal(local_log_copy(reader, "0-1-2", NOW, full, &copied, &e), -ENOSPC);
+    assert_int_equal(local_log_copy(reader, LIMIT("0-1-2"), full, &copied, &e), -ENOSPC);
     (void)fclose(full);
     detach();
 }
