@@ -379,6 +379,8 @@ static void add_evidence(const struct work *w, const struct revoke *r, struct fs
         return;
     }
     bool is_impatient = async_is_unprotected(w->cluster) || step->set_aside == r->too_slow;
+    /* With that reason a part of the old master's tail is undone later, so it must not replace a graver one. */
+    is_impatient |= (step->set_aside & ~work_select(w, r->overtaken & ~r->errant, work_may_touch)) == 0;
     if (r->unsaved != 0) WORK_SAY(w, &reason, relay_log_unsaved);
     else if ((step->set_aside & r->ackers & ~r->errant) != 0) WORK_SAY(w, &reason, ahead_of_master);
     else if (is_impatient) WORK_SAY(w, &reason, not_fetched, work_name(w, step->to));
@@ -576,7 +578,7 @@ static uint8_t candidate(const struct work *w, const struct revoke *r)
     uint8_t to = w->plan->to;
     if (to == old_master(w)) return r->is_closed ? to : FSM_SERVER_NONE;
     if (!w->plan->by_operator) {
-        fsm_set among = r->done & ~r->errant & ~r->stuck;
+        fsm_set among = r->done & ~r->errant & ~r->stuck & ~r->overtaken;
         to = choose_candidate(w, to, among);
         return async_is_unprotected(w->cluster) ? async_best_received(w, r->found, among, to) : to;
     }
@@ -791,6 +793,7 @@ void revoke_step(struct work *w)
     }
     ask_followers(w, &r);
     find_all(w, &r);
+    r.overtaken = revoke_find_overtaken(w, &r);
     uint8_t to = candidate(w, &r);
     end_locks_of_needed(w, &r, to);
     if (is_stopping(w, &r, to)) {

@@ -17,7 +17,7 @@ struct revoke {
     fsm_set partial; /* Others, whose received position is lost, and that reported what they executed. */
     fsm_set stopped; /* Others that are revoked, but lost their received position: that ends a reign never opened. */
     fsm_set unsaved; /* Those of them whose relay log could not be executed: it may be the last copy. */
-    fsm_set overtaken; /* MariaDB: servers with a tail under whose numbers a later master has taken writes. */
+    fsm_set overtaken; /* MariaDB: servers with transactions under whose numbers another master took writes. */
     uint64_t started_s[FSM_SERVERS_MAX]; /* Their incarnations. */
     bool is_closed;  /* The old master is closed. */
     bool is_apart;   /* It lacks transactions that the followers have, and they lack some of its own. */
@@ -48,6 +48,8 @@ bool revoke_is_taken(const struct work *w, const struct revoke *r, uint8_t serve
 /* True when it will not execute its relay log in a time that clients can wait for. */
 bool revoke_keeps_backlog(const struct work *w, const struct revoke *r, uint8_t server);
 bool revoke_can_hold(const struct work *w, const struct revoke *r, uint8_t server);
+/* For r->overtaken, once all findings are there. */
+fsm_set revoke_find_overtaken(const struct work *w, const struct revoke *r);
 /* Fills r->target and the holder ('*holder' FSM_SERVER_NONE: the candidate has it all). Returns false when the received
  * positions contradict, so that no server has the union. 'with_master': all that the closed master has counts. */
 bool revoke_choose_target(const struct work *w, struct revoke *r, bool with_master, uint8_t to, uint8_t *holder);

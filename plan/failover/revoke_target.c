@@ -270,42 +270,6 @@ static bool leaves_slow_holder(const struct work *w, struct revoke *r, fsm_set s
     return false;
 }
 
-/* True when a follower has more than the test write of that reign, from its master or from a later candidate. */
-static bool has_gone_on(const struct work *w, const struct revoke *r, const struct fsm_reign *reign,
-                        const struct position_authors *authors)
-{
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        for (unsigned k = 0; k < authors->n && fsm_set_has(r->done, i); k++) {
-            if (position_is_ahead(w->cluster->flavour, r->found[i].received, reign->since, authors->id[k])) return true;
-        }
-    }
-    return false;
-}
-
-/* MariaDB: the candidate of an unfinished failover has taken writes under the numbers of the old master's tail. Servers
- * with that tail seem to have those writes, since positions are compared by number. They are not needed: the candidate
- * had all that was acknowledged before it opened (A4). */
-static fsm_set find_overtaken(const struct work *w, const struct revoke *r)
-{
-    const struct fsm_cluster *c = w->cluster;
-    const struct fsm_reign *end = c->reigns + c->reigns_n;
-    fsm_set read = r->done | r->partial | (r->is_closed ? FSM_BIT(old_master(w)) : 0), overtaken = 0;
-    if (fsm_site_stays_closed(c)) return 0; /* The primary site may continue a domain of this one. */
-    for (const struct fsm_reign *reign = c->reigns; reign < end; reign++) {
-        struct position_authors authors = {0};
-        if (reign->epoch <= c->epoch || !reign->opened || reign->loss_accepted) continue;
-        for (const struct fsm_reign *later = c->reigns; later < end; later++) {
-            if (later->epoch >= reign->epoch) authors.id[authors.n++] = c->servers[later->master].server_id;
-        }
-        if (!has_gone_on(w, r, reign, &authors)) continue;
-        for (uint8_t i = 0; i < c->servers_n; i++) {
-            if (!fsm_set_has(read, i)) continue;
-            if (position_is_foreign(c->flavour, r->found[i].received, reign->since, &authors)) overtaken |= FSM_BIT(i);
-        }
-    }
-    return overtaken;
-}
-
 /* Earlier candidates with a tail that a later opening has left behind, if one of 'followers' can send the rest. */
 static fsm_set find_superseded(const struct work *w, const struct revoke *r, fsm_set followers)
 {
@@ -326,7 +290,6 @@ bool revoke_choose_target(const struct work *w, struct revoke *r, bool with_mast
 {
     fsm_set followers = r->done & (~r->errant | r->ackers) & ~r->given_up;
     fsm_set sources = followers | (with_master ? FSM_BIT(old_master(w)) : 0);
-    r->overtaken = find_overtaken(w, r);
     r->overtaken |= find_superseded(w, r, followers) & ~FSM_BIT(to);
     r->set_aside = r->errant | (r->overtaken & followers);
     sources &= ~r->overtaken;

@@ -1,0 +1,102 @@
+/* REVOKE on MariaDB: servers that only seem to have acknowledged writes, since positions are compared by number. After
+ * a failover that did not finish, the old master and each candidate have given out the same numbers (A4). PURE. */
+#include "fsm/kind.h"
+#include "model/position.h"
+#include "plan/failover/revoke.h"
+
+/* --- tails --- */
+
+/* False only when the history shows that no earlier failover from this master has opened the same candidate. */
+static bool may_have_opened_before(const struct work *w, const struct fsm_reign *reign)
+{
+    uint64_t others_n = 0;
+    FOR_EACH_PLAN(w, p) {
+        if (p->epoch <= w->cluster->epoch || p->epoch >= reign->epoch) continue;
+        if (p->to == reign->master && p->step_at[STEP_OPEN].us != 0) return true;
+        others_n += p->kind == PLAN_FAILOVER || p->kind == PLAN_SWITCHOVER;
+    }
+    return others_n < reign->epoch - w->cluster->epoch - 1;
+}
+
+/* False when it is known that no write of a client was acknowledged since that master was first opened. */
+static bool has_gone_on(const struct work *w, const struct revoke *r, const struct fsm_reign *reign,
+                        const struct position_authors *authors)
+{
+    if (!reign->lossless) return true; /* No follower has to have its writes. */
+    if (reign->master == old_master(w) || may_have_opened_before(w, reign)) return true; /* They lie before 'since'. */
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        for (unsigned k = 0; k < authors->n && fsm_set_has(r->done, i); k++) {
+            if (position_is_ahead(w->cluster->flavour, r->found[i].received, reign->since, authors->id[k])) return true;
+        }
+    }
+    return false;
+}
+
+/* True for the reign of an opened candidate, or for that of the old master if it has continued after a candidate. The
+ * old master keeps its epoch then, so only tokens give the order. */
+static bool may_overtake(const struct fsm_cluster *c, const struct fsm_reign *reign)
+{
+    const struct fsm_reign *own = fsm_reign_current(c);
+    if (!reign->opened || reign->loss_accepted) return false;
+    if (reign != own) return reign->epoch > c->epoch && reign->token > own->token;
+    for (const struct fsm_reign *other = c->reigns; other < c->reigns + c->reigns_n; other++) {
+        if (other->epoch > c->epoch && other->opened && other->token < own->token) return true;
+    }
+    return false;
+}
+
+/* True when 'position' has reached the number of 'since' with a transaction of an earlier master. */
+static bool has_earlier_tail(const struct fsm_cluster *c, const struct fsm_reign *reign, const char *position,
+                             const char *since, const struct position_authors *authors)
+{
+    bool is_level = position_conflicts(c->flavour, position, since);
+    if (!is_level && !position_is_foreign(c->flavour, position, since, authors)) return false;
+    for (const struct fsm_reign *earlier = c->reigns; earlier < c->reigns + c->reigns_n; earlier++) {
+        uint32_t id = c->servers[earlier->master].server_id;
+        if (earlier->token < reign->token && position_is_own(c->flavour, position, is_level ? "" : since, id))
+            return true;
+    }
+    return false;
+}
+
+/* A position of that reign; NULL: none counts. A reign that is not proven has none but that of its master. */
+static const char *position_of_reign(const struct work *w, const struct revoke *r, const struct fsm_reign *reign)
+{
+    if (reign->lossless) return reign->since;
+    if (w->plan->accept_loss) return NULL; /* The operator chooses what is given up. */
+    /* The tail of the old master may have been acknowledged too. */
+    if (reign->master != old_master(w) && !fsm_reign_current(w->cluster)->lossless) return NULL;
+    return r->found[reign->master].set ? r->found[reign->master].received : NULL;
+}
+
+/* A later master has taken writes under the numbers of an earlier master's tail. Servers with that tail are not needed:
+ * the later one had all that was acknowledged before it opened. */
+static fsm_set find_tails(const struct work *w, const struct revoke *r, const struct fsm_reign *reign, fsm_set among)
+{
+    const struct fsm_cluster *c = w->cluster;
+    struct position_authors authors = {0};
+    fsm_set tails = 0;
+    if (!may_overtake(c, reign)) return 0;
+    for (const struct fsm_reign *later = c->reigns; later < c->reigns + c->reigns_n; later++) {
+        if (later->token >= reign->token) authors.id[authors.n++] = c->servers[later->master].server_id;
+    }
+    const char *since = position_of_reign(w, r, reign);
+    if (since == NULL || !has_gone_on(w, r, reign, &authors)) return 0;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (!fsm_set_has(among, i)) continue;
+        if (has_earlier_tail(c, reign, r->found[i].received, since, &authors)) tails |= FSM_BIT(i);
+    }
+    return tails;
+}
+
+fsm_set revoke_find_overtaken(const struct work *w, const struct revoke *r)
+{
+    const struct fsm_cluster *c = w->cluster;
+    fsm_set read = r->done | r->partial | (r->is_closed ? FSM_BIT(old_master(w)) : 0), overtaken = 0;
+    if (!traits_of(c)->has_gtid_domains || fsm_reign_current(c) == NULL) return 0;
+    if (fsm_site_stays_closed(c)) return 0; /* The primary site may continue a domain of this one. */
+    for (const struct fsm_reign *reign = c->reigns; reign < c->reigns + c->reigns_n; reign++) {
+        overtaken |= find_tails(w, r, reign, read);
+    }
+    return overtaken;
+}
