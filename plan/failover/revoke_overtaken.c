@@ -89,6 +89,79 @@ static fsm_set find_tails(const struct work *w, const struct revoke *r, const st
     return tails;
 }
 
+/* --- test writes --- */
+
+static bool ends_with_candidate(const struct fsm_cluster *c, const char *position)
+{
+    for (const struct fsm_reign *reign = c->reigns; reign < c->reigns + c->reigns_n; reign++) {
+        uint32_t id = c->servers[reign->master].server_id;
+        if (reign->epoch > c->epoch && position_is_own(c->flavour, position, fsm_reign_current(c)->since, id))
+            return true;
+    }
+    return false;
+}
+
+/* The failover at whose target the test writes up to that reign begin; NULL: it is not known. */
+static const struct fsm_plan *find_branch(const struct work *w, const struct fsm_reign *reign)
+{
+    const struct fsm_plan *branch = NULL;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_FAILOVER || p->from == p->to) continue;
+        if (p->step != STEP_ESTABLISH && p->step != STEP_OPEN) continue;
+        if (p->epoch <= w->cluster->epoch || p->epoch > reign->epoch) continue;
+        if (ends_with_candidate(w->cluster, p->target)) continue;
+        if (branch == NULL || p->token > branch->token) branch = p;
+    }
+    return branch;
+}
+
+/* True when the closed master has to prove its reign, and may have got an acker again after that failover. */
+static bool may_master_have_answered(const struct work *w, const struct revoke *r, const struct fsm_plan *failover)
+{
+    if (!r->is_closed || w->plan->accept_loss) return false;
+    if (fsm_reign_is_revoked(w->cluster, fsm_reign_current(w->cluster), r->done, r->started_s)) return false;
+    FOR_EACH_PLAN(w, p) {
+        bool frees_commits = p->kind == PLAN_FOLLOW || p->kind == PLAN_ATTACH || p->kind == PLAN_DEGRADE;
+        if (frees_commits && p->token > failover->token) return true;
+    }
+    return false;
+}
+
+/* True when 'position' has the numbers of writes that the master may have acknowledged after that failover. */
+static bool hides_master(const struct work *w, const struct revoke *r, const char *position, const struct fsm_plan *p)
+{
+    const struct fsm_cluster *c = w->cluster;
+    fsm_set provers = fsm_reign_current(c)->ackers & r->done & ~r->given_up;
+    if (may_master_have_answered(w, r, p)) provers |= FSM_BIT(old_master(w));
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        const char *its = r->found[i].received;
+        if (!fsm_set_has(provers, i) || !position_contains(c->flavour, its, p->target)) continue;
+        if (!position_is_ahead(c->flavour, its, p->target, c->servers[old_master(w)].server_id)) continue;
+        if (position_contains(c->flavour, position, its)) return true;
+    }
+    return false;
+}
+
+/* The old master has gone on beside a candidate that was never opened, under the numbers of its test writes. */
+static fsm_set find_test_writes(const struct work *w, const struct revoke *r, const struct fsm_reign *reign,
+                                fsm_set among)
+{
+    const struct fsm_cluster *c = w->cluster;
+    fsm_set found = 0;
+    if (reign->epoch <= c->epoch || reign->opened || reign->is_prepared) return 0;
+    for (const struct fsm_reign *other = c->reigns; other < c->reigns + c->reigns_n; other++) {
+        if (other->epoch > c->epoch && may_overtake(c, other)) return 0; /* Writes of clients may precede them. */
+    }
+    const struct fsm_plan *branch = find_branch(w, reign);
+    for (uint8_t i = 0; branch != NULL && i < c->servers_n; i++) {
+        const char *its = r->found[i].received;
+        if (!fsm_set_has(among, i)) continue;
+        if (!position_is_own(c->flavour, its, branch->target, c->servers[reign->master].server_id)) continue;
+        if (hides_master(w, r, its, branch)) found |= FSM_BIT(i);
+    }
+    return found;
+}
+
 fsm_set revoke_find_overtaken(const struct work *w, const struct revoke *r)
 {
     const struct fsm_cluster *c = w->cluster;
@@ -96,7 +169,7 @@ fsm_set revoke_find_overtaken(const struct work *w, const struct revoke *r)
     if (!traits_of(c)->has_gtid_domains || fsm_reign_current(c) == NULL) return 0;
     if (fsm_site_stays_closed(c)) return 0; /* The primary site may continue a domain of this one. */
     for (const struct fsm_reign *reign = c->reigns; reign < c->reigns + c->reigns_n; reign++) {
-        overtaken |= find_tails(w, r, reign, read);
+        overtaken |= find_tails(w, r, reign, read) | find_test_writes(w, r, reign, read);
     }
     return overtaken;
 }
