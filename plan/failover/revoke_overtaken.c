@@ -3,6 +3,7 @@
 #include "fsm/kind.h"
 #include "model/position.h"
 #include "plan/failover/revoke.h"
+#include "plan/rules/ring.h"
 
 /* --- tails --- */
 
@@ -18,12 +19,14 @@ static bool may_have_opened_before(const struct work *w, const struct fsm_reign 
     return others_n < reign->epoch - w->cluster->epoch - 1;
 }
 
-/* False when it is known that no write of a client was acknowledged since that master was first opened. */
+/* False when it is known that no write of a client has left that master since it was first opened. */
 static bool has_gone_on(const struct work *w, const struct revoke *r, const struct fsm_reign *reign,
                         const struct position_authors *authors)
 {
     if (!reign->lossless) return true; /* No follower has to have its writes. */
     if (reign->master == old_master(w) || may_have_opened_before(w, reign)) return true; /* They lie before 'since'. */
+    /* R2: another cluster may alone have its writes. That counts where no client has received OK for the tail. */
+    if (fsm_reign_current(w->cluster)->lossless && ring_may_have_read(w, reign)) return true;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         for (unsigned k = 0; k < authors->n && fsm_set_has(r->done, i); k++) {
             if (position_is_ahead(w->cluster->flavour, r->found[i].received, reign->since, authors->id[k])) return true;

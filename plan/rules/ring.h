@@ -75,6 +75,8 @@ bool ring_identify(struct work *w);
 bool ring_replica_has_all(const struct work *w, uint8_t reader, const struct fsm_channel *channel);
 /* False when a failover of w's cluster would wait for a reader that cannot be read; 't' gets what to do. */
 bool collect_is_possible(const struct work *w, struct text *t);
+/* MariaDB: true when a reader that is no standby site may have the test write of that reign of w's cluster, or more. */
+bool ring_may_have_read(const struct work *w, const struct fsm_reign *reign);
 
 /* --- ring_bound.c --- */
 

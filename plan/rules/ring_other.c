@@ -194,6 +194,23 @@ bool ring_replica_has_all(const struct work *w, uint8_t reader, const struct fsm
     return false;
 }
 
+bool ring_may_have_read(const struct work *w, const struct fsm_reign *reign)
+{
+    enum fsm_flavour flavour = w->cluster->flavour;
+    uint32_t id = w->cluster->servers[reign->master].server_id;
+    if (!traits_of(w->cluster)->has_gtid_domains) return false;
+    RING_EACH(c, ring_others(w->in->state, w->in->cluster)) {
+        const struct fsm_cluster *to = &w->in->state->clusters[c];
+        if (fsm_site_is_same_set(to, w->cluster)) continue; /* G5: what it has too much is undone there. */
+        for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
+            if (ch->source.server_id == id && text_equal(ch->source.cluster, w->cluster->name)) return true;
+            bool is_older = position_is_ahead(flavour, reign->since, ch->received, id);
+            if (position_is_own(flavour, ch->received, "", id) && !is_older) return true; /* It was cut since. */
+        }
+    }
+    return false;
+}
+
 bool collect_is_possible(const struct work *w, struct text *t)
 {
     const struct fsm_state *state = w->in->state;
