@@ -53,13 +53,56 @@ static bool may_be_beyond(const struct work *w, const struct fsm_cluster *standb
     return collect_awaits(w->in->state, w->cluster, channel) || has_more(w, channel);
 }
 
+/* True when the standby may have what the candidate of that failover wrote. */
+static bool may_have_read(const struct work *w, const struct fsm_cluster *standby, const struct fsm_plan *failed)
+{
+    const struct fsm_channel *channel = fsm_site_channel(standby);
+    const struct fsm_finding *found = &w->plan->found[failed->to];
+    const struct view_observation *head = ring_master_seen(w, fsm_cluster_index(w->in->state, standby));
+    enum fsm_flavour flavour = w->cluster->flavour;
+    uint32_t id = w->cluster->servers[failed->to].server_id, old_id = w->cluster->servers[failed->from].server_id;
+    /* The old master has worked again, and the standby has followed it. */
+    if (head != NULL && position_is_ahead(flavour, head->facts.binlog, failed->target, old_id)) return false;
+    if (channel->source.server_id != id) return position_is_ahead(flavour, channel->received, failed->target, id);
+    return !found->set || position_is_ahead(flavour, found->received, failed->target, id);
+}
+
+/* MariaDB: true when the candidate of that failover may have written, and this one continues the old master's
+ * history. Both use the same numbers, so the target may seem to contain those writes. */
+static bool is_dead_branch(const struct work *w, const struct fsm_plan *failed)
+{
+    bool is_listed = false;
+    if (!traits_of(w->cluster)->has_gtid_domains || failed->kind != PLAN_FAILOVER) return false;
+    if (failed->epoch <= w->cluster->epoch || failed->to == failed->from) return false;
+    if (failed->step_at[STEP_ESTABLISH].us == 0) return false;
+    for (uint8_t i = 0; i < w->plan->ended_reigns_n; i++) is_listed |= w->plan->ended_reigns[i].master == failed->to;
+    uint32_t old_id = w->cluster->servers[w->plan->from].server_id;
+    bool has_tail = position_is_ahead(w->cluster->flavour, w->plan->target, failed->target, old_id);
+    return is_listed && (has_tail || w->plan->from == w->plan->to);
+}
+
+/* Where the history of the standby may leave that of the new master. False: it does not. */
+static bool find_fork(const struct work *w, const struct fsm_cluster *standby, char at[FSM_GTID_SIZE])
+{
+    bool is_forked = w->plan->from != w->plan->to && may_be_beyond(w, standby);
+    (void)text_copy(at, FSM_GTID_SIZE, w->plan->target);
+    FOR_EACH_PLAN(w, p) {
+        if (!is_dead_branch(w, p) || !may_have_read(w, standby, p)) continue;
+        MARK(collect_forks_at_failed_candidate);
+        (void)position_intersect(w->cluster->flavour, at, p->target);
+        is_forked = true;
+    }
+    return is_forked;
+}
+
 /* Last, when the target is final. True when it proposed. */
 static bool commit_fork(struct work *w)
 {
-    if (w->plan->from == w->plan->to || fsm_site_stays_closed(w->cluster)) return false;
+    char at[FSM_GTID_SIZE];
+    if (fsm_site_stays_closed(w->cluster)) return false;
     FOR_EACH_STANDBY(w->in->state, w->cluster, standby) {
-        if (standby->epoch == 0 || fsm_is_forked(standby) || !may_be_beyond(w, standby)) continue;
-        fork_propose(w, standby, w->plan->target);
+        if (standby->epoch == 0 || fsm_is_forked(standby) || !find_fork(w, standby, at)) continue;
+        fork_propose(w, standby, at);
         return true;
     }
     return false;
