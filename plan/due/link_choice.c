@@ -145,13 +145,23 @@ static uint8_t replace_if_unfit(struct choosing *c, const struct work *f, uint8_
     return server;
 }
 
+static bool was_candidate(const struct fsm_plan *plan, uint8_t server)
+{
+    for (uint8_t i = 0; i < plan->ended_reigns_n; i++) {
+        if (plan->ended_reigns[i].master == server && server != plan->from) return true;
+    }
+    return false;
+}
+
 bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *from, const struct fsm_channel *channel)
 {
     const struct fsm_plan *plan = fsm_plan_find(state, from->plan);
-    if (plan == NULL || plan->kind != PLAN_FAILOVER || !fsm_plan_holds_reigns(plan) || plan->from == plan->to)
-        return false;
+    if (plan == NULL || plan->kind != PLAN_FAILOVER || !fsm_plan_holds_reigns(plan)) return false;
     if (!text_equal(channel->source.cluster, from->name)) return false;
     uint8_t source = fsm_server_with_id(from, channel->source.server_id);
+    /* MariaDB: an old master that continues would use the number of an earlier candidate's test write again. */
+    if (plan->from == plan->to)
+        return traits_of(from)->has_gtid_domains && was_candidate(plan, source) && !plan->found[source].set;
     if (source == FSM_SERVER_NONE || !plan->found[source].set) return true;
     if (fsm_set_has(plan->crashed, source)) { /* It may have lost what it had passed on. */
         MARK(collect_awaits_reader_of_crashed);

@@ -28,18 +28,33 @@ struct reader {
     bool is_cut;
 };
 
+/* MariaDB: true when the reader has the test write of an earlier candidate, whose number is still free. */
+static bool has_row_of_candidate(const struct work *w, const struct fsm_channel *channel)
+{
+    for (uint8_t i = 0; i < w->plan->ended_reigns_n; i++) {
+        uint8_t candidate = w->plan->ended_reigns[i].master;
+        uint32_t id = w->cluster->servers[candidate].server_id;
+        if (candidate == w->plan->from) continue;
+        if (position_is_ahead(w->cluster->flavour, channel->received, w->plan->target, id)) return true;
+    }
+    return false;
+}
+
 static bool has_more(const struct work *w, const struct fsm_channel *channel)
 {
     char own[FSM_GTID_SIZE];
-    if (w->plan->from == w->plan->to || !ring_part(w->in->state, ring_one(w->in->cluster), channel->received, own))
-        return false;
+    if (w->plan->from == w->plan->to) return has_row_of_candidate(w, channel); /* It has all that it sent itself. */
+    if (!ring_part(w->in->state, ring_one(w->in->cluster), channel->received, own)) return false;
     return !position_contains(w->cluster->flavour, w->plan->target, own);
 }
 
-static bool is_standby_passed_over(const struct work *w, uint8_t cluster)
+/* A standby site is waited for only briefly. So is any reader by an old master that continues: no write is at stake. */
+static bool is_passed_over(const struct work *w, uint8_t cluster)
 {
     const struct fsm_cluster *to = &w->in->state->clusters[cluster];
-    if (!fsm_site_is_same_set(to, w->cluster)) return false;
+    bool is_standby = fsm_site_is_same_set(to, w->cluster), continues = w->plan->from == w->plan->to;
+    if (!is_standby && !continues) return false;
+    if (is_standby && continues) return true; /* Its fork needs no wait. */
     if (fsm_is_forked(to) || fsm_site_stays_closed(w->cluster)) return true; /* It must not supply transactions. */
     return to->paused || ring_master(w, cluster) == NULL || work_step_ms(w) >= STANDBY_MS;
 }
@@ -141,7 +156,7 @@ static bool find_reader(const struct work *w, struct reader *r)
     RING_EACH(c, ring) {
         const struct fsm_cluster *to = &state->clusters[c];
         if (!fsm_cluster_reads(to)) continue;
-        if (is_standby_passed_over(w, c)) continue;
+        if (is_passed_over(w, c)) continue;
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (ring_is_bounded(w, c, ch, w->plan->target)) continue;
             bool is_awaited = collect_awaits(state, w->cluster, ch) || may_have_it_second_hand(w, ch);
