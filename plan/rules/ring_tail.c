@@ -81,6 +81,44 @@ static const struct view_facts *find_master(const struct work *from)
     return last->set && text_equal(last->identity, c->servers[c->master].identity) ? last : NULL;
 }
 
+/* The oldest plans go first, and many clusters share their list. */
+static bool are_plans_kept_since(const struct work *from, const struct fsm_salvage *saved)
+{
+    FOR_EACH_PLAN(from, p) {
+        if (p->kind == PLAN_REJOIN && p->token <= saved->id) return true;
+    }
+    return false;
+}
+
+static bool has_gtid_of(enum fsm_flavour flavour, const char *position, const struct fsm_tail *tail)
+{
+    return position_lacks(flavour, position, tail->until) < position_lacks(flavour, tail->after, tail->until);
+}
+
+/* MySQL: as overrun_find_reuse(), for a reader that was away longer than plans are kept. 'master' may be NULL. */
+static uint8_t find_forgotten_reuse(const struct work *w, const struct work *from, const struct view_facts *master,
+                                    const char *has)
+{
+    const struct fsm_state *state = w->in->state;
+    enum fsm_flavour flavour = from->cluster->flavour;
+    char part[FSM_GTID_SIZE];
+    if (!traits_of(from->cluster)->has_gtid_sets || state->salvages_n == 0) return FSM_SERVER_NONE;
+    if (!ring_part(state, ring_one(from->in->cluster), has, part)) return FSM_SERVER_NONE;
+    for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
+        uint8_t author = fsm_server_find(from->cluster, s->server);
+        bool was_lost = w->cluster->ring.absence == ABSENCE_LOST && w->cluster->ring.since <= s->id;
+        if (!text_equal(s->cluster, from->cluster->name) || author == FSM_SERVER_NONE) continue;
+        if (are_plans_kept_since(from, s) || overrun_is_of_other_data(from->cluster, s, has)) continue;
+        if (s->tail.doubt[0] != '\0' && !was_lost) continue; /* After a discard the new ones follow at once. */
+        if (!has_gtid_of(flavour, has, &s->tail)) continue;
+        if (!position_contains(flavour, s->tail.until, part)) continue; /* The new ones follow a successor's row. */
+        if (master != NULL && !has_gtid_of(flavour, master->binlog, &s->tail)) continue; /* They are still free. */
+        MARK(ring_reader_outlasts_plans);
+        return author;
+    }
+    return FSM_SERVER_NONE;
+}
+
 bool ring_has_lost_tail(const struct work *w, const struct work *from, struct text *t)
 {
     const struct fsm_cluster *c = from->cluster;
@@ -90,6 +128,7 @@ bool ring_has_lost_tail(const struct work *w, const struct work *from, struct te
     ring_received(w->cluster, ring_master(w, w->in->cluster), has);
     uint8_t author = fsm_site_is_in_set(c) ? FSM_SERVER_NONE : overrun_find_reuse(from, has, has);
     if (author != FSM_SERVER_NONE) MARK(ring_reader_has_reused);
+    else if (!fsm_site_is_in_set(c)) author = find_forgotten_reuse(w, from, master, has);
     for (uint8_t i = 0; i < c->servers_n; i++) {
         bool is_ahead = master != NULL && i != c->master &&
                         position_is_ahead(c->flavour, has, master->binlog, c->servers[i].server_id);
