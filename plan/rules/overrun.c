@@ -8,6 +8,7 @@
 #include "fsm/site.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
+#include "plan/due/neutralise.h"
 #include "plan/due/returning.h"
 #include "plan/evidence.h"
 #include "plan/rules/choose.h"
@@ -152,6 +153,49 @@ static bool has_reused(const struct work *w, const char *position, const struct 
     return false;
 }
 
+/* True when the server that 'p' promotes may have had a tail before. That leaves no salvage if a start has cut it from
+ * the binary log, or a rebuild has removed it unread. */
+static bool may_have_lost_tail(const struct work *w, const struct fsm_plan *p)
+{
+    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, w->cluster, p->to);
+    if (saved != NULL && saved->id < p->token && !overrun_is_of_other_data(w->cluster, saved, p->target)) return true;
+    FOR_EACH_PLAN(w, end) {
+        if (end->token > p->token || end->from != p->to) continue;
+        if (has_replaced(end) || end->kind == PLAN_ADOPT) return true;
+    }
+    return false;
+}
+
+/* MySQL. If no manager has read that server, its replicas may know. */
+static const char *find_uuid(const struct work *w, uint8_t server)
+{
+    const struct view_facts *last = evidence_last_facts(w->in->view, server);
+    if (last->set && !evidence_is_foreign(w->cluster, server, last)) return last->mysql.uuid;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, i), server);
+        if (ch != NULL && ch->source_uuid[0] != '\0') return ch->source_uuid;
+    }
+    return "";
+}
+
+/* True when 'position' has a GTID, old or new, that such a server gives out after the target of 'p'. Unlike
+ * has_reused() this needs no bounds of the tail, and holds for a head too. */
+static bool has_later_own(const struct work *w, const char *position, const struct fsm_plan *p)
+{
+    const struct fsm_cluster *c = w->cluster;
+    struct gtid_set later, earlier;
+    if (!fsm_plan_is_promotion(p) || p->to == FSM_SERVER_NONE || p->target[0] == '\0') return false;
+    if (!may_have_lost_tail(w, p)) return false;
+    if (traits_of(c)->has_gtid_domains) {
+        return position_is_own(c->flavour, position, p->target, c->servers[p->to].server_id);
+    }
+    if (gtid_set_parse(&later, position) != 0) return false;
+    if (gtid_set_parse(&earlier, p->target) != 0 || gtid_set_subtract(&later, &earlier) != 0) return false;
+    /* These are left out of the target, and come before the row of the reign. */
+    if (gtid_set_parse(&earlier, neutralise_harmless(w, p->to)) != 0) return false;
+    return gtid_set_subtract(&later, &earlier) == 0 && gtid_set_has_uuid(&later, find_uuid(w, p->to));
+}
+
 /* The row of an earlier reign may have been lost with a tail, so only the master speaks for it. That of the present
  * reign is on each server that has followed, which matters when the master is lost. */
 static bool is_row_in_history(const struct work *w, uint64_t epoch)
@@ -171,8 +215,10 @@ static bool is_row_in_history(const struct work *w, uint64_t epoch)
 static bool has_old_ones(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
 {
     if (!fsm_plan_is_promotion(p) || p->epoch + FILTER_EPOCHS_SEEN <= w->cluster->epoch) return false;
-    if (filter_has_reign(f, p->epoch)) return false;
-    return is_row_in_history(w, p->epoch) && has_reused(w, f->executed, p);
+    if (filter_has_reign(f, p->epoch) || !is_row_in_history(w, p->epoch)) return false;
+    if (has_reused(w, f->executed, p) || has_later_own(w, f->executed, p)) return true;
+    /* MariaDB's position names only the last author, which may be a later master by now. */
+    return filter_last_reign(f) > p->epoch && p->to != FSM_SERVER_NONE && may_have_lost_tail(w, p);
 }
 
 /* A head needs a fence if its site has just been the primary. It is not opened, so its row comes long after the target
@@ -190,15 +236,18 @@ static bool may_still_get_row(const struct work *w, const struct view_facts *f, 
 /* A replica that has the tail, and reconnects only after the promotion, skips the new transactions. */
 static bool has_skipped(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
 {
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
     if (!has_old_ones(w, f, p) || !position_contains(w->cluster->flavour, f->executed, p->target)) return false;
+    /* Without a salvage to match, it may only have what was written on the candidate before that row. */
+    bool lags = reign != NULL && !position_contains(w->cluster->flavour, f->executed, reign->since);
+    if (lags && !has_reused(w, f->executed, p)) return false;
     return !may_still_get_row(w, f, p);
 }
 
 static bool may_have_old_ones(const struct work *w, const struct view_facts *f)
 {
     /* MySQL's rows are not always read. On MariaDB such a replica skips all later ones, and may have none. */
-    bool are_read = traits_of(w->cluster)->has_gtid_domains || f->reigns[0] != '\0';
-    return w->in->state->salvages_n > 0 && are_read;
+    return traits_of(w->cluster)->has_gtid_domains || f->reigns[0] != '\0';
 }
 
 static bool began_as_head(const struct work *w)
@@ -307,7 +356,8 @@ bool overrun_relies_on_reign_row(const struct work *w)
     const struct view_facts *master = facts_of(w, w->plan->to);
     if (!may_have_old_ones(w, master) || !filter_has_reign(master, w->plan->epoch)) return false;
     FOR_EACH_PLAN(w, p) {
-        if (p->epoch != w->plan->epoch || !has_reused(w, master->executed, p)) continue;
+        if (p->epoch != w->plan->epoch) continue;
+        if (!has_reused(w, master->executed, p) && !has_later_own(w, master->binlog, p)) continue;
         MARK(overrun_keeps_single_row);
         return true;
     }
