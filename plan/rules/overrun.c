@@ -333,6 +333,38 @@ static bool hides_present_reign(const struct work *w, uint8_t server)
     return false;
 }
 
+/* Without a reading the state tells: a master has the target of its own promotion, unless it had a tail since. */
+static bool master_has_target(const struct work *w, const struct fsm_plan *p)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view *view = w->in->view;
+    if (view != NULL && work_reads(w, c->master)) {
+        return position_contains(c->flavour, facts_of(w, c->master)->binlog, p->target);
+    }
+    const struct view_facts *last = view != NULL ? evidence_last_facts(view, c->master) : NULL;
+    if (last != NULL && position_contains(c->flavour, last->binlog, p->target)) return true;
+    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, c->master);
+    FOR_EACH_PLAN(w, own) {
+        if (!fsm_plan_is_promotion(own) || own->epoch != c->epoch || own->to != c->master) continue;
+        if (saved != NULL && saved->id > own->token) continue;
+        if (position_contains(c->flavour, own->target, p->target)) return true;
+    }
+    return false;
+}
+
+/* MySQL: the new transactions come after the target of that promotion, so a replica without the target has the old
+ * ones, even if only in its relay log. It may have no reign row at all. Returns their author, or none. */
+static uint8_t find_old_author(const struct work *w, uint8_t server)
+{
+    const char *received = choose_received(w, server);
+    if (!traits_of(w->cluster)->has_gtid_sets || w->cluster->master == FSM_SERVER_NONE) return FSM_SERVER_NONE;
+    FOR_EACH_PLAN(w, p) {
+        if (p->to == server || !has_later_own(w, received, p)) continue;
+        if (!position_contains(w->cluster->flavour, received, p->target) && master_has_target(w, p)) return p->to;
+    }
+    return overrun_find_reuse(w, facts_of(w, server)->executed, received);
+}
+
 const char *overrun_problem(const struct work *w, uint8_t server)
 {
     const char *problem = "it has undone transactions in place of new ones with the same GTIDs: rebuild it";
@@ -341,6 +373,7 @@ const char *overrun_problem(const struct work *w, uint8_t server)
     }
     if (find_head_beyond_fork(w, server) != FSM_SERVER_NONE) return "it has transactions that were lost: rebuild it";
     if (hides_present_reign(w, server)) return "it has transactions of the old master that were lost";
+    if (find_old_author(w, server) != FSM_SERVER_NONE) return problem;
     if (!may_have_old_ones(w, facts_of(w, server))) return NULL;
     if (has_skipped_opening(w, facts_of(w, server))) return problem;
     FOR_EACH_PLAN(w, p) {
@@ -389,25 +422,6 @@ static bool set_aside_for_good(struct work *w, uint8_t server)
     WORK_SAY(w, &reason, has_skipped, work_name(w, author), w->cluster->name, work_name(w, server));
     WORK_WHY(w, "%s has skipped transactions of %s", work_name(w, server), work_name(w, author));
     return true;
-}
-
-/* Without a reading the state tells: a master has the target of its own promotion, unless it had a tail since. */
-static bool master_has_target(const struct work *w, const struct fsm_plan *p)
-{
-    const struct fsm_cluster *c = w->cluster;
-    const struct view *view = w->in->view;
-    if (view != NULL && work_reads(w, c->master)) {
-        return position_contains(c->flavour, facts_of(w, c->master)->binlog, p->target);
-    }
-    const struct view_facts *last = view != NULL ? evidence_last_facts(view, c->master) : NULL;
-    if (last != NULL && position_contains(c->flavour, last->binlog, p->target)) return true;
-    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, c->master);
-    FOR_EACH_PLAN(w, own) {
-        if (!fsm_plan_is_promotion(own) || own->epoch != c->epoch || own->to != c->master) continue;
-        if (saved != NULL && saved->id > own->token) continue;
-        if (position_contains(c->flavour, own->target, p->target)) return true;
-    }
-    return false;
 }
 
 /* The new transactions come after the target of that promotion, so a server without the target has the old ones. */
