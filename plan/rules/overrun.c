@@ -304,29 +304,39 @@ static uint8_t find_head_beyond_fork(const struct work *w, uint8_t server)
     return FSM_SERVER_NONE;
 }
 
-static bool has_other_followed(const struct work *w)
+static bool has_other_followed(const struct work *w, uint64_t epoch)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == w->cluster->master || w->cluster->servers[i].state != SERVER_MEMBER || !work_reads(w, i)) continue;
-        if (filter_has_reign(facts_of(w, i), w->cluster->epoch)) return true;
+        if (filter_has_reign(facts_of(w, i), epoch)) return true;
     }
     return false;
 }
 
-/* MariaDB: its part of the tail takes the numbers of the present master's writes, so it seems to have those. In a
- * lossless reign choose_is_errant() sees that. */
+static bool was_promoted_since(const struct work *w, const struct fsm_plan *end)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (!fsm_plan_is_promotion(p) || p->epoch <= end->epoch || p->epoch > w->cluster->epoch) continue;
+        if (p->to == end->from) return true;
+    }
+    return false;
+}
+
+/* MariaDB: its part of a tail takes the numbers of what the masters since have written, so it seems to have that.
+ * choose_is_errant() needs a proof that ends with a write of the master, and that of a switchover does not. */
 static bool hides_present_reign(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct fsm_cluster *c = w->cluster;
     const struct fsm_reign *reign = fsm_reign_current(c);
-    if (!traits_of(c)->has_gtid_domains || reign == NULL || reign->lossless) return false;
+    if (!traits_of(c)->has_gtid_domains || reign == NULL) return false;
     if (f->reigns_denied || filter_has_reign(f, c->epoch)) return false;
     FOR_EACH_PLAN(w, p) {
-        if (p->epoch != c->epoch || !has_replaced(p)) continue;
+        if (p->epoch > c->epoch || !has_replaced(p) || filter_has_reign(f, p->epoch)) continue;
+        if (was_promoted_since(w, p)) continue; /* They may be new: has_old_ones() tells. */
         uint32_t old_id = c->servers[p->from].server_id;
         if (!position_is_own(c->flavour, choose_received(w, server), p->target, old_id)) continue;
-        if (!has_other_followed(w)) continue; /* Then no replica has anything better. */
+        if (!has_other_followed(w, p->epoch)) continue; /* Then no replica has anything better. */
         MARK(overrun_hides_present_reign);
         return true;
     }
