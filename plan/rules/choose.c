@@ -119,6 +119,7 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
     }
     const char *problem = filter_problem(w, server);
     if (problem == NULL) problem = overrun_problem(w, server);
+    if (problem == NULL) problem = overrun_backlog_problem(w, server);
     if (problem == NULL) problem = sick_replica_problem(w, server);
     if (problem == NULL) problem = delay_problem(w, ch, f, is_named);
     return problem != NULL ? problem : choose_settings_problem(w, f);
@@ -549,6 +550,7 @@ static bool can_acknowledge(const struct work *w, uint8_t server, uint8_t to)
     if (to == from ? stopped_by_hand(w, server) : stopped_is_spared(w, server)) return false;
     if (!evidence_reached(w->cluster, w->in->view, server) || filter_problem(w, server) != NULL) return false;
     if (overrun_problem(w, server) != NULL) return false; /* No failover could fetch what it acknowledges. */
+    if (overrun_backlog_problem(w, server) != NULL) return false; /* It may have skipped what it acknowledges. */
     if (sick_replica_problem(w, server) != NULL || errant_hinders(w, choose_received(w, server))) return false;
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = first_channel(f);

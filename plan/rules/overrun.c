@@ -394,6 +394,28 @@ const char *overrun_problem(const struct work *w, uint8_t server)
     return NULL;
 }
 
+/* A tail comes before the row of the next master, so a server with that row has none left in its relay log. */
+static bool lags_since_replacement(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
+{
+    if (position_contains(w->cluster->flavour, f->executed, p->target)) return false;
+    FOR_EACH_PLAN(w, end) {
+        if (end->token > p->token || end->from != p->to || !has_replaced(end)) continue;
+        if (filter_last_reign(f) < end->epoch) return true;
+    }
+    return false;
+}
+
+const char *overrun_backlog_problem(const struct work *w, uint8_t server)
+{
+    if (fsm_set_has(choose_ackers(w->cluster), server)) return NULL; /* It was judged before it was attached. */
+    FOR_EACH_PLAN(w, p) {
+        if (p->to == server || !has_later_own(w, choose_received(w, server), p)) continue;
+        if (!lags_since_replacement(w, facts_of(w, server), p)) continue;
+        return "its backlog from before a failover may have transactions that were lost: let it apply that first";
+    }
+    return NULL;
+}
+
 bool overrun_relies_on_reign_row(const struct work *w)
 {
     const struct view_facts *master = facts_of(w, w->plan->to);

@@ -34,6 +34,8 @@ bool overrun_keep_out(struct work *w);
 uint8_t overrun_find_reuse(const struct work *w, const char *executed, const char *received);
 /* Why such a replica is no candidate, acker, source or donor, also before it is quarantined; NULL: it is sound. */
 const char *overrun_problem(const struct work *w, uint8_t server);
+/* Why a replica is no candidate or new acker yet: its relay log may hide such a tail. NULL: it has none there. */
+const char *overrun_backlog_problem(const struct work *w, uint8_t server);
 /* True when such a replica shows only by lacking the row of the running plan's reign. A second row would hide that. */
 bool overrun_relies_on_reign_row(const struct work *w);
 /* True for an agent's copy that was in place before such GTIDs were used again, and has one of them. It was no member
