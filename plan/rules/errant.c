@@ -287,15 +287,16 @@ static const struct view_observation *read_master(const struct work *w)
     return m != NULL && !evidence_is_foreign(w->cluster, w->cluster->master, &m->facts) ? m : NULL;
 }
 
-/* Retrieved_Gtid_Set outlives a change of the source, so it may hide what another server of the cluster wrote. */
-static bool has_brought_along(const struct work *w, const char *position)
+/* Retrieved_Gtid_Set outlives a change of the source, so it may hide what another server of the cluster wrote. No
+ * server need have that UUID any more: a rebuild gives a new one. */
+static bool has_brought_along(const struct work *w, const char *position, const struct view_facts *master)
 {
     struct gtid_set unknown;
     if (!find_unknown(w, position, &unknown)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i != w->cluster->master && gtid_set_has_uuid(&unknown, facts_of(w, i)->mysql.uuid)) return true;
     }
-    return false;
+    return !gtid_set_has_uuid(&unknown, master->mysql.uuid);
 }
 
 /* A replica of the backup may be ahead of every older reading. So the master must have been read after the replica had
@@ -310,7 +311,8 @@ static bool is_certain(const struct work *w, uint8_t server, const struct view_o
         /* A commit under another UUID shows on the master only when it no longer waits. */
         int64_t acked_ms = master->facts.acked_ms;
         bool shows_all = master->facts.wait_sessions == 0 || (acked_ms >= 0 && acked_ms < had_ms);
-        if (errant_is_in(w, o->facts.executed) || (shows_all && has_brought_along(w, o->facts.executed))) return true;
+        if (errant_is_in(w, o->facts.executed)) return true;
+        if (shows_all && has_brought_along(w, o->facts.executed, &master->facts)) return true;
     }
     return has_written(w, server);
 }

@@ -212,6 +212,17 @@ static void transaction_of_an_earlier_source_is_found(void **arg)
     assert_true(fsm_server_is_errant(&c->servers[2]) && fsm_server_is_errant(&c->servers[3]));
 }
 
+/* The master was rebuilt since, so no server has the UUID of that tail any more. */
+static void tail_under_a_retired_uuid_is_found(void **arg)
+{
+    (void)arg;
+    const struct fsm_cluster *c = begin(true);
+    more[3].retrieved = UUID(9) ":1-3";
+    run(200);
+    assert_true(fsm_server_is_errant(&c->servers[3]));
+    assert_has(report(3), UUID(9) ":1-3");
+}
+
 static void replica_that_returns_with_a_tail_is_not_repointed(void **arg)
 {
     (void)arg;
@@ -790,6 +801,7 @@ int main(void)
         cmocka_unit_test_teardown(number_of_the_master_has_no_cure, end),
         cmocka_unit_test_teardown(older_reading_of_the_master_raises_no_alarm, end),
         cmocka_unit_test_teardown(transaction_of_an_earlier_source_is_found, end),
+        cmocka_unit_test_teardown(tail_under_a_retired_uuid_is_found, end),
         cmocka_unit_test_teardown(replica_that_returns_with_a_tail_is_not_repointed, end),
         cmocka_unit_test_teardown(last_moment_write_stays_out_of_the_target, end),
         cmocka_unit_test_teardown(last_write_of_the_master_counts_under_any_uuid, end),
