@@ -60,7 +60,9 @@ static bool is_author(const struct position_authors *authors, uint32_t server_id
 static bool is_foreign_behind(const struct gtid_domain *last, const struct gtid_domain *since,
                               const struct position_authors *authors)
 {
-    return is_author(authors, since->server) && last->seq > since->seq && !is_author(authors, last->server);
+    bool is_handed_over = authors->predecessor != 0 && since->server == authors->predecessor;
+    if (!is_handed_over && !is_author(authors, since->server)) return false;
+    return last->seq > since->seq && !is_author(authors, last->server);
 }
 
 bool position_is_foreign(enum fsm_flavour flavour, const char *a, const char *since,

@@ -17,10 +17,11 @@ bool position_lacks_domain(enum fsm_flavour flavour, const char *a, const char *
 struct position_authors {
     unsigned n;
     uint32_t id[FSM_SERVERS_MAX];
+    uint32_t predecessor; /* Has handed over to them at 'since', and writes no more; 0: none. */
 };
 
 /* True when 'a' ends, in some domain, with a transaction after 'since' that none of the 'authors' wrote, while the last
- * one of 'since' in that domain is theirs. Always false for flavours whose positions are sets: see plan/errant.h. */
+ * one of 'since' in that domain is theirs or their predecessor's. Always false for sets: see plan/errant.h. */
 bool position_is_foreign(enum fsm_flavour flavour, const char *a, const char *since,
                          const struct position_authors *authors);
 

@@ -41,6 +41,18 @@ const char *choose_settings_problem(const struct work *w, const struct view_fact
     return traits_of(w->cluster)->gtid_problem;
 }
 
+/* A switchover proves its reign before the first write, so 'since' ends with a transaction of the old master. Returns
+ * the id of that server; 0: the reign was proven later. */
+static uint32_t find_predecessor(const struct fsm_cluster *c, const struct fsm_reign *reign)
+{
+    if (position_is_own(c->flavour, reign->since, "", c->servers[reign->master].server_id)) return 0;
+    if (fsm_is_opening(c)) return 0; /* Another site may have written since. */
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (position_is_own(c->flavour, reign->since, "", c->servers[i].server_id)) return c->servers[i].server_id;
+    }
+    return 0;
+}
+
 bool choose_is_errant(const struct work *w, const char *position)
 {
     const struct fsm_cluster *c = w->cluster;
@@ -55,6 +67,10 @@ bool choose_is_errant(const struct work *w, const char *position)
             MARK(choose_write_on_candidate);
         if (!r->is_prepared) authors.id[authors.n++] = c->servers[r->master].server_id;
     }
+    authors.predecessor = find_predecessor(c, reign);
+    /* Where the master itself has such transactions, as by a channel, they are not errant. */
+    const char *masters = evidence_last_facts(w->in->view, c->master)->binlog;
+    if (position_is_foreign(c->flavour, masters, reign->since, &authors)) authors.predecessor = 0;
     return position_is_foreign(c->flavour, position, reign->since, &authors);
 }
 
