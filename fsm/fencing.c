@@ -23,8 +23,7 @@ bool fsm_reign_needs_no_fence(const struct fsm_state *state, const struct fsm_cl
                               const struct fsm_reign *reign)
 {
     if (state->version < 3) return false; /* S4: older programs refuse a failover that passes over it. */
-    if (reign->opened || reign->epoch <= cluster->epoch) return false; /* A7: clients may have written there. */
-    return !reign->is_prepared;
+    return !reign->opened && reign->epoch > cluster->epoch; /* A7: else clients may have written there. */
 }
 
 bool fsm_fence_stops(enum fsm_fence fence)

@@ -15,7 +15,7 @@
 bool fsm_fence_suffices(const struct fsm_cluster *cluster, enum fsm_fence fence);
 /* True for a layer that stops the old master from outside, and says nothing about its data. */
 bool fsm_fence_stops(enum fsm_fence fence);
-/* True for the reign of a candidate that a failover has never asked to open: it has had no client. An acker of it that
+/* True for the reign of a candidate that its plan has never asked to open: it has had no client. An acker of it that
  * is away becomes a stray (fsm/strays.c). Since version 3. Planner and FSM must both use this function. */
 bool fsm_reign_needs_no_fence(const struct fsm_state *state, const struct fsm_cluster *cluster,
                               const struct fsm_reign *reign);

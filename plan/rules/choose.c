@@ -777,6 +777,7 @@ bool choose_passes_over(const struct work *w, const struct fsm_reign *reign, uin
     const struct view_facts *candidate = facts_of(w, reign->master);
     if (!fsm_reign_needs_no_fence(w->in->state, w->cluster, reign)) return false;
     if (reign->k == 0) return true;
+    if (reign->is_prepared) return true; /* The candidate of a switchover writes nothing before it is opened. */
     /* It may have written its row. Its acker, or the reader of a channel, could not follow a master without that. */
     bool is_known = fsm_set_has(read, reign->master) && candidate->wait_sessions == 0;
     if (is_known && position_contains(w->cluster->flavour, facts_of(w, to)->binlog, candidate->binlog)) return true;

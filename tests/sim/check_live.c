@@ -335,7 +335,7 @@ static bool is_accounted_for(const struct check_site *cs, const struct fsm_clust
 {
     bool has_no_row = is_up(cs, r->master) && is_up(cs, c->master) &&
                       mysqld_can_follow(cs->site->servers[r->master], cs->site->servers[c->master]);
-    if (!r->opened && !r->is_prepared && r->epoch > c->epoch && (r->k == 0 || has_no_row)) return true;
+    if (!r->opened && r->epoch > c->epoch && (r->k == 0 || r->is_prepared || has_no_row)) return true;
     if (c->fence.lease_ms != 0 && r->master == c->master) return is_up(cs, r->master) || is_fenced_by_policy(cs, c, r);
     return (r->master == c->master && is_up(cs, r->master)) || is_proven_by_ackers(cs, c, r) || is_gone(cs, c, r);
 }
