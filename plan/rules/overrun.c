@@ -313,17 +313,28 @@ static bool has_other_followed(const struct work *w, uint64_t epoch)
     return false;
 }
 
-static bool was_promoted_since(const struct work *w, const struct fsm_plan *end)
+static bool was_promoted_since(const struct work *w, const struct fsm_plan *end, uint8_t server)
 {
     FOR_EACH_PLAN(w, p) {
-        if (!fsm_plan_is_promotion(p) || p->epoch <= end->epoch || p->epoch > w->cluster->epoch) continue;
-        if (p->to == end->from) return true;
+        if (!fsm_plan_is_promotion(p) || p->epoch < end->epoch || p->epoch > w->cluster->epoch) continue;
+        if (p->to == server) return true;
+    }
+    return false;
+}
+
+/* Not only of the replaced master: its successor may also lack writes of the one before, as just after a switchover. */
+static bool has_more_of_others(const struct work *w, const char *position, const struct fsm_plan *end)
+{
+    const struct fsm_cluster *c = w->cluster;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (!position_is_own(c->flavour, position, end->target, c->servers[i].server_id)) continue;
+        if (i != c->master && !was_promoted_since(w, end, i)) return true; /* Else they may be new: has_old_ones(). */
     }
     return false;
 }
 
 /* MariaDB: its part of a tail takes the numbers of what the masters since have written, so it seems to have that.
- * choose_is_errant() needs a proof that ends with a write of the master, and that of a switchover does not. */
+ * choose_is_errant() sees that only while the reign is proven. */
 static bool hides_present_reign(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -333,9 +344,7 @@ static bool hides_present_reign(const struct work *w, uint8_t server)
     if (f->reigns_denied || filter_has_reign(f, c->epoch)) return false;
     FOR_EACH_PLAN(w, p) {
         if (p->epoch > c->epoch || !has_replaced(p) || filter_has_reign(f, p->epoch)) continue;
-        if (was_promoted_since(w, p)) continue; /* They may be new: has_old_ones() tells. */
-        uint32_t old_id = c->servers[p->from].server_id;
-        if (!position_is_own(c->flavour, choose_received(w, server), p->target, old_id)) continue;
+        if (!has_more_of_others(w, choose_received(w, server), p)) continue;
         if (!has_other_followed(w, p->epoch)) continue; /* Then no replica has anything better. */
         MARK(overrun_hides_present_reign);
         return true;
