@@ -62,12 +62,31 @@ bool adopt_is_demoted(const struct work *w, uint8_t to)
     return promoted_is_followed(w->cluster, w->in->view, to, from) && !is_ahead(w, to, f->binlog);
 }
 
+/* True when the new master has replicated 'position' of that reign. On MariaDB a number counts only if it is from that
+ * reign or a later one: an old tail, or a write on a replica, has the numbers of other transactions. */
+static bool has_replicated(const struct work *w, const struct adoption *a, const struct fsm_reign *reign,
+                           const char *position)
+{
+    const struct fsm_cluster *c = w->cluster;
+    struct position_authors authors = {0};
+    bool is_last = true;
+    if (!position_contains(c->flavour, a->target, position)) return false;
+    for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
+        if (r->epoch < reign->epoch || r->is_prepared) continue;
+        authors.id[authors.n++] = c->servers[r->master].server_id;
+        is_last = is_last && r == reign;
+    }
+    /* The first row of a later reign may have the number of a write that was never acknowledged. */
+    if (is_last && position_conflicts(c->flavour, a->target, position)) return false;
+    return !position_is_foreign(c->flavour, a->target, position, &authors);
+}
+
 static bool is_proven_by_master(const struct work *w, const struct adoption *a, const struct fsm_reign *reign)
 {
     const struct view_facts *f = facts_of(w, reign->master);
     if (!a->is_closed || (!f->durable && f->started_s != reign->started_s[reign->master])) return false;
     if (!doubt_has_all_commits(w, reign->master)) return false;
-    return adopt_is_demoted(w, a->to) || position_contains(w->cluster->flavour, a->target, f->binlog);
+    return adopt_is_demoted(w, a->to) || has_replicated(w, a, reign, f->binlog);
 }
 
 static bool is_proven_by_ackers(const struct work *w, const struct adoption *a, const struct fsm_reign *reign)
@@ -83,7 +102,7 @@ static bool is_proven_by_ackers(const struct work *w, const struct adoption *a, 
         if (!fsm_set_has(reign->ackers, i)) continue;
         if (ch == NULL) return false;
         const char *received = traits_of(w->cluster)->has_gtid_domains ? ch->received : ch->retrieved;
-        if (received[0] == '\0' || !position_contains(w->cluster->flavour, a->target, received)) return false;
+        if (received[0] == '\0' || !has_replicated(w, a, reign, received)) return false;
     }
     return true;
 }

@@ -170,6 +170,25 @@ static void test_own_writes_do_not_hide_missing_ones(void **state)
     assert_false(w->state->salvages[0].is_undone);
 }
 
+/* As the tail of an earlier master, or a write on the replica that it followed. */
+static void test_foreign_writes_do_not_hide_missing_ones(void **state)
+{
+    struct world_server *s = &w->servers[DB3];
+    (void)state;
+    s->receiving = false;
+    world_write(&w->servers[DB1], 2);
+    world_run(w, 20);
+    w->servers[DB1].read_only = true;
+    promote(DB3);
+    s->came_from = s->wrote_by = DB4 + 1;
+    for (int i = 0; i < 2; i++) {
+        s->received = s->executed = s->applied = w->servers[DB1].executed + (uint64_t)i;
+        assert_refused(DB3, "db3 may lack writes that db1 acknowledged");
+    }
+    lose(DB1);
+    assert_refused(DB3, "db3 may lack writes that db1 acknowledged");
+}
+
 static void test_master_that_cannot_be_fenced(void **state)
 {
     (void)state;
@@ -321,7 +340,7 @@ int main(void)
         T(test_master_that_cannot_be_fenced), T(test_old_master_that_follows_stays_a_member), T(test_one_of_two),
         T(test_beside_an_open_master), T(test_running_plans_end), T(test_not_forgotten_when_it_stops_answering),
         T(test_judged_again_by_the_plan), T(test_bad_requests), T(test_refusals_of_the_state),
-        T(test_data_in_doubt_is_no_proof),
+        T(test_data_in_doubt_is_no_proof), T(test_foreign_writes_do_not_hide_missing_ones),
     };
     return cmocka_run_group_tests_name("plan_promoted", tests, NULL, NULL);
 }
