@@ -153,17 +153,54 @@ static bool has_reused(const struct work *w, const char *position, const struct 
     return false;
 }
 
+static bool has_replaced_earlier(const struct fsm_plan *end, const struct fsm_plan *p)
+{
+    return end->token < p->token && end->from == p->to && (has_replaced(end) || end->kind == PLAN_ADOPT);
+}
+
+/* The last tail that was saved of the server that 'p' promotes; NULL: none. */
+static const struct fsm_salvage *find_earlier_salvage(const struct work *w, const struct fsm_plan *p)
+{
+    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, w->cluster, p->to);
+    if (saved == NULL || saved->id >= p->token) return NULL;
+    return overrun_is_of_other_data(w->cluster, saved, p->target) ? NULL : saved;
+}
+
 /* True when the server that 'p' promotes may have had a tail before. That leaves no salvage if a start has cut it from
  * the binary log, or a rebuild has removed it unread. */
 static bool may_have_lost_tail(const struct work *w, const struct fsm_plan *p)
 {
-    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, w->cluster, p->to);
-    if (saved != NULL && saved->id < p->token && !overrun_is_of_other_data(w->cluster, saved, p->target)) return true;
     FOR_EACH_PLAN(w, end) {
-        if (end->token > p->token || end->from != p->to) continue;
-        if (has_replaced(end) || end->kind == PLAN_ADOPT) return true;
+        if (has_replaced_earlier(end, p)) return true;
+    }
+    return find_earlier_salvage(w, p) != NULL;
+}
+
+static bool was_admitted_since(const struct work *w, uint8_t server, uint64_t token)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind == PLAN_ADMIT && p->from == server && p->token > token) return true;
     }
     return false;
+}
+
+/* True when 'server' may have got a part of such a tail. Any other lacks reign rows for another reason, as after a dump
+ * without Regent's schema. */
+static bool may_have_got_tail(const struct work *w, uint8_t server, const struct fsm_plan *p)
+{
+    bool is_listed = false;
+    if (p->to == FSM_SERVER_NONE) return false;
+    FOR_EACH_PLAN(w, end) {
+        const struct fsm_finding *found = &end->found[server];
+        if (!has_replaced_earlier(end, p)) continue;
+        is_listed = true;
+        /* Its receiver was stopped before the tail. */
+        if (found->set && position_contains(w->cluster->flavour, end->target, found->received)) continue;
+        if (!was_admitted_since(w, server, end->token)) return true;
+    }
+    const struct fsm_salvage *saved = find_earlier_salvage(w, p);
+    if (saved == NULL || was_admitted_since(w, server, saved->id)) return false;
+    return !is_listed || fsm_site_is_in_set(w->cluster); /* A whole site may have had it. */
 }
 
 /* MySQL. If no manager has read that server, its replicas may know. */
@@ -212,13 +249,15 @@ static bool is_row_in_history(const struct work *w, uint64_t epoch)
 }
 
 /* The first of those GTIDs is the row of that reign, so a server that has one without that row has the old one. */
-static bool has_old_ones(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
+static bool has_old_ones(const struct work *w, uint8_t server, const struct fsm_plan *p)
 {
+    const struct view_facts *f = facts_of(w, server);
     if (!fsm_plan_is_promotion(p) || p->epoch + FILTER_EPOCHS_SEEN <= w->cluster->epoch) return false;
     if (filter_has_reign(f, p->epoch) || !is_row_in_history(w, p->epoch)) return false;
-    if (has_reused(w, f->executed, p) || has_later_own(w, f->executed, p)) return true;
+    if (has_reused(w, f->executed, p)) return true;
+    if (!may_have_got_tail(w, server, p)) return false;
     /* MariaDB's position names only the last author, which may be a later master by now. */
-    return filter_last_reign(f) > p->epoch && p->to != FSM_SERVER_NONE && may_have_lost_tail(w, p);
+    return has_later_own(w, f->executed, p) || filter_last_reign(f) > p->epoch;
 }
 
 /* A head needs a fence if its site has just been the primary. It is not opened, so its row comes long after the target
@@ -234,10 +273,11 @@ static bool may_still_get_row(const struct work *w, const struct view_facts *f, 
 }
 
 /* A replica that has the tail, and reconnects only after the promotion, skips the new transactions. */
-static bool has_skipped(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
+static bool has_skipped(const struct work *w, uint8_t server, const struct fsm_plan *p)
 {
+    const struct view_facts *f = facts_of(w, server);
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
-    if (!has_old_ones(w, f, p) || !position_contains(w->cluster->flavour, f->executed, p->target)) return false;
+    if (!has_old_ones(w, server, p) || !position_contains(w->cluster->flavour, f->executed, p->target)) return false;
     /* Without a salvage to match, it may only have what was written on the candidate before that row. */
     bool lags = reign != NULL && !position_contains(w->cluster->flavour, f->executed, reign->since);
     if (lags && !has_reused(w, f->executed, p)) return false;
@@ -396,7 +436,7 @@ const char *overrun_problem(const struct work *w, uint8_t server)
     if (!may_have_old_ones(w, facts_of(w, server))) return NULL;
     if (has_skipped_opening(w, facts_of(w, server))) return problem;
     FOR_EACH_PLAN(w, p) {
-        if (!has_old_ones(w, facts_of(w, server), p)) continue;
+        if (!has_old_ones(w, server, p)) continue;
         MARK(overrun_is_unfit);
         return problem;
     }
@@ -419,7 +459,7 @@ const char *overrun_backlog_problem(const struct work *w, uint8_t server)
     if (fsm_set_has(choose_ackers(w->cluster), server)) return NULL; /* It was judged before it was attached. */
     FOR_EACH_PLAN(w, p) {
         if (p->to == server || !has_later_own(w, choose_received(w, server), p)) continue;
-        if (!lags_since_replacement(w, facts_of(w, server), p)) continue;
+        if (!lags_since_replacement(w, facts_of(w, server), p) || !may_have_got_tail(w, server, p)) continue;
         return "its backlog from before a failover may have transactions that were lost: let it apply that first";
     }
     return NULL;
@@ -456,7 +496,7 @@ static bool set_aside_for_good(struct work *w, uint8_t server)
     if (server == w->cluster->master || !work_reads(w, server)) return false;
     uint8_t author = has_skipped_opening(w, f) ? w->cluster->master : FSM_SERVER_NONE;
     FOR_EACH_PLAN(w, p) {
-        if (author == FSM_SERVER_NONE && has_skipped(w, f, p)) author = p->to;
+        if (author == FSM_SERVER_NONE && has_skipped(w, server, p)) author = p->to;
     }
     if (author == FSM_SERVER_NONE || !work_is_read_since(w, server)) return false;
     struct text reason = work_set_state(w, server, SERVER_QUARANTINED);

@@ -95,6 +95,40 @@ def test_tables_that_never_came(scene):
     lab.cluster.wait_followers(lab.db2, [lab.db3])
 
 
+@pytest.mark.only_in_full
+@pytest.mark.parametrize("is_added_again", [False, True])
+def test_replica_without_old_reign_rows_after_a_switch_back(scene, is_added_again):
+    """As after a dump of the application's schemas alone. It cannot have the old master's tail, so it stays."""
+    lab = Lab(scene)
+    lab.enrol()
+    lab.group.wait_cluster(lambda c: c["lossless"], "the cluster is lossless", 20)
+    lab.cluster.wait_caught_up(lab.master, [lab.db2, lab.db3])
+    lab.master.kill()
+    lab.wait_promoted(lab.db2)
+    lab.master.start()
+    lab.group.wait_ok("db2", 60)
+    lab.group.regent("switchover", "shop", "--to", "db1", "--yes", seconds=60)
+    lab.group.wait_ok("db1", 60)
+    lab.cluster.wait_caught_up(lab.master, [lab.db2, lab.db3])
+    if is_added_again:
+        lab.group.regent("server", "remove", "shop", "db3", "--yes", seconds=60)
+    lab.db3.force("DELETE FROM regent.reign", logged=False)
+    if is_added_again:
+        lab.cluster.attach(lab.db3, lab.master, acker=False)
+        lab.group.regent("cluster", "apply", lab.cluster.file(), seconds=60)
+        lab.group.confirm_units()
+    for master, successor in (lab.master, "db2"), (lab.db2, "db3"):  # Until then it also gets a later row.
+        master.sql(f"CREATE DATABASE of_{master.name}")
+        lab.cluster.wait_caught_up(master, [lab.db3])
+        lab.group.wait_ok(master.name, 20)
+        words = ("switchover", "shop", "--to", successor)
+        wait_for(f"{successor} can take over", 20,  # A change of ackers has just restarted receivers.
+                 lambda w=words: lab.group.regent(*w, "--dry-run", check=False)[0] == 0)
+        lab.group.regent(*words, "--yes", seconds=60)
+    lab.group.wait_ok("db3", 20)
+    assert not [e for e in lab.group.events() if "db3 is quarantined" in e["text"]]
+
+
 def test_a_filter_that_is_set_later(scene):
     """Another replica acknowledges; the server is back by an operator's word, when the filter is gone."""
     lab = Lab(scene)
