@@ -223,9 +223,7 @@ static bool was_pointed_since(const struct work *w, uint8_t server, const struct
     if (last == NULL || token < move->token) return token >= move->token;
     if (last->kind == PLAN_NEUTRALISE || last->kind == PLAN_TUNE) return false;
     /* A failover may list an acker that it never reaches, which is detached afterwards. */
-    if (last->kind != PLAN_DETACH || move->kind != PLAN_FAILOVER || move->found[server].set) return true;
-    MARK(follow_detached_unreached);
-    return false;
+    return last->kind != PLAN_DETACH || move->kind != PLAN_FAILOVER || move->found[server].set;
 }
 
 /* True when its source was replaced as master by a plan that did not reach it, and is a member again. */
@@ -500,6 +498,7 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
         return "applier-started";
     }
     if (was_passed_over(w, server)) {
+        if (last != NULL && last->kind == PLAN_DETACH && ch->io != VIEW_IO_NO) MARK(follow_detached_unreached);
         *text = "set to a master that was replaced while it could not follow";
         return "replica-passed-over";
     }
