@@ -107,8 +107,7 @@ bool overrun_is_undone(const struct work *w, uint8_t server, const struct fsm_pl
     return false;
 }
 
-/* True when 'position' has any GTID of the tail. It must have all before it. */
-static bool has_gtid_of(const struct work *w, const char *position, const struct fsm_salvage *s)
+bool overrun_has_gtid_of(const struct work *w, const char *position, const struct fsm_salvage *s)
 {
     MUST(!traits_of(w->cluster)->has_gtid_domains);
     return position_lacks(w->cluster->flavour, position, s->tail.until) <
@@ -147,8 +146,9 @@ static bool has_reused(const struct work *w, const char *position, const struct 
             MARK(overrun_reuses_numbers);
             return true;
         }
-        if (has_gtid_of(w, p->target, s) || !position_contains(w->cluster->flavour, p->target, s->tail.after)) continue;
-        if (has_gtid_of(w, position, s)) return true;
+        if (overrun_has_gtid_of(w, p->target, s)) continue;
+        if (!position_contains(w->cluster->flavour, p->target, s->tail.after)) continue;
+        if (overrun_has_gtid_of(w, position, s)) return true;
     }
     return false;
 }

@@ -22,6 +22,8 @@ uint8_t overrun_find_awaited(const struct work *w, uint8_t server);
 /* The failover that its quarantine names; NULL: it has another reason, or that plan is not listed any more. */
 const struct fsm_plan *overrun_recall(const struct work *w, uint8_t server);
 
+/* MySQL: true when 'position' has any GTID of that tail. It must have all before it. */
+bool overrun_has_gtid_of(const struct work *w, const char *position, const struct fsm_salvage *s);
 /* Salvages outlive their cluster, and name it and its server. True for one of an earlier cluster of this name, with
  * other data. 'position' is where its server began to write again. */
 bool overrun_is_of_other_data(const struct fsm_cluster *cluster, const struct fsm_salvage *s, const char *position);

@@ -90,11 +90,6 @@ static bool are_plans_kept_since(const struct work *from, const struct fsm_salva
     return false;
 }
 
-static bool has_gtid_of(enum fsm_flavour flavour, const char *position, const struct fsm_tail *tail)
-{
-    return position_lacks(flavour, position, tail->until) < position_lacks(flavour, tail->after, tail->until);
-}
-
 /* MySQL: as overrun_find_reuse(), for a reader that was away longer than plans are kept. 'master' may be NULL. */
 static uint8_t find_forgotten_reuse(const struct work *w, const struct work *from, const struct view_facts *master,
                                     const char *has)
@@ -110,9 +105,9 @@ static uint8_t find_forgotten_reuse(const struct work *w, const struct work *fro
         if (!text_equal(s->cluster, from->cluster->name) || author == FSM_SERVER_NONE) continue;
         if (are_plans_kept_since(from, s) || overrun_is_of_other_data(from->cluster, s, has)) continue;
         if (s->tail.doubt[0] != '\0' && !was_lost) continue; /* After a discard the new ones follow at once. */
-        if (!has_gtid_of(flavour, has, &s->tail)) continue;
+        if (!overrun_has_gtid_of(from, has, s)) continue;
         if (!position_contains(flavour, s->tail.until, part)) continue; /* The new ones follow a successor's row. */
-        if (master != NULL && !has_gtid_of(flavour, master->binlog, &s->tail)) continue; /* They are still free. */
+        if (master != NULL && !overrun_has_gtid_of(from, master->binlog, s)) continue; /* They are still free. */
         MARK(ring_reader_outlasts_plans);
         return author;
     }
