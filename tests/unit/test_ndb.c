@@ -398,16 +398,21 @@ static void a_return_says_that_read_only_holds_it_up(void **state)
     }
 }
 
-static void a_catch_up_that_no_log_can_serve_leaves_the_channel_working(void **state)
+static void lose_a_with_c_behind_b(void)
 {
-    struct channel_report report = {0};
-    (void)state;
     set_up_ring("ab ac bc", false);
     route("ab", "no-link", 0);
     route("ac", "no-link", 0);
     lose("a");
     route("ac", NDB_SOURCE_LOST, 60);
     route("ab", NDB_SOURCE_LOST, 100);
+}
+
+static void a_catch_up_that_no_log_can_serve_leaves_the_channel_working(void **state)
+{
+    struct channel_report report = {0};
+    (void)state;
+    lose_a_with_c_behind_b();
     assert_int_equal(fail_route("bc", "catch-up", STEP_REPOINT, TOO_SHORT).link.source.server_id, 21);
     seen(1, 1)->outcome = VIEW_TIMED_OUT;
     seen(1, 1)->ok_age_ms = 5000;
@@ -451,12 +456,7 @@ static void a_removal_says_what_holds_it_up(void **state)
 static void a_reader_that_lacks_rows_may_be_waiting_or_stopped(void **state)
 {
     (void)state;
-    set_up_ring("ab ac bc", false);
-    route("ab", "no-link", 0);
-    route("ac", "no-link", 0);
-    lose("a");
-    route("ac", NDB_SOURCE_LOST, 60);
-    route("ab", NDB_SOURCE_LOST, 100);
+    lose_a_with_c_behind_b();
     assert_string_equal(state_of("ac"), "cut");
     assert_string_equal(state_of("bc"), "waiting");
     seen(2, route("bc", "catch-up", 0).to)->facts.channels[0].applier = false;
@@ -798,12 +798,7 @@ static void no_gap_is_passed_while_a_setting_keeps_a_log_from_being_tried(void *
 static void a_catch_up_does_not_wait_for_the_log_of_a_barred_source(void **state)
 {
     (void)state;
-    set_up_ring("ab ac bc", false);
-    route("ab", "no-link", 0);
-    route("ac", "no-link", 0);
-    lose("a");
-    route("ac", NDB_SOURCE_LOST, 60);
-    route("ab", NDB_SOURCE_LOST, 100);
+    lose_a_with_c_behind_b();
     set_wrong(1, 1, "ndb_log_binlog_index");
     fail_route("bc", "catch-up", STEP_REPOINT, TOO_SHORT);
     assert_int_equal(route("bc", NDB_ROUTE_CHANGED, 0).link.route.carries.words[0], 0x2);
