@@ -25,6 +25,11 @@ needs_browser = pytest.mark.skipif(not IS_POSSIBLE, reason="no chromium or web/n
 COMPRESSED_MAX = 60_000
 VIEWS = (("dark", 1280), ("light", 360), ("light", 1280))
 MARKUP = "<img src=x onerror=alert(1)> & <b>bold</b>"
+LEAVE_BEFORE_FIRST_PAINT = """new MutationObserver((_, observer) => {
+    if (!document.querySelector("nav")) return;
+    observer.disconnect();
+    location.hash = "/managers";
+}).observe(document, { childList: true, subtree: true })"""
 
 
 def look(page, name):
@@ -448,8 +453,8 @@ def test_manual_lasting_login_and_refused_stream(scene):
     page.see("None is on record")
 
     page.evaluate("sessionStorage.clear()")  # As in a new tab.
+    page.addInitScript(LEAVE_BEFORE_FIRST_PAINT)
     page.reload()
-    page.visit("/managers")
     page.getByRole("link", name="quorum").click()
     page.see("Glossary", "#glossary")
     look(page, "concepts")

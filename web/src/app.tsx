@@ -43,7 +43,8 @@ function readPath(): string[] {
 
 function usePath(): string[] {
     const [path, setPath] = useState(readPath);
-    useEffect(() => {
+    // Not useEffect, which runs after the first paint and would miss a change of the address until then.
+    useLayoutEffect(() => {
         const follow = () => setPath(readPath());
         addEventListener("hashchange", follow);
         return () => removeEventListener("hashchange", follow);
