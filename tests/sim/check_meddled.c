@@ -4,6 +4,7 @@
  * and so may the proof that its reign has ended (A3, A6, A7). The rules do not cover the writes of that time, but
  * require that the change is noticed and reported: the proof of the reign is withdrawn. From then on all rules hold
  * again. Failure mode: the proof is not withdrawn, although all managers could see the change for half a minute. */
+#include "lib/base/mark.h"
 #include "tests/sim/check_private.h"
 
 enum { TOLD_US = 30 * SIM_S };
@@ -23,9 +24,9 @@ bool check_meddle(struct check *check, struct site *site, const struct mysqld *s
     if (stranger && (i == site->servers_n || fsm_set_has(cs->ackers, (uint8_t)i))) return false; /* It is none. */
     if (stranger) cs->flagged_by_hand |= FSM_BIT(i);
     const struct mysqld *master = site->servers[cs->master];
-    cs->meddled[cs->master] = (struct meddling){true, stranger == NULL, (uint8_t)i,
-                                                sim_incarnation(sim_of(cs), mysqld_node(master)),
-                                                sim_now_us(sim_of(cs))};
+    cs->meddled[cs->master] = (struct meddling){.is_on = true, .is_source = stranger == NULL, .stranger = (uint8_t)i,
+                                                .incarnation = sim_incarnation(sim_of(cs), mysqld_node(master)),
+                                                .since_us = sim_now_us(sim_of(cs))};
     return true;
 }
 
@@ -44,7 +45,19 @@ bool check_is_meddled(struct check_site *cs, unsigned server)
     struct meddling *m = &cs->meddled[server];
     bool is_new = m->is_on && sim_now_us(sim_of(cs)) - m->since_us < SIM_S; /* It is just being done. */
     if (m->is_on && !is_new && !is_in_force(cs, m, server)) m->is_on = false;
+    if (m->is_on) m->seen_us = sim_now_us(sim_of(cs));
     return m->is_on;
+}
+
+/* What was logged while semi-sync was off waits for no acker, also when it is on again before the answer. */
+bool check_is_write_meddled(struct check_site *cs, unsigned server, const struct mysqld_trx *trx)
+{
+    const struct meddling *m = &cs->meddled[server];
+    if (check_is_meddled(cs, server)) return true;
+    int64_t logged_us = mysqld_logged_us(trx);
+    if (!m->is_source || logged_us < m->since_us || logged_us > m->seen_us) return false;
+    MARK(sim_write_outlasts_meddling);
+    return true;
 }
 
 void check_meddle_reported(struct check_site *cs, unsigned server)

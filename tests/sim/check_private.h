@@ -26,6 +26,7 @@ struct meddling {
     uint8_t stranger;
     uint32_t incarnation; /* Of the master then. */
     int64_t since_us;
+    int64_t seen_us; /* When it was last seen in force. */
 };
 
 struct check_brakes {
@@ -146,6 +147,8 @@ void check_site_calm(struct check_site *cs);
 /* check_meddled.c: S2, where operators change what commits wait for. True while that is in force on 'server', and no
  * commit has withdrawn the proof of its reign since. */
 bool check_is_meddled(struct check_site *cs, unsigned server);
+/* The same for a write that is being answered: it also counts when the change was in force as it was logged. */
+bool check_is_write_meddled(struct check_site *cs, unsigned server, const struct mysqld_trx *trx);
 /* The reign of 'server' is not lossless any more, as committed. */
 void check_meddle_reported(struct check_site *cs, unsigned server);
 /* At the end: changes of long ago must have been reported. */

@@ -60,8 +60,9 @@ static void on_ok(void *arg, struct mysqld *m, const struct mysqld_trx *trx, enu
     cs->rows_n += row->id == 0;
     /* After the end of its reign a server can answer only what an acker had before that (A3): it must be there, too. */
     bool is_lossless = ok == MYSQLD_OK_OF_KILLED ? cs->has_reign[server] : cs->was_proven[server];
-    if (check_is_meddled(cs, server) || check_is_standby(cs)) is_lossless = false;
-    *row = (struct row){trx->id, is_lossless, false, ok == MYSQLD_OK_FALSE, check_is_meddled(cs, server),
+    bool is_meddled = check_is_write_meddled(cs, server, trx);
+    if (is_meddled || check_is_standby(cs)) is_lossless = false;
+    *row = (struct row){trx->id, is_lossless, false, ok == MYSQLD_OK_FALSE, is_meddled,
                         .is_outlived = fsm_set_has(cs->lease.outlived, (uint8_t)server)};
     row->is_given_up = check_is_standby(cs); /* It was under way at the fence. */
     cs->last_ok_us = sim_now_us(sim_of(cs));

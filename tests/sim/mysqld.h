@@ -261,6 +261,8 @@ void mysqld_on_change(struct mysqld *m, mysqld_changed_fn *fn, void *arg);
 enum mysqld_ok { MYSQLD_OK, MYSQLD_OK_OF_KILLED, MYSQLD_OK_AT_END, MYSQLD_OK_FALSE };
 typedef void mysqld_ok_fn(void *arg, struct mysqld *m, const struct mysqld_trx *trx, enum mysqld_ok ok);
 void mysqld_on_ok(struct mysqld *m, mysqld_ok_fn *fn, void *arg);
+/* When the transaction that such a call names was written to the binary log. */
+int64_t mysqld_logged_us(const struct mysqld_trx *trx);
 /* Called for each received and not executed transaction, before a statement (CHANGE, START, RESET) throws it away with
  * the relay log: for S5. */
 typedef void mysqld_dropped_fn(void *arg, struct mysqld *m, const struct mysqld_trx *trx);

@@ -165,6 +165,11 @@ size_t log_append(struct log *log, const struct mysqld_trx *t, int64_t now_us)
     return log->n++;
 }
 
+int64_t mysqld_logged_us(const struct mysqld_trx *trx)
+{
+    return ((const struct entry *)trx)->at_us; /* It is the first member of its entry. */
+}
+
 void log_commit(struct log *log, size_t index)
 {
     struct mysqld_trx *t = &log->e[index].t;
