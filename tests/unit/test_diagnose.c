@@ -751,6 +751,16 @@ static void test_servers(void **state)
     assert_server(DB4, "cannot be read");
 }
 
+/* It lags, so commits do not wait for it yet. Regent has set its flag, and tries again by itself. */
+static void test_listed_acker_of_an_unprotected_master(void **state)
+{
+    (void)state;
+    world_cluster(w)->reigns[0].k = 0;
+    assert_null(diagnose_server(world_cluster(w), w->view, DB2));
+    world_cluster(w)->durability = DURABILITY_ASYNC;
+    assert_non_null(strstr(diagnose_server(world_cluster(w), w->view, DB2), "is no semi-sync replica"));
+}
+
 static void test_texts_are_bounded(void **state)
 {
     (void)state;
@@ -877,7 +887,7 @@ int main(void)
         T(test_receivers_lost_but_master_read), T(test_one_reading_of_read_only_does_not_act),
         T(test_appliers_never_matter), T(test_servers), T(test_texts_are_bounded), T(test_names),
         T(test_gone_is_expected_while_far_refusals_travel), T(test_ended_sessions_raise_no_expectation),
-        T(test_firewalls_and_proxies_raise_no_expectation),
+        T(test_firewalls_and_proxies_raise_no_expectation), T(test_listed_acker_of_an_unprotected_master),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
