@@ -38,8 +38,12 @@ static bool give_up(struct work *w)
     if (!is_lost && is_stalled && degrade_awaits_parts(w, acker)) return false;
     if (!is_lost && !is_stalled && work_step_ms(w) < GIVE_UP_MS) return false;
     MARK(protect_given_up);
-    WORK_FAIL(w, not_protected, work_name(w, acker), work_name(w, master), repair_error(w, acker, VERB_FOLLOW),
-              repair_error(w, master, VERB_PROTECT));
+    const char *of_acker = repair_error(w, acker, VERB_FOLLOW), *of_master = repair_error(w, master, VERB_PROTECT);
+    if (!is_lost && work_is_done(w, acker, VERB_FOLLOW)) {
+        of_acker = protect_is_ready(w, acker) ? "it is connected" : "it has not caught up";
+    }
+    if (work_outcome(w, master, VERB_PROTECT) == NULL) of_master = "semi-sync was not switched on";
+    WORK_FAIL(w, not_protected, work_name(w, acker), work_name(w, master), of_acker, of_master);
     return true;
 }
 
