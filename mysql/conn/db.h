@@ -59,6 +59,9 @@ int db_endpoint_read(struct db_endpoint *to, const char *path, const char *group
 /* The same for a person's own file: [client] alone if it names a user, else all groups that the programs mariadb and
  * mysql read. Those may also have that user's missing password. */
 int db_endpoint_read_client(struct db_endpoint *to, const char *path, struct err *e) MUST_CHECK;
+/* 1 when the password that 'path' gives the group is a line of 'file', by whatever links and includes; else 0. Errors
+ * as db_endpoint_read(), but a missing group is none. */
+int db_password_is_from(const char *path, const char *group, const char *file, struct err *e) MUST_CHECK;
 
 /* Once per process, before the first db_open(). */
 void db_library_init(void);

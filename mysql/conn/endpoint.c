@@ -36,8 +36,7 @@ struct place {
     const char *path;
     unsigned line;       /* From 1. */
     unsigned depth;      /* Of !include. */
-    uid_t owner;
-    bool others_read;
+    struct stat file;
     const char *group;   /* That of the current line, if it is one that is read. */
 };
 
@@ -48,6 +47,7 @@ struct reader {
     struct err *e;
     struct place at;
     unsigned includes_n;
+    struct stat *password_file;     /* Gets the file of each password that is read; may be NULL. */
     char last_group[ERR_TEXT_SIZE]; /* "PATH:LINE: group [NAME]" of the last one that was read; empty: none yet. */
     struct text others;             /* Names of the other groups, for an error. */
 };
@@ -74,8 +74,7 @@ static int read_file(struct place *at, char **data, size_t *size, struct err *e)
         (void)close(fd);
         return err_set(e, -EINVAL, "%s: not a regular file of at most %d bytes", path, FILE_BYTES_MAX);
     }
-    at->owner = st.st_uid;
-    at->others_read = (st.st_mode & (S_IRGRP | S_IROTH)) != 0;
+    at->file = st;
     *data = malloc(FILE_BYTES_MAX + 1);
     MUST(*data != NULL);
     ssize_t n = file_read_all(fd, *data, FILE_BYTES_MAX);
@@ -209,7 +208,8 @@ static bool is_for_terminal(const struct reader *r, const char *key)
 static int store(const struct reader *r, const char *key, const char *value)
 {
     if (text_equal(key, "pass")) key = "password";
-    if (text_equal(key, "password") && r->at.others_read) {
+    if (text_equal(key, "password") && r->password_file != NULL) *r->password_file = r->at.file;
+    if (text_equal(key, "password") && (r->at.file.st_mode & (S_IRGRP | S_IROTH)) != 0) {
         log_limited(LOG_LEVEL_WARN, "credentials.mode", "file=%s text=\"other users than the owner can read the "
                     "password: chmod 600\"", r->at.path);
     }
@@ -300,7 +300,7 @@ static int check_included(struct reader *r, const char *path, mode_t type)
     if (stat(path, &st) != 0) return fail_to_include(r, path, errno);
     if ((st.st_mode & S_IFMT) != type) return fail(r, "!include takes a file, !includedir a directory, not", path);
     if ((st.st_mode & S_IWOTH) != 0) return fail(r, "every user may change what is included: chmod o-w", path);
-    if (st.st_uid == 0 || st.st_uid == geteuid() || st.st_uid == r->at.owner) return 0;
+    if (st.st_uid == 0 || st.st_uid == geteuid() || st.st_uid == r->at.file.st_uid) return 0;
     return fail(r, "root or the owner of this file is expected to own", path);
 }
 
@@ -397,6 +397,19 @@ static int read_account(struct db_endpoint *to, const char *path, const char *gr
 int db_endpoint_read(struct db_endpoint *to, const char *path, const char *group, struct err *e)
 {
     return read_account(to, path, group, false, e);
+}
+
+int db_password_is_from(const char *path, const char *group, const char *file, struct err *e)
+{
+    struct db_endpoint account = {0};
+    struct stat found = {0}, wanted;
+    char others[160];
+    struct reader r = {.to = &account, .group = group, .e = e, .at = {.path = path}, .password_file = &found,
+                       .others = TEXT_ON(others)};
+    if (stat(file, &wanted) != 0) return err_errno(e, -errno, "%s", file);
+    int rv = read_lines(&r);
+    explicit_bzero(&account, sizeof(account));
+    return rv != 0 ? rv : found.st_dev == wanted.st_dev && found.st_ino == wanted.st_ino;
 }
 
 int db_endpoint_read_client(struct db_endpoint *to, const char *path, struct err *e)

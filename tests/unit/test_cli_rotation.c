@@ -195,6 +195,71 @@ static void keeps_a_file_that_another_cluster_names_differently(void **state)
     assert_int_equal(rmdir(directory), 0);
 }
 
+static void put(const char *directory, const char *name, const char *content)
+{
+    char path[FSM_PATH_SIZE];
+    struct err e = {0};
+    TEXT_FORMAT(path, "%s/%s", directory, name);
+    assert_int_equal(file_write_atomic(path, content, strlen(content), 0600, &e), 0);
+}
+
+/* "shop" has own/my.cnf in that directory. */
+static void declare_two_clusters(char *directory)
+{
+    char own[FSM_PATH_SIZE];
+    assert_non_null(mkdtemp(directory));
+    TEXT_FORMAT(own, "%s/own", directory);
+    assert_int_equal(mkdir(own, 0700), 0);
+    put(own, "my.cnf", "[regent]\nuser = regent\npassword = old\n");
+    TEXT_FORMAT(shop->defaults_file, "%s/my.cnf", own);
+    (void)TEXT_COPY(shop->group, "regent");
+    h->state.clusters[1] = *shop;
+    (void)TEXT_COPY(h->state.clusters[1].name, "far");
+}
+
+static void keeps_a_file_that_the_file_of_another_cluster_includes(void **state)
+{
+    static const struct { const char *directive, *path; } includes[] = {
+        {"!include", "own/my.cnf"}, {"!includedir", "own"}, {"!include", "between.cnf"}, {"!include", "missing.cnf"}};
+    char directory[] = "/tmp/regent-rotation-XXXXXX", text[2 * FSM_PATH_SIZE];
+    struct err e = {0};
+    (void)state;
+    declare_two_clusters(directory);
+    TEXT_FORMAT(text, "!include %s\n", shop->defaults_file);
+    put(directory, "between.cnf", text);
+    for (size_t i = 0; i < ARRAY_LEN(includes); i++) {
+        TEXT_FORMAT(text, "%s %s/%s\n", includes[i].directive, directory, includes[i].path);
+        put(directory, "far.cnf", text);
+        assert_int_not_equal(run_step_beside("check", directory, "far.cnf", &e), 0);
+        assert_non_null(strstr(e.text, "of far"));
+        assert_int_not_equal(run_step_beside("switch", directory, "far.cnf", &e), 0);
+        assert_true(has_old_password());
+    }
+    TEXT_FORMAT(text, "!include %s\n[regent]\npassword = its own\n", shop->defaults_file);
+    put(directory, "far.cnf", text);
+    assert_int_equal(run_step_beside("switch", directory, "far.cnf", &e), 0);
+    assert_false(has_old_password());
+    file_remove_tree(directory);
+}
+
+/* Else the servers would get passwords that no manager ever reads. */
+static void refuses_a_password_that_an_included_file_hides(void **state)
+{
+    char directory[] = "/tmp/regent-rotation-XXXXXX", text[2 * FSM_PATH_SIZE];
+    struct err e = {0};
+    (void)state;
+    declare_two_clusters(directory);
+    put(directory, "inner.cnf", "[regent]\npassword = inner\n");
+    TEXT_FORMAT(text, "[regent]\nuser = regent\npassword = old\n!include %s/inner.cnf\n", directory);
+    put(directory, "own/my.cnf", text);
+    assert_int_not_equal(run_step_beside("check", directory, "missing.cnf", &e), 0);
+    assert_non_null(strstr(e.text, "no !include"));
+    TEXT_FORMAT(text, "!include %s/inner.cnf\n[regent]\nuser = regent\npassword = old\n", directory);
+    put(directory, "own/my.cnf", text);
+    assert_int_equal(run_step_beside("check", directory, "inner.cnf", &e), 0);
+    file_remove_tree(directory);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -205,6 +270,8 @@ int main(void)
         TEST(a_rebuild_is_no_restore),
         TEST(a_restore_counts_only_with_the_same_credentials),
         TEST(keeps_a_file_that_another_cluster_names_differently),
+        TEST(keeps_a_file_that_the_file_of_another_cluster_includes),
+        TEST(refuses_a_password_that_an_included_file_hides),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -101,7 +101,8 @@ static int rewrite(const char *path, const char *group, const char *password, st
     int rv = file_read(path, FILE_SIZE, &old, &size, e);
     if (rv != 0) return rv;
     bool is_plain = lstat(path, &st) == 0 && S_ISREG(st.st_mode) && strlen(old) == size;
-    if (!is_plain || replace_lines(old, group, password != NULL ? password : "", &t) == 0 || t.cut) {
+    bool is_hidden = db_password_is_from(path, group, path, NULL) != 1; /* By a file that it includes later. */
+    if (!is_plain || is_hidden || replace_lines(old, group, password != NULL ? password : "", &t) == 0 || t.cut) {
         rv = err_set(e, -EINVAL, "the password of [%s] must be a line of %s itself, in UTF-8: no link, no !include",
                      group, path);
     }

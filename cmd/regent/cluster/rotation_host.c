@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <glob.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cmd/regent/cluster/password.h"
@@ -68,20 +67,18 @@ static void take_fingerprint(const struct rotation_accounts *a, char fingerprint
     password_derive(a->old[0].password, "fingerprint", fingerprint);
 }
 
-/* A cluster that reaches the file by another path would get passwords that its servers do not have. */
-static int check_other_files(json_t *order, struct err *e)
+/* A cluster that reaches the file by another path, or includes it, would get passwords that its servers do not have. */
+static int check_other_files(json_t *order, const char *group, struct err *e)
 {
     const char *file = text_at(order, "file"), *cluster;
-    struct stat own, other;
     json_t *path;
-    if (stat(file, &own) != 0) return errno == ENOENT ? 0 : err_errno(e, -errno, "%s", file); /* A copy is per path. */
     json_object_foreach(json_object_get(order, "other_files"), cluster, path)
     {
-        /* Where that fails, the manager does not get to the file either. */
-        if (stat(json_string_value(path), &other) != 0) continue;
-        if (other.st_dev != own.st_dev || other.st_ino != own.st_ino) continue;
-        return err_set(e, -EINVAL, "the credentials of %s are the same file under another path, and would not fit its "
-                       "servers afterwards: declare %s for it too", cluster, file);
+        int rv = db_password_is_from(json_string_value(path), group, file, e);
+        if (rv == 0 || rv == -ENOENT || rv == -EACCES) continue; /* Then the manager takes a copy, which is per path. */
+        if (rv < 0) return err_wrap(e, rv, "the credentials of %s may include %s, and cannot be read", cluster, file);
+        return err_set(e, -EINVAL, "the credentials of %s are the same file under another path, or include it, and "
+                       "would not fit its servers afterwards: declare %s for it too", cluster, file);
     }
     return 0;
 }
@@ -91,7 +88,8 @@ static int write_files(json_t *order, const struct rotation_accounts *a, bool on
 {
     const char *file = text_at(order, "file");
     char copy[PATH_MAX];
-    int rv = check_other_files(order, e);
+    int rv = 0;
+    for (unsigned i = 0; i < a->n && rv == 0; i++) rv = check_other_files(order, a->groups[i], e);
     for (unsigned i = a->n; i > 0 && rv == 0; i--) {
         const char *group = a->groups[i - 1], *password = only_checks ? NULL : a->next[i - 1].password;
         rv = password_write(file, group, password, e);
