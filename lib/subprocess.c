@@ -19,7 +19,7 @@
 
 #include "lib/clock.h"
 
-enum { POLL_MS = 2, REAP_US = 500, EXEC_MS = 1000, FDS_N = SUBPROCESS_EXTRA_FD + 1 };
+enum { POLL_MS = 2, REAP_US = 500, EXEC_MS = 1000, CANCEL_MS = 500, FDS_N = SUBPROCESS_EXTRA_FD + 1 };
 
 /* --- starting --- */
 
@@ -311,5 +311,5 @@ bool subprocess_reap(pid_t pid, int64_t wait_ms, int *status)
 void subprocess_cancel(pid_t pid)
 {
     if (pid > 0 && kill(-pid, SIGKILL) != 0) (void)kill(pid, SIGKILL);
-    (void)subprocess_reap(pid, SUBPROCESS_FOREVER, NULL);
+    (void)subprocess_reap(pid, CANCEL_MS, NULL);
 }

@@ -91,7 +91,8 @@ pid_t subprocess_fork(enum subprocess_kind kind);
 _Noreturn void subprocess_exec(const struct subprocess_options *options);
 /* True when the copy has ended within 'wait_ms', which may be SUBPROCESS_FOREVER. 'status' is that of waitpid(). */
 bool subprocess_reap(pid_t pid, int64_t wait_ms, int *status);
-/* Kills the copy and the group that it leads, and waits for it. Harmless unless 'pid' is positive. */
+/* Kills the copy and the group that it leads, and waits for it, but only briefly: on a mount that hangs it may not end
+ * for long. It then finishes one system call at most, and is left to waitpid(-1). Harmless unless 'pid' is positive. */
 void subprocess_cancel(pid_t pid);
 
 #endif

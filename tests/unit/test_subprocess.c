@@ -9,6 +9,7 @@
 #include <stdint.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -135,6 +136,27 @@ static void test_children_end_with_their_parent(void **state)
     assert_holders_end(ends);
 }
 
+static bool holds_signals_back;
+
+/* In place of the C library's. A process that waits for a dead mount gets its signals only afterwards. */
+int kill(pid_t pid, int number)
+{
+    return holds_signals_back ? 0 : (int)syscall(SYS_kill, pid, number);
+}
+
+static void test_cancel_leaves_a_child_that_cannot_end(void **state)
+{
+    (void)state;
+    pid_t pid = subprocess_fork(SUBPROCESS_WORKER);
+    if (pid == 0) _exit(poll(NULL, 0, PATIENCE_MS));
+    holds_signals_back = true;
+    subprocess_cancel(pid);
+    holds_signals_back = false;
+    assert_int_equal(waitpid(pid, NULL, WNOHANG), 0);
+    assert_int_equal(kill(pid, SIGKILL), 0);
+    assert_true(subprocess_reap(pid, PATIENCE_MS, NULL));
+}
+
 static void test_detached_copy_becomes_a_program_that_gets_signals(void **state)
 {
     int status = 0;
@@ -229,6 +251,7 @@ int main(void)
         cmocka_unit_test(test_pid_is_sent_before_the_program_runs),
         cmocka_unit_test(test_group_ends_with_its_program),
         cmocka_unit_test(test_children_end_with_their_parent),
+        cmocka_unit_test(test_cancel_leaves_a_child_that_cannot_end),
         cmocka_unit_test(test_detached_copy_becomes_a_program_that_gets_signals),
         cmocka_unit_test_setup_teardown(test_child_that_hangs_before_its_program_is_ended_at_its_limit, stop_children,
                                         let_children_run),
