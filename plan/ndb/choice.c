@@ -315,12 +315,40 @@ static bool awaits_unread_source(struct choosing *c)
     return false;
 }
 
+static void add_skip(struct choosing *c)
+{
+    text_addf(&c->problem, ". If nothing was written in %s or passed on in that time, or that may be lost, run on %s: "
+                           "SET GLOBAL sql_replica_skip_counter = 1; START REPLICA",
+              cluster_at(c, c->cluster)->name, work_name(c->w, c->sink));
+}
+
+/* That log may have no gap, so only an operator may do without it. */
+static void explain_barred_log(struct choosing *c)
+{
+    const struct fsm_cluster *from = cluster_at(c, c->cluster);
+    bool is_damaged = ndb_source_damage(c->w, c->cluster, c->barred_source, c->aim.carries) != NULL;
+    text_addf(&c->problem, "it has stopped at a gap. %s of %s cannot send, and may have logged what is missing: %s",
+              from->servers[c->barred_source].name, from->name,
+              is_damaged ? "it logs in slices or compressed, and no setting mends that log"
+                         : "make the repair that regent channel check prints");
+    if (from->ring.absence != ABSENCE_OPENING) { /* A cluster that returns is no origin for a copy. */
+        text_add(&c->problem, is_damaged ? ". So " : ". Only if that cannot be done, ");
+        ndb_add_replacement(c->w, &c->problem);
+    }
+    add_skip(c);
+}
+
 static void stop_at_gap(struct choosing *c)
 {
     const struct fsm_cluster *from = cluster_at(c, c->cluster);
     if (takes_shortest_gap(c)) return;
-    if (explains_bar(c)) return; /* A log that was not tried may have no gap. */
+    bool has_barred_log = c->barred_sink != FSM_SERVER_NONE && source_bar(c, c->barred_source) != NULL;
+    if (!has_barred_log && explains_bar(c)) return; /* After the repair of the sink another log is tried. */
     if (ndb_newest(c->w, c->cluster, 0) != NULL && awaits_unread_source(c)) return;
+    if (has_barred_log) {
+        explain_barred_log(c);
+        return;
+    }
     if (from->ring.absence == ABSENCE_OPENING && ndb_newest(c->w, c->cluster, 0) != NULL) { /* An operator knows. */
         c->choice->verdict = NDB_PASSES_GAP;
         c->choice->from = FSM_SERVER_NONE;
@@ -332,9 +360,7 @@ static void stop_at_gap(struct choosing *c)
     text_addf(&c->problem, ": each was down for a time, %s the shortest. Start one that ran then. Only if there is "
                            "none, ", from->servers[c->source].name);
     ndb_add_replacement(c->w, &c->problem);
-    text_addf(&c->problem, ". If nothing was written in %s or passed on in that time, or that may be lost, run on %s: "
-                           "SET GLOBAL sql_replica_skip_counter = 1; START REPLICA",
-              from->name, work_name(c->w, c->sink));
+    add_skip(c);
 }
 
 /* With it a source logs the epochs of other clusters, also where this channel ignores their rows. */

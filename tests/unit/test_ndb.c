@@ -795,6 +795,25 @@ static void no_gap_is_passed_while_a_setting_keeps_a_log_from_being_tried(void *
     assert_blocked("ab", "of b cannot receive");
 }
 
+static void a_barred_source_leaves_the_operator_a_way_past_a_gap(void **state)
+{
+    (void)state;
+    stop_at_gap_of_s1();
+    set_wrong(0, 1, "ndb_log_binlog_index");
+    assert_blocked("ab", "regent channel check prints. Only if that cannot be done, replace b");
+    assert_blocked("ab", "run on s1: SET GLOBAL sql_replica_skip_counter = 1; START REPLICA");
+    set_wrong(0, 1, "ndb_log_row_slice_count");
+    assert_blocked("ab", "no setting mends that log. So replace b"); /* After a repair its slices would be read. */
+    x->state->clusters[0].ring.absence = ABSENCE_OPENING;
+    assert_blocked("ab", "no setting mends that log. If nothing was written");
+    x->state->clusters[0].servers[2] = x->state->clusters[0].servers[1];
+    x->state->clusters[0].servers[2].server_id = seen(0, 0)->facts.ndb.attached[2] = 13;
+    x->state->clusters[0].servers_n = seen(0, 0)->facts.ndb.attached_n = 3;
+    x->state->clusters[1].channels[0].route.ids_mark = ndb_ids_mark(x->state, 1); /* As if s3 had always been there. */
+    *seen(0, 2) = (struct view_observation){.outcome = VIEW_TIMED_OUT, .ok_age_ms = 5000};
+    assert_blocked("ab", "does not answer, and may have logged");
+}
+
 static void a_catch_up_does_not_wait_for_the_log_of_a_barred_source(void **state)
 {
     (void)state;
@@ -962,6 +981,7 @@ int main(void)
         TEST(a_working_link_stays_on_ends_that_no_new_one_would_get),
         TEST(a_link_that_gets_only_a_slice_of_the_rows_is_not_ok),
         TEST(no_gap_is_passed_while_a_setting_keeps_a_log_from_being_tried),
+        TEST(a_barred_source_leaves_the_operator_a_way_past_a_gap),
         TEST(a_catch_up_does_not_wait_for_the_log_of_a_barred_source),
         TEST(a_channel_beside_a_second_link_that_applies_is_not_ok),
         TEST(a_second_link_counts_only_for_the_channel_whose_updates_it_brings),
