@@ -1,9 +1,20 @@
 /* Events of the leader's own: record.h. */
 #include "manager/alarms/record.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include "lib/clock.h"
+
+enum { HOLD_MS = 1000 };
+
+struct record {
+    struct records *owner;
+    struct record *next;
+    uint64_t term;
+    enum { RECORD_DUE, RECORD_PROPOSED, RECORD_DONE } stage;
+    struct fsm_cmd_event event;
+};
 
 bool record_event(struct consensus *consensus, const struct fsm_cmd_event *event, port_proposed_fn *done, void *arg)
 {
@@ -18,4 +29,45 @@ bool record_event(struct consensus *consensus, const struct fsm_cmd_event *event
     bool is_proposed = consensus_propose(consensus, command, done, arg) == 0;
     free(command);
     return is_proposed;
+}
+
+static void on_record_ended(void *arg, int status, const struct fsm_result *result)
+{
+    struct record *r = arg;
+    (void)result; /* What the state has refused it would refuse again. */
+    r->stage = status == 0 ? RECORD_DONE : RECORD_DUE;
+    if (status != 0) r->owner->held_until = mono_add_ms(clock_mono(), HOLD_MS);
+}
+
+void records_run(struct records *records, struct consensus *consensus)
+{
+    uint64_t term = 0;
+    bool leads = consensus_is_established(consensus, &term);
+    for (struct record **at = &records->first, *r; (r = *at) != NULL;) {
+        if (r->stage == RECORD_DONE || (r->stage == RECORD_DUE && (!leads || term != r->term))) {
+            *at = r->next;
+            free(r);
+            continue;
+        }
+        at = &r->next;
+        if (r->stage != RECORD_DUE || mono_before(clock_mono(), records->held_until)) continue;
+        r->stage = RECORD_PROPOSED;
+        if (!record_event(consensus, &r->event, on_record_ended, r)) on_record_ended(r, -EAGAIN, NULL);
+    }
+}
+
+void records_add(struct records *records, struct consensus *consensus, const struct fsm_cmd_event *event)
+{
+    struct record **end = &records->first;
+    while (*end != NULL) end = &(*end)->next;
+    *end = malloc(sizeof **end);
+    if (*end == NULL) return;
+    **end = (struct record){.owner = records, .event = *event};
+    (void)consensus_is_established(consensus, &(*end)->term);
+    records_run(records, consensus);
+}
+
+void records_free(struct records *records)
+{
+    for (struct record *r; (r = records->first) != NULL; free(r)) records->first = r->next;
 }

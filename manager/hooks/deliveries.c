@@ -55,6 +55,7 @@ struct deliveries {
     const struct config *config;
     struct consensus *consensus;
     struct serve_hooks serve;
+    struct records records;
     struct alarm alone; /* As it was raised. */
     bool led;
     uint64_t term;
@@ -96,6 +97,7 @@ static void drop(struct deliveries *d, unsigned i)
 void deliveries_free(struct deliveries *d)
 {
     while (d != NULL && d->all_n > 0) drop(d, d->all_n - 1);
+    if (d != NULL) records_free(&d->records);
     free(d);
 }
 
@@ -156,7 +158,7 @@ static void record_as(struct deliveries *d, const struct delivery *done, const c
     if (t.cut) (void)TEXT_COPY(event.evidence, done->process.result);
     log_write(is_well ? LOG_LEVEL_INFO : LOG_LEVEL_ERR, event.kind, "hook=%s cluster=\"%s\" text=\"%s\"",
               done->hook->name, done->cluster, done->process.result);
-    if (done->cause != 0) (void)record_event(d->consensus, &event, NULL, NULL);
+    if (done->cause != 0) records_add(&d->records, d->consensus, &event);
     else if (is_well) record_own_alarm(d, done);
 }
 
@@ -493,6 +495,7 @@ bool deliveries_run(struct deliveries *d, bool leads, bool has_leader)
     if (d->led && (!leads || term != d->term)) resign(d);
     d->led = leads;
     d->term = term;
+    records_run(&d->records, d->consensus);
     if (leads && d->index != state->index) {
         d->index = state->index;
         find_plans(d, state);

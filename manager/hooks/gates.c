@@ -44,6 +44,7 @@ struct gates {
     void *arg;
     struct gate *all[GATES_N];
     unsigned all_n;
+    struct records records;
     struct mono vetoed_at[FSM_CLUSTERS_MAX]; /* When the veto of an automatic failover was recorded. */
 };
 
@@ -68,6 +69,7 @@ void gates_free(struct gates *g)
 {
     for (unsigned i = 0; g != NULL && i < GATES_N; i++)
         if (g->all[i] != NULL) drop(g, i);
+    if (g != NULL) records_free(&g->records);
     free(g);
 }
 
@@ -112,7 +114,7 @@ static void record(struct gates *g, const struct gate *gate, enum phrase what, c
     text_add(&t, detail);
     if (t.cut) (void)TEXT_COPY(event.evidence, gate->why);
     log_warn(kind, "cluster=%s text=\"%s\"", event.cluster, gate->why);
-    (void)record_event(g->consensus, &event, NULL, NULL);
+    records_add(&g->records, g->consensus, &event);
 }
 
 /* An operator's command may override it; then it is only recorded. */
@@ -217,6 +219,7 @@ static bool run_gate(struct gates *g, struct gate *gate, bool leads)
 bool gates_run(struct gates *g, bool leads)
 {
     bool runs = false;
+    records_run(&g->records, g->consensus);
     for (unsigned i = 0; i < GATES_N && g->all_n > 0; i++) {
         if (g->all[i] == NULL) continue;
         if (run_gate(g, g->all[i], leads)) runs |= g->all[i]->answer == GATE_WAITING;

@@ -10,10 +10,12 @@
 
 #define consensus_state made_up_state
 #define consensus_is_established made_up_term
-#define record_event made_up_record
+#define consensus_propose made_up_propose
+#define clock_mono made_up_clock
 #define process_start made_up_start
 #define process_poll made_up_poll
 #include "fsm/version.h"
+#include "manager/alarms/record.c"
 #include "manager/hooks/deliveries.c"
 #include "tests/unit/handmade.h"
 
@@ -24,10 +26,18 @@ static struct config config;
 static struct deliveries *deliveries;
 static uint64_t leader_term;
 static bool keeps_records;
+static int refusal, failure; /* Of a proposal: at once, and as its outcome. */
+static struct mono now;
 static struct receiver {
     int exit_code;
     unsigned runs_n, critical_n;
+    char state[16], text[REPORT_TEXT_SIZE]; /* Of the last run. */
 } receivers[HOOKS_N];
+
+struct mono made_up_clock(void)
+{
+    return now;
+}
 
 const struct fsm_state *made_up_state(const struct consensus *consensus)
 {
@@ -51,11 +61,13 @@ static void commit(const struct fsm_cmd_event *event, int64_t age_s)
     TEXT_COPY(e->text, event->text);
 }
 
-bool made_up_record(struct consensus *consensus, const struct fsm_cmd_event *event, port_proposed_fn *done, void *arg)
+int made_up_propose(struct consensus *consensus, const struct fsm_command *command, port_proposed_fn *done, void *arg)
 {
-    (void)consensus, (void)done, (void)arg;
-    if (keeps_records) commit(event, 0);
-    return true;
+    (void)consensus;
+    if (refusal != 0) return refusal;
+    if (keeps_records && failure == 0) commit(&command->u.event, 0);
+    if (done != NULL) done(arg, failure, &(struct fsm_result){.code = FSM_OK});
+    return 0;
 }
 
 void made_up_start(struct process *process, const struct config_hook *hook, json_t *message, int pid_socket)
@@ -64,6 +76,8 @@ void made_up_start(struct process *process, const struct config_hook *hook, json
     (void)pid_socket;
     *process = (struct process){.child.exit_code = r->exit_code};
     r->runs_n++;
+    TEXT_COPY(r->state, text_at(message, "state"));
+    TEXT_COPY(r->text, text_at(message, "text"));
     r->critical_n += r->exit_code == 0 && text_equal(text_at(message, "severity"), "critical");
 }
 
@@ -85,13 +99,15 @@ static int begin(void **state)
     (void)state;
     h = handmade_new();
     h->state.version = FSM_VERSION_MAX;
-    config = (struct config){.hooks_n = HOOKS_N, .data_dir = "/nonexistent"};
+    config = (struct config){.hooks_n = HOOKS_N, .data_dir = "/nonexistent", .alarm_after_ms = 10000};
     for (unsigned i = 0; i < HOOKS_N; i++) {
         config.hooks[i] = (struct config_hook){.point = POINT_ALARM, .retry_ms = HOUR_S * 1000};
         TEXT_COPY(config.hooks[i].name, names[i]);
         receivers[i] = (struct receiver){0};
     }
     keeps_records = true;
+    refusal = failure = 0;
+    now = (struct mono){1};
     deliveries = deliveries_new(&config, NULL, &(struct serve_hooks){NULL, fill_world, NULL});
     return 0;
 }
@@ -189,6 +205,49 @@ static void a_hook_whose_retries_ran_out_without_a_leader_has_failed(void **stat
     assert_int_equal(receivers[PAGER].runs_n, 0);
 }
 
+static void pass_seconds(unsigned n, bool leads, bool has_leader)
+{
+    while (n-- > 0) {
+        (void)deliveries_run(deliveries, leads, has_leader);
+        now = mono_add_ms(now, 1000);
+    }
+}
+
+/* As during a hand-over that fails, and on a full disk. Without the event no status tells that the hook has failed. */
+static void the_end_of_a_hook_is_recorded_after_a_refusal(void **state)
+{
+    (void)state;
+    config.hooks_n = 1;
+    receivers[MAIL].exit_code = 1;
+    commit_alarm(ALARM_RAISED, ALARM_AT_RISK, 0);
+    commit_alarm(ALARM_RAISED, ALARM_NO_WRITES, 0);
+    refusal = -ENOTCONN;
+    pass_seconds(3, true, true);
+    assert_int_equal(receivers[MAIL].runs_n, 2); /* The second does not wait for the record of the first. */
+    refusal = 0;
+    failure = -ENOSPC;
+    pass_seconds(3, true, true);
+    failure = 0;
+    pass_seconds(5, true, true);
+    assert_int_equal(count_events("hook.failed"), 2);
+    assert_int_equal(receivers[MAIL].runs_n, 2);
+}
+
+static void a_later_term_records_only_its_own_run(void **state)
+{
+    (void)state;
+    config.hooks_n = 1;
+    receivers[MAIL].exit_code = 1;
+    commit_alarm(ALARM_RAISED, ALARM_NO_WRITES, 0);
+    refusal = -ENOTCONN;
+    pass_seconds(1, true, true);
+    leader_term++;
+    refusal = receivers[MAIL].exit_code = 0;
+    pass_seconds(3, true, true);
+    assert_int_equal(count_events("hook.done"), 1);
+    assert_int_equal(count_events("hook.failed"), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -196,6 +255,8 @@ int main(void)
         TEST(a_full_queue_loses_no_alarm_and_delays_no_other_hook),
         TEST(an_open_alarm_is_sent_however_late),
         TEST(a_hook_whose_retries_ran_out_without_a_leader_has_failed),
+        TEST(the_end_of_a_hook_is_recorded_after_a_refusal),
+        TEST(a_later_term_records_only_its_own_run),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
