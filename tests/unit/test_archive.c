@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "archive/catalogue.h"
 #include "archive/log.h"
 #include "archive/record.h"
 #include "archive/summary.h"
@@ -493,6 +494,20 @@ TEST(a_backup_beyond_a_new_beginning_was_given_up)
     assert_false(has_left("c"));
 }
 
+#define UUID "3e11fa47-71ca-11e1-9e33-c80aa9429562"
+
+/* It may have begun on a replica that lagged, and the master's GTIDs show what was given up. */
+TEST(on_mysql_a_new_beginning_gives_up_no_backup)
+{
+    struct timeline timelines[] = {{.name = "1", .reason = ARCHIVE_FIRST, .position = UUID ":1"},
+                                   {.name = "2", .reason = ARCHIVE_FIRST, .position = UUID ":1-5"}};
+    const struct archive mysql = {.flavour = FLAVOUR_MYSQL, .catalogue = {.timelines = timelines, .timelines_n = 2}};
+    const struct archive_backup b = {.anchor.timeline = "1", .at_least = UUID ":1-9"};
+    assert_false(archive_has_left_backup(&mysql, &b));
+    timelines[1].reason = ARCHIVE_RESTORE;
+    assert_true(archive_has_left_backup(&mysql, &b));
+}
+
 static void die(void *arg, uint64_t done_bytes)
 {
     (void)arg, (void)done_bytes;
@@ -908,6 +923,7 @@ int main(void)
         CASE(nor_one_in_the_archive_of_another_cluster),
         CASE(a_backup_that_was_given_up_stays_so_after_a_gap),
         CASE(a_backup_beyond_a_new_beginning_was_given_up),
+        cmocka_unit_test(on_mysql_a_new_beginning_gives_up_no_backup),
         CASE(the_rest_of_an_upload_is_deleted),
         CASE(damage_in_a_backup_is_named),
         CASE(a_backup_that_lacks_a_file_is_not_recoverable),

@@ -15,6 +15,11 @@
 #define process_start made_up_start
 #define process_poll made_up_poll
 #include "fsm/version.h"
+#include "manager/alarms/alarm.h"
+
+static unsigned alarms_read_n;
+
+#define alarm_read(event, alarm) (alarms_read_n++, alarm_read(event, alarm))
 #include "manager/alarms/record.c"
 #include "manager/hooks/deliveries.c"
 #include "tests/unit/handmade.h"
@@ -176,6 +181,22 @@ static void an_open_alarm_is_sent_however_late(void **state)
     assert_int_equal(receivers[PAGER].runs_n, 1);
 }
 
+/* With many clusters such a search for each open alarm would stall a new leader. */
+static void the_end_of_an_old_alarm_that_was_delivered_is_not_searched_for(void **state)
+{
+    enum { LATER_N = 50 };
+    (void)state;
+    config.hooks_n = 1;
+    commit_alarm(ALARM_RAISED, ALARM_NO_WRITES, 5 * HOUR_S);
+    run_rounds(2);
+    for (unsigned i = 0; i < LATER_N; i++) commit_alarm(ALARM_RESOLVED, ALARM_AT_RISK, 4 * HOUR_S);
+    leader_term++;
+    alarms_read_n = 0;
+    run_rounds(1);
+    assert_int_equal(receivers[MAIL].runs_n, 1);
+    assert_in_range(alarms_read_n, h->state.events_n, h->state.events_n + LATER_N); /* Each end finds itself. */
+}
+
 static unsigned count_events(const char *kind)
 {
     unsigned n = 0;
@@ -254,6 +275,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_full_queue_loses_no_alarm_and_delays_no_other_hook),
         TEST(an_open_alarm_is_sent_however_late),
+        TEST(the_end_of_an_old_alarm_that_was_delivered_is_not_searched_for),
         TEST(a_hook_whose_retries_ran_out_without_a_leader_has_failed),
         TEST(the_end_of_a_hook_is_recorded_after_a_refusal),
         TEST(a_later_term_records_only_its_own_run),
