@@ -20,6 +20,7 @@
 #include "manager/hooks/message.h"
 #include "manager/hooks/process.h"
 #include "manager/hooks/yield.h"
+#include "plan/host_times.h"
 
 enum {
     QUEUE_MAX = 2048,
@@ -32,6 +33,8 @@ enum {
     PAUSE_TOLD_MS = 8000,    /* An event reports the retries once their pause has grown to this. */
     TELL_AGAIN_MS = 1800000, /* The event is repeated, because its warning ends after an hour. */
     PAUSE_MAX_MS = 60000,
+    SETTLE_MS = HOST_SEARCH_MS + 5000, /* Until a new leader sees every cause of an alarm. */
+    BRIEF_LEADERS_MAX = 5,             /* A restart of the managers, one by one, makes no more in a row. */
 };
 
 struct delivery {
@@ -51,6 +54,13 @@ struct delivery {
     struct mono guarded_at;
 };
 
+/* The leaders since the last one that led long enough to raise every alarm. */
+struct succession {
+    uint64_t term; /* Of the newest. */
+    unsigned leaders_n;
+    struct mono first_at, newest_at;
+};
+
 struct deliveries {
     const struct config *config;
     struct consensus *consensus;
@@ -67,6 +77,7 @@ struct deliveries {
     unsigned running_of_n[CONFIG_HOOKS_MAX];
     bool had_leader, is_alone; /* 'is_alone': the alarm no_leader is open. */
     struct mono leader_at;     /* When 'had_leader' changed. */
+    struct succession succession;
     char alone_path[PATH_MAX]; /* An empty file, which exists until a hook has taken the end of that alarm. */
     bool owes_end;             /* An earlier run has left that file. The alarm may be closed all the same. */
 };
@@ -321,18 +332,40 @@ static void find_alarms(struct deliveries *d, const struct fsm_state *state, con
     }
 }
 
+/* Each new leader times the causes of alarms anew, so none is raised or resolved while they change too often. */
+static bool leaders_keep_changing(struct deliveries *d, bool has_leader)
+{
+    struct succession *s = &d->succession;
+    struct mono now = clock_mono();
+    if (has_leader && d->term != s->term) {
+        s->term = d->term;
+        s->newest_at = now;
+        if (s->leaders_n++ == 0) s->first_at = now;
+    }
+    if (has_leader && mono_since_ms(now, s->newest_at) >= (int64_t)d->config->alarm_after_ms + SETTLE_MS)
+        s->leaders_n = 0;
+    return s->leaders_n > BRIEF_LEADERS_MAX && mono_since_ms(s->newest_at, s->first_at) >= d->config->alarm_after_ms;
+}
+
 static void watch_leader(struct deliveries *d, bool has_leader)
 {
     struct mono now = clock_mono();
     if (has_leader != d->had_leader) d->leader_at = now;
     d->had_leader = has_leader;
-    bool has_news = has_leader ? d->is_alone || d->owes_end : !d->is_alone;
-    if (!has_news || mono_since_ms(now, d->leader_at) < d->config->alarm_after_ms) return;
-    d->is_alone = !has_leader;
+    bool is_changing = leaders_keep_changing(d, has_leader), is_well = has_leader && !is_changing;
+    bool has_news = is_well ? d->is_alone || d->owes_end : !d->is_alone;
+    bool has_lasted = is_changing || mono_since_ms(now, d->leader_at) >= d->config->alarm_after_ms;
+    if (!has_news || !has_lasted) return;
+    d->is_alone = !is_well;
     d->owes_end = false;
     struct answer_world w = {0};
     d->serve.world(d->serve.arg, &w);
     if (d->is_alone || d->alone.time.us == 0) alarm_of_no_leader(&w, &d->alone);
+    if (is_changing) {
+        struct problem p;
+        problem_of_changing_leaders(&w, &p);
+        alarm_describe(&d->alone, &p);
+    }
     d->alone.time = w.wall;
     offer(d, POINT_ALARM, 0, w.wall, message_alarm(&d->alone, d->is_alone));
 }

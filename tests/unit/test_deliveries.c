@@ -104,6 +104,7 @@ static int begin(void **state)
     (void)state;
     h = handmade_new();
     h->state.version = FSM_VERSION_MAX;
+    h->world.wall = clock_wall();
     config = (struct config){.hooks_n = HOOKS_N, .data_dir = "/nonexistent", .alarm_after_ms = 10000};
     for (unsigned i = 0; i < HOOKS_N; i++) {
         config.hooks[i] = (struct config_hook){.point = POINT_ALARM, .retry_ms = HOUR_S * 1000};
@@ -269,6 +270,53 @@ static void a_later_term_records_only_its_own_run(void **state)
     assert_int_equal(count_events("hook.failed"), 0);
 }
 
+/* As a follower sees them. */
+static void elect(unsigned leaders_n, unsigned election_s, unsigned led_s)
+{
+    while (leaders_n-- > 0) {
+        leader_term++;
+        pass_seconds(election_s, false, false);
+        pass_seconds(led_s, false, true);
+    }
+}
+
+/* None of them leads long enough to raise an alarm, and no election lasts long enough for one. */
+static void leaders_that_keep_changing_raise_one_alarm(void **state)
+{
+    static const struct { unsigned election_s, led_s; } rows[] = {{0, 3}, {1, 3}, {8, 8}, {1, 24}};
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        receivers[PAGER].runs_n = 0;
+        elect(20, rows[i].election_s, rows[i].led_s);
+        assert_int_equal(receivers[PAGER].runs_n, 1);
+        assert_string_equal(receivers[PAGER].state, "raised");
+        assert_non_null(strstr(receivers[PAGER].text, "keeps changing"));
+        pass_seconds(31, false, true);
+        assert_int_equal(receivers[PAGER].runs_n, 2);
+        assert_string_equal(receivers[PAGER].state, "resolved");
+    }
+}
+
+static void a_restart_of_all_managers_raises_none(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 3; i++) {
+        elect(4, 1, 5);
+        elect(1, 1, 31);
+    }
+    elect(8, 0, 1); /* Over before an alarm is due. */
+    pass_seconds(31, false, true);
+    for (unsigned i = 0; i < 20; i++) { /* Only this manager loses sight of its leader. */
+        pass_seconds(2, false, false);
+        pass_seconds(2, false, true);
+    }
+    assert_int_equal(receivers[PAGER].runs_n, 0);
+    pass_seconds(11, false, false);
+    assert_non_null(strstr(receivers[PAGER].text, "No quorum"));
+    pass_seconds(11, false, true);
+    assert_string_equal(receivers[PAGER].state, "resolved");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -279,6 +327,8 @@ int main(void)
         TEST(a_hook_whose_retries_ran_out_without_a_leader_has_failed),
         TEST(the_end_of_a_hook_is_recorded_after_a_refusal),
         TEST(a_later_term_records_only_its_own_run),
+        TEST(leaders_that_keep_changing_raise_one_alarm),
+        TEST(a_restart_of_all_managers_raises_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

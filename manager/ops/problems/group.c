@@ -59,6 +59,15 @@ void problem_of_no_quorum(const struct answer_world *w, struct problem *p)
     problem_doing(p, "Regent cannot fail over or repair until a majority of the managers reach each other.");
 }
 
+void problem_of_changing_leaders(const struct answer_world *w, struct problem *p)
+{
+    problem_clear(p, w->node->name);
+    problem_is(p, PROBLEM_NO_QUORUM, "The leader of the managers keeps changing, as %s sees it.", p->subject);
+    problem_doing(p, "Regent may fail over late, and may raise no other alarm, until a leader lasts.");
+    problem_next(p, "See regent status, then check the load and the disks of the managers, and the network between "
+                    "them.");
+}
+
 static void find_silence(const struct problem_search *s, const struct report_node *node, const struct fsm_member *m)
 {
     struct problem p;

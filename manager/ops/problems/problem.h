@@ -49,6 +49,8 @@ void problems_of_cluster(const struct problem_search *search, const struct repor
 void problems_of_group(const struct problem_search *search, const struct answer_world *w);
 /* What this manager says while it knows no leader. */
 void problem_of_no_quorum(const struct answer_world *w, struct problem *p);
+/* The same while no leader lasts. */
+void problem_of_changing_leaders(const struct answer_world *w, struct problem *p);
 
 /* Both lists as JSON, worst first. */
 json_t *problems_cluster_json(const struct report_cluster *c, uint64_t quiet_events_n);
