@@ -286,7 +286,7 @@ enum answer_kind answer_declaration(const struct answer_world *w, const struct c
     json_t *present = json_pack("{s:s?, s:s*, s:I}",
                                 "backup", c->backup < c->servers_n ? c->servers[c->backup].name : NULL,
                                 "primary_site", c->site.primary[0] != '\0' ? c->site.primary : NULL,
-                                "generation", (json_int_t)(w->state->former_generations_n + w->state->generation));
+                                "generation", (json_int_t)w->state->generation + w->state->former_generations_n);
     MUST(json_object_update_new(out, present) == 0);
     /* The other sites were removed. Declared like this again, it would become a standby. */
     if (!fsm_site_is_in_set(c)) (void)json_object_del(out, "standby_of");

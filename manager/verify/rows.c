@@ -104,6 +104,12 @@ static unsigned sift(const struct search *x, const char **keys, unsigned keys_n)
     return kept_n;
 }
 
+/* The number with which the text of a group of rows begins. */
+static long long rows_in(const char *text)
+{
+    return strtoll(text, NULL, 10);
+}
+
 static void record(struct search *x, const char *key)
 {
     const char *ours = json_string_value(json_object_get(x->ours, key));
@@ -114,14 +120,14 @@ static void record(struct search *x, const char *key)
     if (is_alike(x->ours, x->theirs, key)) return;
     d.kind = ours == NULL ? DIFFERENCE_EXTRA : theirs == NULL ? DIFFERENCE_MISSING : DIFFERENCE_CHANGED;
     if (x->t->index == NULL && ours != NULL && theirs != NULL) {
-        if (x->run->reader == READER_ONE_WAY && atoll(theirs) > atoll(ours)) {
+        if (x->run->reader == READER_ONE_WAY && rows_in(theirs) > rows_in(ours)) {
             result_leave_table(x->run, x->replica, x->t->label, "it has more rows, and no key to identify the extra "
                                "ones: give it a primary key", true);
             return;
         }
         d.kind = DIFFERENCE_CONTENT;
-        text_addf(&t, "%lld rows, %s has %lld; no key names them", atoll(theirs), run_source_name(x->run),
-                  atoll(ours));
+        text_addf(&t, "%lld rows, %s has %lld; no key names them", rows_in(theirs), run_source_name(x->run),
+                  rows_in(ours));
     }
     result_add(x->run, x->replica, d, d.kind == DIFFERENCE_CONTENT ? counts : key);
 }
@@ -131,7 +137,7 @@ static void record(struct search *x, const char *key)
 static bool can_lock(const struct search *x)
 {
     const char *all = json_string_value(json_object_get(x->ours, ""));
-    return table_has_row_locks(x->t) && (x->t->index != NULL || (all != NULL && atoll(all) <= KEYLESS_LOCKED_MAX));
+    return table_has_row_locks(x->t) && (x->t->index != NULL || (all != NULL && rows_in(all) <= KEYLESS_LOCKED_MAX));
 }
 
 static bool look_locked_on(struct search *x, struct server *holder, const struct scope *scope)

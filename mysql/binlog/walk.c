@@ -126,7 +126,7 @@ static enum walk_step take_between(struct walk *w, const struct tail_event *even
     switch (type) {
     case TAIL_GTID: case TAIL_UUID_GTID: return begin(w, event);
     case TAIL_GTID_LIST: return take_list(w, event);
-    case TAIL_FORMAT: case TAIL_ROTATE: case TAIL_STOP: return WALK_SKIP;
+    case TAIL_FORMAT: case TAIL_ROTATE: case TAIL_STOP:
     case TAIL_CHECKPOINT: case TAIL_ENCRYPTION: case TAIL_PREVIOUS_GTIDS: return WALK_SKIP;
     default: return broken(w, "has a change without a GTID");
     }

@@ -565,8 +565,9 @@ static bool has_recovered(const struct work *w, uint8_t server)
     const struct fsm_server *s = &w->cluster->servers[server];
     if (verify_wants_rebuild(w->cluster, server)) return false;
     if ((s->job.flags & JOB_BY_OPERATOR) != 0) return false; /* The operator may know of a fault that we do not see. */
-    if (s->state != SERVER_MEMBER || feed_of(w, server) == NULL) return false;
-    return feed_of(w, server)->io == VIEW_IO_YES && repair_has_no_lag(facts_of(w, server));
+    const struct view_channel *ch = feed_of(w, server);
+    if (s->state != SERVER_MEMBER || ch == NULL) return false;
+    return ch->io == VIEW_IO_YES && repair_has_no_lag(facts_of(w, server));
 }
 
 /* S5. Whether the old data stays was decided when the job began. With --discard an operator has given it up. */
