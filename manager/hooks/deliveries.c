@@ -332,7 +332,7 @@ static void find_alarms(struct deliveries *d, const struct fsm_state *state, con
     }
 }
 
-/* Each new leader times the causes of alarms anew, so none is raised or resolved while they change too often. */
+/* Each new leader times the causes of alarms from the start, so none is raised while they change too often. */
 static bool leaders_keep_changing(struct deliveries *d, bool has_leader)
 {
     struct succession *s = &d->succession;

@@ -329,7 +329,7 @@ static void explain_barred_log(struct choosing *c)
     bool is_damaged = ndb_source_damage(c->w, c->cluster, c->barred_source, c->aim.carries) != NULL;
     text_addf(&c->problem, "it has stopped at a gap. %s of %s cannot send, and may have logged what is missing: %s",
               from->servers[c->barred_source].name, from->name,
-              is_damaged ? "it logs in slices or compressed, and no setting mends that log"
+              is_damaged ? "it logs in slices or compressed, and no setting repairs that log"
                          : "make the repair that regent channel check prints");
     if (from->ring.absence != ABSENCE_OPENING) { /* A cluster that returns is no origin for a copy. */
         text_add(&c->problem, is_damaged ? ". So " : ". Only if that cannot be done, ");

@@ -803,9 +803,9 @@ static void a_barred_source_leaves_the_operator_a_way_past_a_gap(void **state)
     assert_blocked("ab", "regent channel check prints. Only if that cannot be done, replace b");
     assert_blocked("ab", "run on s1: SET GLOBAL sql_replica_skip_counter = 1; START REPLICA");
     set_wrong(0, 1, "ndb_log_row_slice_count");
-    assert_blocked("ab", "no setting mends that log. So replace b"); /* After a repair its slices would be read. */
+    assert_blocked("ab", "no setting repairs that log. So replace b"); /* After a repair its slices would be read. */
     x->state->clusters[0].ring.absence = ABSENCE_OPENING;
-    assert_blocked("ab", "no setting mends that log. If nothing was written");
+    assert_blocked("ab", "no setting repairs that log. If nothing was written");
     x->state->clusters[0].servers[2] = x->state->clusters[0].servers[1];
     x->state->clusters[0].servers[2].server_id = seen(0, 0)->facts.ndb.attached[2] = 13;
     x->state->clusters[0].servers_n = seen(0, 0)->facts.ndb.attached_n = 3;
