@@ -248,6 +248,21 @@ static bool is_row_in_history(const struct work *w, uint64_t epoch)
     return false;
 }
 
+/* True when the next row of the server is that of an unfinished failover whose target has nothing of the reign that 'p'
+ * began. The old master still counts as the master then, but its row is part of a tail: no server has skipped it. */
+static bool has_gone_on_without(const struct work *w, const struct view_facts *f, const struct fsm_plan *p)
+{
+    const struct fsm_plan *next = NULL;
+    if (p->target[0] == '\0') return false; /* It is not known where that reign began. */
+    FOR_EACH_PLAN(w, later) {
+        if (!fsm_plan_is_promotion(later) || later->epoch <= p->epoch || !filter_has_reign(f, later->epoch)) continue;
+        if (next == NULL || later->epoch < next->epoch) next = later;
+    }
+    if (next == NULL || !may_have_written_row(next) || has_later_own(w, next->target, p)) return false;
+    MARK(overrun_row_is_in_tail);
+    return true;
+}
+
 /* The first of those GTIDs is the row of that reign, so a server that has one without that row has the old one. */
 static bool has_old_ones(const struct work *w, uint8_t server, const struct fsm_plan *p)
 {
@@ -256,8 +271,9 @@ static bool has_old_ones(const struct work *w, uint8_t server, const struct fsm_
     if (filter_has_reign(f, p->epoch) || !is_row_in_history(w, p->epoch)) return false;
     if (has_reused(w, f->executed, p)) return true;
     if (!may_have_got_tail(w, server, p)) return false;
+    if (has_later_own(w, f->executed, p)) return true;
     /* MariaDB's position names only the last author, which may be a later master by now. */
-    return has_later_own(w, f->executed, p) || filter_last_reign(f) > p->epoch;
+    return filter_last_reign(f) > p->epoch && !has_gone_on_without(w, f, p);
 }
 
 /* A head needs a fence if its site has just been the primary. It is not opened, so its row comes long after the target
