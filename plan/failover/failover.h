@@ -31,6 +31,10 @@ void failover_add_lack(const struct work *w, uint8_t to, struct text *t);
  * them have failed. What only they have was never acknowledged (A4). */
 fsm_set failover_slow_replicas(const struct work *w, uint8_t to);
 
+/* R2, MariaDB: true when a candidate with that position is better promoted without the old master's tail. No client got
+ * OK for it, and another cluster may have the test write of the last candidate under its first number. */
+bool failover_leaves_tail(const struct work *w, const char *of_master, const char *of_candidate);
+
 /* --- waiting (failover_wait.c) --- */
 /* True while the candidate executes transactions, however long the last one takes. */
 bool failover_is_moving(const struct work *w);

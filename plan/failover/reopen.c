@@ -4,7 +4,7 @@
  * promoted first if possible: that is faster, and the master's host has just failed. The master continues when no other
  * server can be promoted (a lossless cluster of two has no replica left to acknowledge for the other server, and a
  * backup that was restarted with the master has lost its received position), or when it alone has the last writes of a
- * reign that was not lossless.
+ * reign that was not lossless. In a ring a restarted server comes first if the master's tail would stop a reader (R2).
  *
  * Happy path: that of a failover: REVOKE closes it once more (F2) and stops its ackers, its reign is ended and another
  * one begins, under the next epoch; an acker attaches, OPEN, REPOINT. No server is quarantined. Failure modes: an acker
@@ -23,8 +23,13 @@
 
 static bool can_anybody(const struct work *w)
 {
+    const char *of_master = facts_of(w, w->cluster->master)->binlog;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (choose_problem(w, i) == NULL && !restarted_has_forgotten(w, i)) return true;
+        if (choose_problem(w, i) != NULL) continue;
+        if (!restarted_has_forgotten(w, i)) return true;
+        if (!failover_leaves_tail(w, of_master, facts_of(w, i)->executed)) continue;
+        MARK(reopen_yields_for_reader);
+        return true;
     }
     return false;
 }

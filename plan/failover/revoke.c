@@ -477,7 +477,13 @@ static fsm_set find_lost_with_backlog(const struct work *w, const struct revoke 
 static bool is_master_a_source(const struct work *w, const struct revoke *r, enum fsm_fence fence, uint8_t to)
 {
     if (fence != FENCE_F2_CLOSED || !r->is_closed) return false;
-    if (to == old_master(w) || proof_of(w, r, to) != FENCE_F1_ACKS_REVOKED) return true;
+    if (to == old_master(w)) return true;
+    bool is_sound = !revoke_has_written(w, to); /* Else its position may hide what it lacks. */
+    if (is_sound && failover_leaves_tail(w, r->found[old_master(w)].received, r->found[to].received)) {
+        MARK(revoke_leaves_tail_for_reader);
+        return false;
+    }
+    if (proof_of(w, r, to) != FENCE_F1_ACKS_REVOKED) return true;
     /* On MariaDB an earlier candidate cannot fetch them: the first may have the number of its own reign row. */
     if (traits_of(w->cluster)->has_gtid_sets || !choose_was_promoted(w, to)) return true;
     MARK(revoke_leaves_unacknowledged);

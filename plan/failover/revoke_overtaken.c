@@ -2,6 +2,7 @@
  * a failover that did not finish, the old master and each candidate have given out the same numbers (A4). PURE. */
 #include "fsm/kind.h"
 #include "model/position.h"
+#include "plan/failover/failover.h"
 #include "plan/failover/revoke.h"
 #include "plan/rules/ring.h"
 
@@ -175,4 +176,36 @@ fsm_set revoke_find_overtaken(const struct work *w, const struct revoke *r)
         overtaken |= find_tails(w, r, reign, read) | find_test_writes(w, r, reign, read);
     }
     return overtaken;
+}
+
+/* --- a test write that has left the cluster --- */
+
+/* The last failover, if it failed where its candidate may have written, and its target still has all that the old
+ * master has acknowledged; else NULL. */
+static const struct fsm_plan *find_proven_attempt(const struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_reign *own = fsm_reign_current(c);
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
+    if (last == NULL || last->epoch <= c->epoch || last->step != STEP_ESTABLISH || last->from == last->to) return NULL;
+    if (last->fence == fsm_fence_none || last->fence == FENCE_UNFENCED || last->accept_loss) return NULL;
+    if (own == NULL || !own->lossless) return NULL; /* A7: its commits needed no acker. */
+    if (!position_contains(c->flavour, last->target, own->since)) return NULL; /* It has been proven again. */
+    FOR_EACH_PLAN(w, p) {
+        /* Any other plan may have given the master an acker again. */
+        if (p->token > last->token && p != w->plan && p->kind != PLAN_LINK) return NULL;
+    }
+    return last;
+}
+
+bool failover_leaves_tail(const struct work *w, const char *of_master, const char *of_candidate)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (!traits_of(c)->has_gtid_domains || fsm_site_is_in_set(c)) return false; /* G5: a standby is forked instead. */
+    if (ring_is_empty(ring_downstream(w->in->state, w->in->cluster))) return false;
+    const struct fsm_plan *attempt = find_proven_attempt(w);
+    if (attempt == NULL) return false;
+    if (!position_is_ahead(c->flavour, of_master, attempt->target, c->servers[c->master].server_id)) return false;
+    /* A4: the candidate itself has the acknowledged writes, so no later choice of sources can drop them. */
+    return position_contains(c->flavour, of_candidate, attempt->target);
 }
