@@ -5,6 +5,7 @@
 
 #include "fsm/internal.h"
 #include "fsm/kind.h"
+#include "fsm/site.h"
 
 const char *const fsm_fence_layers[FSM_LAYERS_N] = {"acks", "lease", "device"};
 
@@ -78,16 +79,18 @@ bool fsm_lease_waits_for(const struct fsm_state *state, const struct fsm_cluster
 {
     if (plan == NULL || !fsm_kind_of(plan)->moves_mode) return false;
     if (state->version < 3) return true; /* S4 */
-    if (plan->kind == PLAN_CLOSE) return plan->from == cluster->master;
+    if (plan->kind == PLAN_CLOSE || plan->kind == PLAN_DISCARD) return plan->from == cluster->master;
     bool is_move = plan->kind == PLAN_FAILOVER || plan->kind == PLAN_SWITCHOVER;
     return !is_move || plan->step != STEP_REPOINT; /* The new master is open, and a lost replica may hold that up. */
 }
 
-/* The undo of a switchover opens only the process that the plan has found open, so the lease guards it. */
+/* True for a plan that opens only the process which was serving when it began, so the lease guards that one. */
 static bool stays_guarded(const struct fsm_apply *a, const struct fsm_cluster *cluster, const struct fsm_plan *plan)
 {
     if (a->state->version < 3) return false; /* S4 */
-    return plan->kind == PLAN_SWITCHOVER && !fsm_plan_switches_back(plan) && fsm_lease_phase(cluster) == LEASE_HELD;
+    if (fsm_lease_phase(cluster) != LEASE_HELD) return false;
+    if (plan->kind == PLAN_REOPEN) return text_equal(plan->verdict, FSM_SITE_PRIMARY);
+    return fsm_plan_switches_over(plan) && !fsm_plan_switches_back(plan);
 }
 
 void fsm_lease_note_begun(const struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan)
