@@ -30,6 +30,7 @@
 enum {
     ACKER_MS = 3000,     /* For the acker of the new master. */
     OPEN_MS = 30000,     /* For a new master that may be open already. */
+    WITNESS_MS = 500,    /* For a new master to open, before the old one follows it all the same. */
     LOCKED_MS = 1000,    /* For the replicas to leave the old master, before its lock ends. */
     REPOINT_MS = 5000,
     HURRIED_MS = 500,    /* For the old master and the events, while commits wait for another acker. */
@@ -170,6 +171,13 @@ static bool attach_kept_ackers(struct work *w)
     return is_all;
 }
 
+/* A verdict needs a replica that has lost the master (S6), and without ackers none follows before the opening. */
+static bool needs_witness(const struct work *w)
+{
+    if (failover_acks(w) > 0 || work_step_ms(w) < WITNESS_MS) return false;
+    return facts_of(w, w->plan->from)->log_replica_updates; /* Its binary log would get a gap. */
+}
+
 static void open_candidate(struct work *w)
 {
     uint8_t to = w->plan->to;
@@ -178,7 +186,7 @@ static void open_candidate(struct work *w)
         return;
     }
     bool old_acks = w->plan->acker == w->plan->from && failover_acks(w) > 0;
-    if (old_acks) (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_EVICT, VERB_FOLLOW);
+    if (old_acks || needs_witness(w)) (void)SWITCHOVER_PERFORM(w, w->plan->from, VERB_EVICT, VERB_FOLLOW);
     (void)attach_kept_ackers(w);
     /* ATTACHED takes the control session, which the reign row needs; this leader may hold it since PROMOTE. */
     bool is_attached = is_chained(w) && w->in->outcomes[to].token == w->plan->token &&
