@@ -35,9 +35,21 @@ unsigned move_needed_acks(const struct work *to)
     return fsm_reign_awaited(to->cluster, work_reign(to)) != 0 ? work_reign(to)->k : 0;
 }
 
+/* What a converted cluster wrote before it became a standby is nothing that the primary has failed to send. */
+static uint64_t count_offered(const struct work *w, uint8_t standby, const char *has)
+{
+    const struct view_facts *primary = evidence_last_facts(w->in->view, w->cluster->master);
+    char offered[FSM_GTID_SIZE], shared[FSM_GTID_SIZE], rest[FSM_GTID_SIZE];
+    ring_executed(w->cluster, ring_master(w, standby), offered);
+    bool is_converted = primary->set && ring_part(w->in->state, ring_one(standby), offered, shared) &&
+                        position_intersect(w->cluster->flavour, shared, primary->binlog) && shared[0] == '\0';
+    bool is_divided = is_converted && ring_rest(w->in->state, ring_one(standby), offered, rest);
+    return position_lacks(w->cluster->flavour, has, is_divided ? rest : offered);
+}
+
 uint8_t move_find_donor(const struct work *w, uint8_t to)
 {
-    char has[FSM_GTID_SIZE], offered[FSM_GTID_SIZE];
+    char has[FSM_GTID_SIZE];
     uint8_t donor = RING_NONE;
     uint64_t most_n = 0;
     if (fsm_has_other_history(&w->in->state->clusters[to])) return RING_NONE; /* G5: their GTIDs do not compare. */
@@ -48,8 +60,7 @@ uint8_t move_find_donor(const struct work *w, uint8_t to)
         if (fsm_is_forked(standby)) continue; /* G5: what only it has may have been given up. */
         if (move_was_written_to(w, place)) continue; /* Those writes would come along. */
         if (fsm_doubt_is_of_site(&standby->servers[standby->master].doubt)) continue; /* Its wrong data would, too. */
-        ring_executed(standby, ring_master(w, place), offered);
-        uint64_t n = position_lacks(standby->flavour, has, offered);
+        uint64_t n = count_offered(w, place, has);
         if (n <= most_n || n == UINT64_MAX) continue;
         donor = place;
         most_n = n;

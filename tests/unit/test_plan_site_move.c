@@ -379,6 +379,28 @@ static void a_diverged_site_is_the_last_resort(void **arg)
     assert_null(strstr(said, "switchover"));
 }
 
+static void the_old_writes_of_a_converted_site_make_it_no_donor(void **arg)
+{
+    enum { NORTH = SITES_N };
+    static struct view view;
+    const struct work w = {.in = &in, .cluster = east};
+    struct fsm_cluster *north = &x->state->clusters[NORTH];
+    (void)arg;
+    *north = *west;
+    (void)TEXT_COPY(north->name, "north");
+    (void)TEXT_COPY(north->site.brought, "0-1-5,7-11-900");
+    fsm_graph_update(x->state);
+    view = views[WEST];
+    in.others[NORTH] = &view;
+    (void)TEXT_COPY(view.managers[0].servers[MASTER].facts.binlog, "0-1-10,7-11-900");
+    assert_int_equal(move_find_donor(&w, WEST), RING_NONE);
+    (void)TEXT_COPY(view.managers[0].servers[MASTER].facts.binlog, "0-1-11,7-11-900");
+    assert_int_equal(move_find_donor(&w, WEST), NORTH);
+    (void)TEXT_COPY(view.managers[0].servers[MASTER].facts.binlog, "0-1-10,7-11-900");
+    (void)TEXT_COPY(facts(EAST, MASTER)->binlog, "0-1-10,7-11-900"); /* North has been the primary. */
+    assert_int_equal(move_find_donor(&w, WEST), NORTH);
+}
+
 static void a_diverged_site_is_behind_by_an_unknown_number(void **arg)
 {
     struct channel_report report;
@@ -935,6 +957,7 @@ int main(void)
         TEST(it_ends_any_plan_but_another_site_failover),
         TEST(a_site_with_other_filters_does_not_take_over),
         TEST(a_diverged_site_is_the_last_resort),
+        TEST(the_old_writes_of_a_converted_site_make_it_no_donor),
         TEST(a_diverged_site_is_behind_by_an_unknown_number),
         TEST(no_switchover_to_a_head_that_would_not_get_the_virtual_ip),
         TEST(a_head_that_refuses_an_account_takes_over_only_by_a_failover),
