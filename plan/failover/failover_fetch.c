@@ -154,10 +154,20 @@ static bool has_holder_last_copy(const struct work *w)
     return true;
 }
 
+/* A4: the closed master may have stood in for an acker that was restarted, and has lost what it acknowledged. */
+static bool rests_on_closed_master(const struct work *w)
+{
+    const struct fsm_plan *p = w->plan;
+    if (p->accept_loss || p->fence != FENCE_F2_CLOSED || !p->found[p->from].set) return false;
+    MARK(holder_stands_in_for_master);
+    return true;
+}
+
 /* A holder that is left behind is quarantined, and a lossless cluster does not open without ackers. */
 static bool is_holder_needed(const struct work *w)
 {
     if (!fsm_holder_is_dispensable(w->cluster, w->plan) || has_holder_last_copy(w)) return true;
+    if (rests_on_closed_master(w)) return true;
     fsm_set left = FSM_BIT(w->plan->holder) | work_select(w, ~(fsm_set)0, would_be_refused);
     if (!ackers_are_too_few(w, w->plan->to, left | choose_given_up(w))) return false;
     MARK(holder_is_next_acker);
