@@ -67,6 +67,7 @@ uint8_t async_best_received(const struct work *w, const struct fsm_finding found
     for (uint8_t i = 0; best != FSM_SERVER_NONE && i < w->cluster->servers_n; i++) {
         if (i == best || !fsm_set_has(among, i) || choose_problem(w, i) != NULL) continue;
         if (zones_is_preferred(w->cluster, best, i)) continue; /* That one fetches the rest. */
+        if (choose_failed_turns_n(w, i) > choose_failed_turns_n(w, best)) continue; /* It could not fetch the rest. */
         const char *its = found[i].received, *most = found[best].received;
         if (!position_contains(flavour, its, most)) continue;
         bool wins_tie = (best != to && series_is_older(w->in->view, i, best)) || opens_sooner(w, found, i, best);

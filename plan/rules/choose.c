@@ -344,19 +344,32 @@ static bool has_failed(const struct work *w, uint8_t server)
     if (last->step != STEP_CATCH_UP) return last->step == STEP_APPLY || last->step == STEP_ESTABLISH;
     if (last->holder != FSM_SERVER_NONE && choose_rule_problem(w, last->holder, false) != NULL) return true;
     if (series_is_older(w->in->view, server, last->holder)) return true;
-    if (last->holder == FSM_SERVER_NONE || last->holder == last->from) return false;
-    if (!work_reads(w, last->holder) || choose_problem(w, last->holder) != NULL) return false;
-    MARK(choose_tries_holder); /* That one needs to fetch nothing. */
+    if (last->holder == FSM_SERVER_NONE || !work_reads(w, last->holder)) return false;
+    MARK(choose_tries_holder); /* That one needs to fetch nothing, and another one may reach it. */
     return true;
+}
+
+static bool is_failed_fetch(const struct work *w, const struct fsm_plan *p)
+{
+    if (p->kind != PLAN_FAILOVER || p->state != PLAN_STATE_FAILED) return false;
+    if (p->epoch <= w->cluster->epoch || has_master_continued(w, p)) return false; /* That was another outage. */
+    return phrase_has(p->reason, PHRASE_cannot_fetch);
 }
 
 unsigned choose_failed_fetches_n(const struct work *w, uint8_t holder)
 {
     unsigned n = 0;
     FOR_EACH_PLAN(w, p) {
-        if (p->kind != PLAN_FAILOVER || p->state != PLAN_STATE_FAILED || p->holder != holder) continue;
-        if (p->epoch <= w->cluster->epoch || has_master_continued(w, p)) continue; /* That was another outage. */
-        n += phrase_has(p->reason, PHRASE_cannot_fetch);
+        n += p->holder == holder && is_failed_fetch(w, p);
+    }
+    return n;
+}
+
+unsigned choose_failed_turns_n(const struct work *w, uint8_t server)
+{
+    unsigned n = 0;
+    FOR_EACH_PLAN(w, p) {
+        n += p->to == server && p->holder != FSM_SERVER_NONE && is_failed_fetch(w, p) && work_reads(w, p->holder);
     }
     return n;
 }
@@ -393,10 +406,21 @@ static bool have_kept_pace(const struct work *w, uint8_t a, uint8_t b)
            position_lacks(w->cluster->flavour, choose_received(w, b), choose_received(w, a)) <= BEHIND_MAX;
 }
 
+/* Else two candidates that do not reach the holder would alternate for ever. */
+static bool has_turn_before(const struct work *w, uint8_t server, uint8_t other)
+{
+    if (choose_failed_turns_n(w, server) >= choose_failed_turns_n(w, other)) return false;
+    if (backlog_ms(w, server) > 0) return false; /* The other one may succeed before that is executed. */
+    MARK(choose_takes_turns);
+    return true;
+}
+
 static bool is_better(const struct work *w, uint8_t server, uint8_t than, fsm_set ackers)
 {
     bool is_acker = fsm_set_has(ackers, server), than_is = fsm_set_has(ackers, than);
     if (has_failed(w, server) || has_failed(w, than)) return has_failed(w, than);
+    if (has_turn_before(w, server, than)) return true;
+    if (has_turn_before(w, than, server)) return false;
     if (async_is_unprotected(w->cluster)) return has_more(w, server, than); /* No acker proves anything. */
     if (is_acker != than_is) return is_acker;
     /* The little that such a replica lacks, it fetches from an acker at once. */
@@ -547,7 +571,8 @@ uint8_t choose_candidate(const struct work *w, uint8_t prefer, fsm_set among)
     uint8_t needed = choose_indispensable(w);
     if (fsm_set_has(among, needed) && choose_problem(w, needed) == NULL) return needed;
     bool is_preferred = fsm_set_has(among, prefer) && choose_problem(w, prefer) == NULL;
-    if (is_preferred && !has_failed(w, prefer) && !async_is_unprotected(w->cluster)) {
+    bool is_untried = is_preferred && !has_failed(w, prefer) && choose_failed_turns_n(w, prefer) == 0;
+    if (is_untried && !async_is_unprotected(w->cluster)) {
         return find_faster(w, choose_preferred(w, find_sounder(w, prefer, among), among), among);
     }
     if (is_preferred) best = prefer;
