@@ -5,6 +5,8 @@
  * connects again after its semi-sync flag was switched off, and 13120 when it loses its source while it registers. */
 #include "model/passing.h"
 
+#include <string.h>
+
 #include "lib/base/must.h"
 #include "model/advice.h"
 #include "model/position.h"
@@ -49,6 +51,12 @@ bool passing_is_account_locked(uint32_t error)
 bool passing_source_refuses(uint32_t error)
 {
     return error == 1236 || error == 13114; /* MariaDB, MySQL. */
+}
+
+bool passing_says_purged(const char *error)
+{
+    /* MariaDB has the word only beyond the length that is kept. */
+    return strstr(error, "purged") != NULL || strstr(error, "Could not find GTID state") != NULL;
 }
 
 /* Lock wait, deadlock, read lock, memory, killed, and statements that took too long. 3030 is what MySQL's

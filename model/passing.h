@@ -16,6 +16,8 @@ bool passing_is_account_locked(uint32_t error);
 
 /* True when the source has purged the binary log that the replica asks for, or never had it. */
 bool passing_source_refuses(uint32_t error);
+/* Only the text of that error tells purged logs from a replica with another history. */
+bool passing_says_purged(const char *error);
 
 /* True when the applier was stopped by a lock, a time limit, a killed session, or an errant transaction that is gone,
  * not by the data; and its receiver runs, so the relay log stays when the applier is started again. */

@@ -5,6 +5,7 @@
  * the holder is lost (the plan continues without it when the candidate proves everything, and has other ackers). */
 #include "fsm/filters.h"
 #include "lib/base/mark.h"
+#include "model/passing.h"
 #include "model/position.h"
 #include "plan/evidence.h"
 #include "plan/failover/failover.h"
@@ -178,9 +179,15 @@ static void fail_without_holder(struct work *w)
 {
     char advice[FSM_TEXT_SIZE] = "bring it back";
     const char *to = work_name(w, w->plan->to);
-    if (failover_is_refused(w, w->plan->to, VERB_CATCH_UP)) (void)TEXT_COPY(advice, "its binary logs are purged");
-    else if (work_reads(w, w->plan->holder)) TEXT_FORMAT(advice, "let %s reach it", to);
-    WORK_FAIL(w, cannot_fetch, to, work_name(w, w->plan->holder), advice, work_error(w, w->plan->to, VERB_CATCH_UP));
+    const char *error = work_error(w, w->plan->to, VERB_CATCH_UP);
+    if (!failover_is_refused(w, w->plan->to, VERB_CATCH_UP)) {
+        if (work_reads(w, w->plan->holder)) TEXT_FORMAT(advice, "let %s reach it", to);
+    } else if (passing_says_purged(error)) {
+        (void)TEXT_COPY(advice, "its binary logs are purged");
+    } else {
+        TEXT_FORMAT(advice, "it refuses %s, whose history may differ; rebuild neither before a master is writable", to);
+    }
+    WORK_FAIL(w, cannot_fetch, to, work_name(w, w->plan->holder), advice, error);
 }
 
 static void leave_holder(struct work *w)

@@ -49,6 +49,7 @@ struct world_server {
     bool never_closes;           /* CLOSE does not end. */
     struct view_commits commits; /* Told only. */
     bool has_purged;             /* Its binary logs: it can send nothing that is missing to others. */
+    const char *refusal;         /* Of a candidate that fetches from it; NULL: none. */
     bool source_off, after_commit, no_wait, not_durable, drops_relay_log;
     char identity[FSM_NAME_SIZE];
     uint64_t token, epoch;
@@ -433,6 +434,7 @@ static inline const char *world_catch_up(struct world *w, uint8_t i, const struc
     if (!world_is_up(source)) return "!source cannot be reached";
     if (s->executed > s->applied) return "!transactions of its own";
     if (source->has_purged) return "!1236: purged";
+    if (source->refusal != NULL) return source->refusal;
     if (source->executed < world_target(v->target)) return "the source executes";
     s->applied = s->received = s->executed = source->wrote_by ? source->executed : world_target(v->target);
     s->came_from = s->wrote_by = source->wrote_by;

@@ -506,20 +506,47 @@ static void lossless_failover_waits_for_k(void **state)
     assert_reign(DB2, 2, A3 | A4);
 }
 
-static void restarted_candidate_needs_its_holder(void **state)
+static const struct fsm_plan *begin_to_fetch(void)
 {
-    (void)state;
     begin(3, DURABILITY_PREFER_LOSSLESS);
     w->servers[DB2].slow_applier = true;
     world_write(&w->servers[DB1], 7);
     run(WORLD_TICK_MS);
     world_restart_and_forget(&w->servers[DB2]);
     lose(DB1);
-    const struct fsm_plan *plan = run_until(PLAN_FAILOVER, STEP_CATCH_UP);
+    return run_until(PLAN_FAILOVER, STEP_CATCH_UP);
+}
+
+static void restarted_candidate_needs_its_holder(void **state)
+{
+    (void)state;
+    const struct fsm_plan *plan = begin_to_fetch();
     lose(DB3);
     run(15000);
     assert_non_null(strstr(PHRASE_SHOWN(plan->reason), "db2 cannot fetch what only db3 has"));
     assert_true(w->servers[DB2].read_only);
+}
+
+static void assert_advice(const char *refusal, const char *advice)
+{
+    const struct fsm_plan *plan = begin_to_fetch();
+    w->servers[DB3].refusal = refusal;
+    run(4000);
+    assert_non_null(strstr(PHRASE_SHOWN(plan->reason), advice));
+}
+
+/* The receiver's error is cut before MariaDB says "purged". */
+static void holder_has_purged_its_logs(void **state)
+{
+    (void)state;
+    assert_advice("!1236: Could not find GTID state requested by slave in any binlog files", "logs are purged");
+}
+
+static void holder_has_another_history(void **state)
+{
+    (void)state;
+    assert_advice("!1236: connecting slave requested to start from GTID 0-2-8, which is not in the master's binlog",
+                  "it refuses db2, whose history may differ");
 }
 
 static void one_acker_of_three_proves_nothing(void **state)
@@ -622,6 +649,8 @@ int main(void)
         T(failover_lowers_k_where_allowed),
         T(lossless_failover_waits_for_k),
         T(restarted_candidate_needs_its_holder),
+        T(holder_has_purged_its_logs),
+        T(holder_has_another_history),
         T(one_acker_of_three_proves_nothing),
         T(partner_that_does_not_attach_is_replaced),
         T(partner_takes_the_place_of_the_first_acker),
