@@ -298,7 +298,7 @@ void fsm_plan_interrupt(struct fsm_apply *a, struct fsm_cluster *cluster, enum p
     struct text reason = TEXT_ON(buffer);
 
     if (plan == NULL) return;
-    if (fsm_kind_of(plan)->undo != NULL) fsm_kind_of(plan)->undo(cluster, plan);
+    if (fsm_kind_of(plan)->undo != NULL) fsm_kind_of(plan)->undo(a->state, cluster, plan);
     plan->state = PLAN_STATE_FAILED;
     plan->ended = a->command->time;
     phrase_add(&reason, a->state->version, &(struct phrase_use){.code = why});
@@ -336,7 +336,7 @@ enum fsm_code fsm_apply_plan_end(struct fsm_apply *a)
     code = check_end(a, s.plan);
     if (code != FSM_OK) return code;
     FSM_TEXT_SET(s.plan->reason, c->reason);
-    if (fsm_kind_of(s.plan)->undo != NULL) fsm_kind_of(s.plan)->undo(s.cluster, s.plan);
+    if (fsm_kind_of(s.plan)->undo != NULL) fsm_kind_of(s.plan)->undo(a->state, s.cluster, s.plan);
     s.plan->state = c->state;
     s.plan->ended = a->command->time;
     s.cluster->plan = 0;

@@ -77,7 +77,7 @@ struct fsm_kind {
     bool (*holds_reigns)(const struct fsm_plan *plan);
     /* Called when the plan fails or is aborted: undoes changes that must not stay after an unfinished plan. NULL: there
      * are none. */
-    void (*undo)(struct fsm_cluster *cluster, struct fsm_plan *plan);
+    void (*undo)(const struct fsm_state *state, struct fsm_cluster *cluster, struct fsm_plan *plan);
     /* True while only continuing is safe, so that the plan cannot be aborted. NULL: never. */
     bool (*must_go_on)(const struct fsm_plan *plan);
     /* Checks its invariants while it runs: returns NULL, or the broken rule. */

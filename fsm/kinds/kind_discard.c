@@ -205,8 +205,9 @@ static void enact_repoint(const struct fsm_step_context *s)
 }
 
 /* Before APPLY nothing is changed, so the operator decides again. */
-static void undo(struct fsm_cluster *cluster, struct fsm_plan *plan)
+static void undo(const struct fsm_state *state, struct fsm_cluster *cluster, struct fsm_plan *plan)
 {
+    (void)state;
     if (!is_for_fork(plan) && !cluster->ring.is_undoing) cluster->ring.absence = ABSENCE_LOST;
 }
 

@@ -94,6 +94,16 @@ static enum fsm_code check_revoke(const struct fsm_step_context *s)
     return code == FSM_OK && fsm_step_is_short_cut(s->c) ? check_short_cut(s) : code;
 }
 
+/* The incarnations in which they join: fold_into_old_reign() needs them. */
+static void note_ackers(const struct fsm_step_context *s)
+{
+    struct fsm_reign *reign = fsm_step_reign(s);
+
+    for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
+        if (fsm_set_has(reign->ackers & fsm_plan_ackers(s->plan), i)) reign->started_s[i] = s->c->started_s[i];
+    }
+}
+
 static void list_reign(const struct fsm_step_context *s)
 {
     fsm_note_candidate(s);
@@ -102,6 +112,7 @@ static void list_reign(const struct fsm_step_context *s)
     fsm_reign_begin(s, s->c->acker);
     fsm_strays_list(s->cluster, s->plan);
     if (s->plan->from != s->plan->to) fsm_fork_note(s->a, s->cluster, s->plan->target);
+    else if (s->a->state->version >= 3) note_ackers(s);
 }
 
 static void enact_revoke(const struct fsm_step_context *s)
@@ -412,9 +423,34 @@ static bool holds_reigns(const struct fsm_plan *plan)
     return plan->step > STEP_REVOKE && plan->step < STEP_REPOINT;
 }
 
-/* Once OPEN is done the old reigns are history. Before that they may acknowledge again (A8); so may the new one. */
-static void undo(struct fsm_cluster *cluster, struct fsm_plan *plan)
+/* True when a master that was to continue has had no client since its proven reign, so that this proof still holds. */
+static bool keeps_proof(const struct fsm_state *state, const struct fsm_cluster *cluster, const struct fsm_plan *plan)
 {
+    if (state->version < 3 || plan->from != plan->to || plan->step != STEP_ESTABLISH) return false;
+    if (plan->step_at[STEP_OPEN].us != 0) return false; /* It may be open. */
+    if (cluster->reigns[0].k == 0) return false;        /* A7: its semi-sync may be off. */
+    if (plan->ended_reigns_n != 1) return false;        /* A4: its row may hide that of another candidate. */
+    return plan->ended_reigns[0].lossless;
+}
+
+/* As after a plan REOPEN that failed, the old reign gets the new ackers (A1) and the lower k (A9). */
+static void fold_into_old_reign(struct fsm_cluster *cluster, struct fsm_plan *plan)
+{
+    struct fsm_reign *old = &plan->ended_reigns[0], *unopened = &cluster->reigns[0];
+
+    MARK(failover_keeps_proof_of_master);
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (fsm_set_has(unopened->ackers & ~old->ackers, i)) old->started_s[i] = unopened->started_s[i];
+    }
+    old->ackers |= unopened->ackers;
+    if (unopened->k < old->k) old->k = unopened->k;
+    cluster->reigns_n = 0;
+}
+
+/* Once OPEN is done the old reigns are history. Before that they may acknowledge again (A8); so may the new one. */
+static void undo(const struct fsm_state *state, struct fsm_cluster *cluster, struct fsm_plan *plan)
+{
+    if (keeps_proof(state, cluster, plan)) fold_into_old_reign(cluster, plan);
     if (plan->step < STEP_REPOINT) fsm_reigns_restore(cluster, plan);
     /* Its verdict has not come, so it has not closed a master that is read-only later, unless fsm_has_late_verb(). */
     bool is_unneeded = phrase_has(plan->reason, PHRASE_works_again) || phrase_has(plan->reason, PHRASE_evidence_gone);

@@ -74,8 +74,9 @@ static const struct fsm_kind_step steps[] = {
 };
 
 /* A master that this plan leaves closed must not look closed by hand: fsm_has_unfinished_move(). */
-static void undo(struct fsm_cluster *cluster, struct fsm_plan *plan)
+static void undo(const struct fsm_state *state, struct fsm_cluster *cluster, struct fsm_plan *plan)
 {
+    (void)state;
     if (!fsm_site_has_moved(plan) && !stops_waiting(plan)) cluster->epoch_used++;
 }
 

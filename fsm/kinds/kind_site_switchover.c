@@ -81,8 +81,9 @@ static bool must_go_on(const struct fsm_plan *plan)
 }
 
 /* A master that this plan leaves closed must not look closed by hand: fsm_has_unfinished_move(). */
-static void undo(struct fsm_cluster *cluster, struct fsm_plan *plan)
+static void undo(const struct fsm_state *state, struct fsm_cluster *cluster, struct fsm_plan *plan)
 {
+    (void)state;
     if (must_go_on(plan) && !fsm_site_has_moved(plan)) cluster->epoch_used++;
 }
 

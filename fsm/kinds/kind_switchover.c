@@ -173,8 +173,9 @@ bool fsm_plan_switches_back(const struct fsm_plan *plan)
 }
 
 /* A master that this plan leaves closed must not look closed by hand: fsm_has_unfinished_move(). */
-static void undo(struct fsm_cluster *cluster, struct fsm_plan *plan)
+static void undo(const struct fsm_state *state, struct fsm_cluster *cluster, struct fsm_plan *plan)
 {
+    (void)state;
     if (!must_go_on(plan) && !fsm_plan_switches_back(plan)) cluster->epoch_undone = plan->epoch;
     if (plan->step == STEP_OPEN) cluster->epoch_used++;
 }

@@ -91,6 +91,9 @@ void failover_promote(struct work *w)
         struct fsm_cmd_plan_step *step = work_advance(w, STEP_ESTABLISH);
         step->acker = acker;
         step->partners = partners;
+        for (uint8_t i = 0; to == w->plan->from && i < w->cluster->servers_n; i++) {
+            if (fsm_set_has(fsm_set_one(acker) | partners, i)) step->started_s[i] = facts_of(w, i)->started_s;
+        }
         step->started_s[to] = work_reading(w, to, VERB_PROMOTE)->started_s;
         collect_add_missed(w, step->evidence);
     } else if (work_step_ms(w) >= WORK_GIVE_UP_MS) {

@@ -343,10 +343,10 @@ static void a_false_beginning_leaves_no_unfinished_move(void **state)
     cluster->epoch_used = plan->epoch = cluster->epoch + 1;
     assert_int_equal(decide(), ENDS_UNNEEDED);
     (void)TEXT_COPY(plan->reason, update.command.u.plan_end.reason);
-    fsm_kind_of(plan)->undo(cluster, plan);
+    fsm_kind_of(plan)->undo(&h->state, cluster, plan);
     assert_true(fsm_has_unfinished_move(cluster));
     plan->is_early = true;
-    fsm_kind_of(plan)->undo(cluster, plan);
+    fsm_kind_of(plan)->undo(&h->state, cluster, plan);
     assert_false(fsm_has_unfinished_move(cluster));
 }
 
@@ -362,7 +362,7 @@ static void a_master_that_a_late_verb_has_closed_is_not_closed_by_hand(void **st
     assert_int_equal(decide(), ENDS_UNDECIDED);
     (void)TEXT_COPY(plan->reason, update.command.u.plan_end.reason);
     assert_null(strstr(PHRASE_SHOWN(plan->reason), "nothing was changed"));
-    fsm_kind_of(plan)->undo(cluster, plan);
+    fsm_kind_of(plan)->undo(&h->state, cluster, plan);
     cluster->plan = 0;
     cluster->reigns[0].started_s[DB1] = read_by(0, DB1)->facts.started_s;
 
