@@ -270,6 +270,25 @@ static bool finish(struct work *w)
     return true;
 }
 
+/* True when the leader reaches the reader, and the candidate does not. */
+static bool is_out_of_reach(const struct work *w, const struct reader *r)
+{
+    const struct verb_outcome *o = work_outcome(w, w->plan->to, VERB_LINK);
+    if (!r->is_cut || ring_master(w, r->cluster) == NULL) return false;
+    return o != NULL && o->state != VERB_STATE_DONE && !o->refused;
+}
+
+/* With this reason the next plan tries another candidate (choose_failed_turns_n). */
+static void fail_out_of_reach(struct work *w, const char *reader, const char *error)
+{
+    char advice[FSM_TEXT_SIZE];
+    const char *to = work_name(w, w->plan->to);
+    MARK(collect_does_not_reach_reader);
+    TEXT_FORMAT(advice, "let %s reach it, or bring back %s (last resort: regent failover %s --accept-loss)", to,
+                work_name(w, w->plan->from), w->cluster->name);
+    WORK_FAIL(w, cannot_fetch, to, reader, advice, error);
+}
+
 bool collect_step(struct work *w)
 {
     struct reader r;
@@ -289,7 +308,8 @@ bool collect_step(struct work *w)
         MARK(collect_awaits_long_transaction);
         return true;
     }
-    WORK_FAIL(w, not_collected, work_name(w, to), name, work_name(w, w->plan->from), w->cluster->name, why);
+    if (is_out_of_reach(w, &r)) fail_out_of_reach(w, name, why);
+    else WORK_FAIL(w, not_collected, work_name(w, to), name, work_name(w, w->plan->from), w->cluster->name, why);
     return true;
 }
 

@@ -360,7 +360,7 @@ unsigned choose_failed_fetches_n(const struct work *w, uint8_t holder)
 {
     unsigned n = 0;
     FOR_EACH_PLAN(w, p) {
-        n += p->holder == holder && is_failed_fetch(w, p);
+        n += p->step == STEP_CATCH_UP && p->holder == holder && is_failed_fetch(w, p);
     }
     return n;
 }
@@ -369,7 +369,8 @@ unsigned choose_failed_turns_n(const struct work *w, uint8_t server)
 {
     unsigned n = 0;
     FOR_EACH_PLAN(w, p) {
-        n += p->to == server && p->holder != FSM_SERVER_NONE && is_failed_fetch(w, p) && work_reads(w, p->holder);
+        if (p->to != server || !is_failed_fetch(w, p)) continue;
+        n += p->step == STEP_PROMOTE || (p->holder != FSM_SERVER_NONE && work_reads(w, p->holder));
     }
     return n;
 }
@@ -411,6 +412,7 @@ static bool has_turn_before(const struct work *w, uint8_t server, uint8_t other)
 {
     if (choose_failed_turns_n(w, server) >= choose_failed_turns_n(w, other)) return false;
     if (backlog_ms(w, server) > 0) return false; /* The other one may succeed before that is executed. */
+    if (ackers_are_too_few(w, server, 0)) return false; /* It could not open, so no further plan would begin. */
     MARK(choose_takes_turns);
     return true;
 }

@@ -12,7 +12,7 @@ const char *choose_fitness_problem(const struct work *w, uint8_t server);
 const char *choose_rule_problem(const struct work *w, uint8_t server, bool is_named);
 /* How many failovers of this outage could not fetch from that server. */
 unsigned choose_failed_fetches_n(const struct work *w, uint8_t holder);
-/* How many of them had that candidate, and a holder that still answers. */
+/* How many of them had that candidate, and failed for a holder that still answers, or for another cluster (R2). */
 unsigned choose_failed_turns_n(const struct work *w, uint8_t server);
 /* Both for a server that an operator chose. Otherwise a delayed replica (MASTER_DELAY) is neither candidate nor
  * acker; an operator can have it promoted once its source is gone and it has executed all that it received. */
