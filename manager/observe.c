@@ -163,19 +163,57 @@ static int64_t note_hung(struct observe_server *s, const struct view_facts *was,
     return is_long ? mono_since_ms(s->started_at, s->hung_since) : 0;
 }
 
-/* True when a decision may depend on the difference between two probes. */
-static bool facts_differ(const struct view_facts *a, const struct view_facts *b)
+static bool roles_differ(const struct view_facts *a, const struct view_facts *b)
 {
     if (a->ndb.has_epoch_in_file != b->ndb.has_epoch_in_file) return true;
     if (a->set != b->set || a->read_only != b->read_only || a->source_clients != b->source_clients) return true;
     if (a->source_on != b->source_on || a->replica_on != b->replica_on || a->channels_n != b->channels_n) return true;
-    if (a->token != b->token || a->started_s != b->started_s || a->wait_sessions != b->wait_sessions) return true;
+    if (a->token != b->token || a->started_s != b->started_s) return true;
     if (!text_equal(a->identity, b->identity)) return true;
     for (uint8_t i = 0; i < a->channels_n && i < VIEW_CHANNELS_MAX; i++) {
         const struct view_channel *x = &a->channels[i], *y = &b->channels[i];
         if (x->io != y->io || x->applier != y->applier || x->source_port != y->source_port) return true;
     }
     return false;
+}
+
+/* True when a decision may depend on the difference between two probes. */
+static bool facts_differ(const struct view_facts *a, const struct view_facts *b)
+{
+    return roles_differ(a, b) || a->wait_sessions != b->wait_sessions;
+}
+
+/* See view_trail. */
+static bool is_steady(const struct view_facts *a, const struct view_facts *b)
+{
+    if (roles_differ(a, b) || a->binlog_on != b->binlog_on) return false;
+    if (a->source_enabled != b->source_enabled || a->replica_enabled != b->replica_enabled) return false;
+    if (a->after_sync != b->after_sync || a->wait_no_replica != b->wait_no_replica) return false;
+    if (a->source_timeout_ms != b->source_timeout_ms || a->mysql.acks_n != b->mysql.acks_n) return false;
+    return a->channels[0].source_server_id == b->channels[0].source_server_id;
+}
+
+/* Keeps the positions of 'last', before the answer 'is' replaces it. */
+static void note_trail(struct observe_server *s, const struct view_observation *last, const struct view_facts *is,
+                       struct mono now)
+{
+    struct view_trail *trail = &s->owner->clusters[s->cluster]->view.trails[s->server];
+    if (last->outcome != VIEW_OK || !is_steady(&last->facts, is)) {
+        trail->n = 0;
+        s->steady_at = now;
+        return;
+    }
+    if (trail->n > 0 && mono_since_ms(s->ok_at, s->earlier[0].ok_at) < OBSERVE_TRAIL_MS) return;
+    if (trail->n < VIEW_EARLIER_MAX) trail->n++;
+    for (uint8_t i = trail->n - 1; i > 0; i--) {
+        trail->earlier[i] = trail->earlier[i - 1];
+        s->earlier[i] = s->earlier[i - 1];
+    }
+    s->earlier[0].asked_at = s->ok_asked_at;
+    s->earlier[0].ok_at = s->ok_at;
+    trail->earlier[0].no_tx = last->facts.no_tx;
+    (void)TEXT_COPY(trail->earlier[0].binlog, last->facts.binlog);
+    (void)TEXT_COPY(trail->earlier[0].received, last->facts.channels[0].received);
 }
 
 static void note_failure_run(struct observe_server *s, struct view_observation *mine, struct mono now)
@@ -301,6 +339,7 @@ static void note_attempt(struct observe *o, struct observe_server *s, enum view_
     struct mono now = now_of(o);
     bool changed = mine->outcome != outcome || outcome == VIEW_REFUSED;
 
+    if (facts) note_trail(s, mine, facts, now);
     mine->outcome = outcome;
     s->knows_plugins = facts != NULL;
     TEXT_COPY_MARKED(mine->error, error);

@@ -21,6 +21,7 @@ enum {
     OBSERVE_BINLOG_MS = 60000,   /* Between two questions about the binary log, while there is no answer. */
     OBSERVE_GRANTS_MS = 10000,   /* Between two questions that show whether a grant is missing. */
     OBSERVE_REST_MS = 1000,      /* Longest time for which rounds pass over a cluster. */
+    OBSERVE_TRAIL_MS = 250,      /* Least time between two earlier positions: a receiver may be that late. */
     OBSERVE_BEAT_MS = 10,        /* See observe_due_at(). */
     OBSERVE_REPORT_MS = 100,     /* Least time allowed for the way of a report; group/report_delay.h adds delays. */
     VIEW_HEARD_MS = 2000,        /* A manager without a report for this time (and four probe periods) is not heard. */
@@ -57,6 +58,8 @@ struct observe_server {
     struct mono back_at;       /* It answered again, after attempts had failed. */
     struct mono stopped_at;    /* Since then the same threads were seen stopped. */
     struct mono moved_at;      /* The executed position was seen to change, or was seen first. */
+    struct mono steady_at;     /* The times of view_trail. */
+    struct { struct mono asked_at, ok_at; } earlier[VIEW_EARLIER_MAX];
     int64_t took_ms; /* Duration of the last probe with a complete answer. */
     bool knows_plugins;          /* From the last answer: for probe_write_again(). */
     struct mono binlog_asked_at; /* The question of probe_write_binlog() was sent to this incarnation. */

@@ -147,6 +147,15 @@ static int64_t idle_of(const struct observe_server *s, unsigned channel, struct 
     return idle_ms > s->took_ms ? idle_ms - s->took_ms : 0;
 }
 
+static void fill_trail_ages(const struct observe_server *s, struct view_trail *trail, struct mono now)
+{
+    trail->steady_ms = age_of(now, s->steady_at);
+    for (uint8_t i = 0; i < trail->n; i++) {
+        trail->earlier[i].age_ms = age_of(now, s->earlier[i].ok_at);
+        trail->earlier[i].asked_ms = age_of(now, s->earlier[i].asked_at) + 1; /* Rounded up, as took_ms. */
+    }
+}
+
 static void fill_own_ages(struct observe_cluster *cl, struct mono now)
 {
     struct view_manager *mine = &cl->view.managers[cl->view.self];
@@ -160,6 +169,7 @@ static void fill_own_ages(struct observe_cluster *cl, struct mono now)
         v->back_ms = age_of(now, s->back_at);
         v->proxies = observe_proxies(s, now);
         v->failing_ms = mono_is_set(s->failing_since) ? mono_since_ms(now, s->failing_since) : 0;
+        fill_trail_ages(s, &cl->view.trails[i], now);
         v->facts.acked_ms = age_of(now, s->acked_at);
         v->facts.unmoved_ms = age_of(now, s->moved_at);
         v->facts.held_up_ms = age_of(now, s->held_up_since);

@@ -483,6 +483,25 @@ struct view_reading {
     uint64_t no_tx;
 };
 
+/* The positions in an earlier probe of this manager. */
+struct view_earlier {
+    int64_t age_ms, asked_ms; /* Since its answer, and since its request. */
+    uint64_t no_tx;
+    char binlog[FSM_GTID_SIZE];
+    char received[FSM_GTID_SIZE]; /* By its first channel. */
+};
+
+enum { VIEW_EARLIER_MAX = 2 };
+
+/* A busy master is ahead of any replica that is read at the same moment, and all probes may stay in step for good. So a
+ * manager keeps earlier positions, while its probes find the same incarnation, token, semi-sync settings and source,
+ * and none fails: in all that, the newest facts speak for those probes too. */
+struct view_trail {
+    int64_t steady_ms; /* Since the first answer of that run. */
+    uint8_t n;
+    struct view_earlier earlier[VIEW_EARLIER_MAX]; /* The younger one first. */
+};
+
 enum { VIEW_READERS_MAX = FSM_SERVERS_MAX + 8 };
 
 /* The sessions to which a master sends its binary log, the youngest first. */
@@ -547,6 +566,7 @@ struct view {
     uint8_t self;
     struct view_manager managers[VIEW_MANAGERS_MAX];
     struct view_reading readings[FSM_SERVERS_MAX]; /* The newest of each server, by this manager's verbs. */
+    struct view_trail trails[FSM_SERVERS_MAX];
     /* The replication account that this manager's credentials file has for each server alone; "": none. */
     char own_users[FSM_SERVERS_MAX][VIEW_USER_SIZE];
     struct view_readers readers; /* As this manager has read them last. */

@@ -48,6 +48,11 @@ const struct view_observation *evidence_best(const struct fsm_cluster *cluster, 
 const struct view_observation *evidence_asked_last(const struct fsm_cluster *cluster, const struct view *view,
                                                    uint8_t server);
 
+/* The positions of 'server' in the leader's earlier probe (nth: 0), or in the one before (1): see view_trail. NULL:
+ * there is no recent one that was requested after an event 'since_ms' ago, or the server is not reached now. */
+const struct view_earlier *evidence_earlier(const struct fsm_cluster *cluster, const struct view *view, uint8_t server,
+                                            unsigned nth, int64_t since_ms);
+
 /* The newest facts of any heard manager, however old; not 'set' when there are none. Use them for a server that is
  * lost: the leader may have restarted since, or have been cut off from it long before. */
 const struct view_facts *evidence_last_facts(const struct view *view, uint8_t server);

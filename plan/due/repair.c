@@ -46,7 +46,10 @@ bool repair_has_received(const struct work *w, uint8_t server, int64_t within_ms
             return true;
         }
     }
-    return false;
+    const struct view_earlier *e = evidence_earlier(w->cluster, w->in->view, w->cluster->master, 0, within_ms);
+    if (e == NULL || !position_contains(w->cluster->flavour, received, e->binlog)) return false;
+    MARK(received_by_earlier_probe);
+    return true;
 }
 
 /* The binary log of a restored server lacks the domains that have been idle since. */

@@ -105,6 +105,14 @@ const struct view_observation *evidence_asked_last(const struct fsm_cluster *clu
     return last(cluster, view, server, evidence_asked_ms);
 }
 
+const struct view_earlier *evidence_earlier(const struct fsm_cluster *cluster, const struct view *view, uint8_t server,
+                                            unsigned nth, int64_t since_ms)
+{
+    if (!evidence_reached(cluster, view, server) || nth >= view->trails[server].n) return NULL;
+    const struct view_earlier *e = &view->trails[server].earlier[nth];
+    return e->age_ms <= (nth + 1) * evidence_fresh_ms(cluster) && e->asked_ms < since_ms ? e : NULL;
+}
+
 bool evidence_has_older(const struct fsm_cluster *cluster, const struct view *view, int64_t since_ms)
 {
     for (uint8_t m = 0; m < view->managers_n; m++) {

@@ -47,6 +47,15 @@ static bool is_beyond_site(const struct work *w, const char *position, const str
     return false;
 }
 
+/* True when only the order of two probes lets it seem ahead: its position in the probe before is in the master's log. */
+static bool is_only_read_later(const struct work *w, uint8_t server, const struct view_observation *master)
+{
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    const struct view_earlier *e = evidence_earlier(w->cluster, w->in->view, server, 0, INT64_MAX);
+    if (e == NULL || o->facts.channels_n != 1 || evidence_is_after(master, o->age_ms)) return false;
+    return e->received[0] != '\0' && !is_ahead(w->cluster->flavour, e->received, &master->facts);
+}
+
 bool ahead_seems(const struct work *w, uint8_t server)
 {
     const struct view_observation *master = open_master(w), *o = evidence_self(w->in->view, server);
@@ -56,7 +65,7 @@ bool ahead_seems(const struct work *w, uint8_t server)
     if (ch == NULL || evidence_is_foreign(w->cluster, server, &o->facts)) return false;
     enum fsm_flavour flavour = w->cluster->flavour;
     if (o->facts.outside_n == 0 && is_beyond_site(w, ch->received, &master->facts)) return true;
-    if (!is_ahead(flavour, ch->received, &master->facts)) return false;
+    if (!is_ahead(flavour, ch->received, &master->facts) || is_only_read_later(w, server, master)) return false;
     /* On MySQL the replica itself may have used a number of the master. */
     return !errant_is_in(w, ch->received) || is_ahead(flavour, ch->retrieved, &master->facts);
 }

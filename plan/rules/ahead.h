@@ -9,7 +9,7 @@
 #include "plan/rules/work.h"
 
 /* True when 'server' has received more of the master than the master's binary log holds. On a busy cluster also true
- * for a moment, because the master was read first. */
+ * until the replica's second probe with the same source, because the master was read first. */
 bool ahead_seems(const struct work *w, uint8_t server);
 
 /* Certain: true when 'server' had received a transaction of the master that the master's binary log lacked later on. */

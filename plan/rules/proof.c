@@ -197,49 +197,108 @@ static const struct view_observation *reading_between(const struct work *w, uint
     return best;
 }
 
-/* True when it skips what the master commits now, and still acknowledges it (plan/rules/ahead.h). 'm' was requested
- * later. */
-static bool is_ahead(const struct work *w, uint8_t master, const struct view_observation *acker,
-                     const struct view_observation *m)
+/* A position of the master, then what each acker has received, then the master again. */
+struct sequence {
+    const char *since;
+    const char *received[FSM_SERVERS_MAX]; /* NULL: it was not read in between, in its present incarnation. */
+    const struct view_facts *again;
+};
+
+/* From the last readings of all managers, of which 'm' are the oldest and the newest one of the master. */
+static void order_last(const struct work *w, uint8_t master, const struct view_observation *const m[2],
+                       struct sequence *q)
 {
-    const struct view_channel *ch = evidence_channel_from(w->cluster, &acker->facts, master);
-    return ch != NULL && position_is_ahead_of(w->cluster->flavour, ch->received, &m->facts);
+    *q = (struct sequence){.since = m[0]->facts.binlog, .again = &m[1]->facts};
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_observation *last = best_reading(w, i), *o = reading_between(w, i, m);
+        if (last == NULL || o == NULL || last->facts.started_s != o->facts.started_s || !o->facts.replica_on) continue;
+        const struct view_channel *ch = evidence_channel_from(w->cluster, &o->facts, master);
+        q->received[i] = ch != NULL ? ch->received : "";
+    }
 }
 
-bool proof_find(const struct work *w, uint8_t master, fsm_set ackers, unsigned spares_n, struct proof *proof)
+/* How long ago a plan ended, or the proof was withdrawn: the later of the two. INT64_MAX: neither. */
+static int64_t calm_ms(const struct work *w)
 {
-    const struct view_observation *m[2];
-    if (ackers == 0 || !read_twice(w, master, fsm_set_count(ackers), m)) return false;
-    const struct fsm_reign *reign = reign_of(w, master);
-    if (proof_stranger(w, master, reign->k > 1 ? reign->ackers : ackers) != NULL) return false;
+    int64_t plan_ms = work_ended_ms(w), event_ms = work_event_ms(w, "reign.unproven");
+    if (plan_ms < 0) plan_ms = INT64_MAX;
+    return event_ms >= 0 && event_ms < plan_ms ? event_ms : plan_ms;
+}
+
+/* From three successive probes of the leader, for a busy master that all managers read at the same moments. 'newest' is
+ * the newest reading of the master. False when there are no such probes. */
+static bool order_earlier(const struct work *w, uint8_t master, const struct view_facts *newest, struct sequence *q)
+{
+    const struct view *view = w->in->view;
+    const struct view_observation *again = reading(w, view->self, master);
+    const struct view_earlier *first = evidence_earlier(w->cluster, view, master, 1, calm_ms(w));
+    if (again == NULL || first == NULL || first->binlog[0] == '\0') return false;
+    if (first->no_tx != newest->no_tx || again->facts.no_tx != newest->no_tx) return false;
+    if (again->facts.started_s != newest->started_s) return false;
+    *q = (struct sequence){.since = first->binlog, .again = &again->facts};
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_observation *last = best_reading(w, i), *own = reading(w, view->self, i);
+        const struct view_earlier *between = evidence_earlier(w->cluster, view, i, 0, first->age_ms);
+        if (last == NULL || own == NULL || between == NULL || !evidence_is_after(again, between->age_ms)) continue;
+        if (last->facts.started_s != own->facts.started_s || !own->facts.replica_on) continue;
+        const struct view_channel *ch = evidence_channel_from(w->cluster, &own->facts, master);
+        if (ch != &own->facts.channels[0] || ch->io != VIEW_IO_YES) continue;
+        /* Else another server, or another incarnation, may have acknowledged what came after that position. */
+        if (view->trails[i].steady_ms < first->asked_ms) continue;
+        q->received[i] = between->received;
+    }
+    return true;
+}
+
+/* Fills the ackers' part of 'proof'. */
+static bool shows_proof(const struct work *w, const struct sequence *q, fsm_set ackers, unsigned spares_n,
+                        struct proof *proof)
+{
     unsigned lagging_n = 0;
-    *proof = (struct proof){.since = m[0]->facts.binlog, .no_tx = m[1]->facts.no_tx};
-    proof->started_s[master] = m[1]->facts.started_s;
+    *proof = (struct proof){.since = q->since, .no_tx = q->again->no_tx};
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(ackers, i)) continue;
-        if (w->cluster->servers[i].state == SERVER_QUARANTINED) return false;
-        const struct view_observation *last = best_reading(w, i), *o = reading_between(w, i, m);
-        if (last == NULL || o == NULL || last->facts.started_s != o->facts.started_s) return false;
-        if (!last->facts.replica_enabled || !last->facts.replica_on || !o->facts.replica_on) return false;
-        if (is_ahead(w, master, o, m[1])) return false;
+        if (w->cluster->servers[i].state == SERVER_QUARANTINED || q->received[i] == NULL) return false;
+        const struct view_facts *last = &best_reading(w, i)->facts;
+        if (!last->replica_enabled || !last->replica_on) return false;
+        /* It skips what the master commits now, and still acknowledges it (plan/rules/ahead.h). */
+        if (position_is_ahead_of(w->cluster->flavour, q->received[i], q->again)) return false;
         /* It was started by hand after a power cut, and cannot execute what it acknowledges (A10). */
-        if (last->facts.channels[0].sql_errno == RELAY_LOG_MYSQL_UNREADABLE) return false;
-        if (has_received(w, master, &o->facts, proof->since)) proof->started_s[i] = o->facts.started_s;
+        if (last->channels[0].sql_errno == RELAY_LOG_MYSQL_UNREADABLE) return false;
+        if (position_contains(w->cluster->flavour, q->received[i], q->since)) proof->started_s[i] = last->started_s;
         else lagging_n++;
     }
     return lagging_n <= spares_n;
 }
 
+bool proof_find(const struct work *w, uint8_t master, fsm_set ackers, unsigned spares_n, struct proof *proof)
+{
+    const struct view_observation *m[2];
+    struct sequence q;
+    if (ackers == 0 || !read_twice(w, master, fsm_set_count(ackers), m)) return false;
+    const struct fsm_reign *reign = reign_of(w, master);
+    if (proof_stranger(w, master, reign->k > 1 ? reign->ackers : ackers) != NULL) return false;
+    order_last(w, master, m, &q);
+    if (!shows_proof(w, &q, ackers, spares_n, proof)) {
+        if (!order_earlier(w, master, &m[1]->facts, &q) || !shows_proof(w, &q, ackers, spares_n, proof)) return false;
+        MARK(proof_by_earlier_probes);
+    }
+    proof->started_s[master] = q.again->started_s;
+    return true;
+}
+
 bool proof_has_caught_up(const struct work *w, uint8_t master, fsm_set ackers, int64_t within_ms)
 {
-    /* Only the leader's own reading: the age of another manager's reading is known only roughly. */
+    /* Only the leader's own readings: the age of another manager's reading is known only roughly. */
     const struct view_observation *m = reading(w, w->in->view->self, master);
     if (m == NULL || !evidence_is_after(m, within_ms)) return false;
+    const struct view_earlier *earlier = evidence_earlier(w->cluster, w->in->view, master, 0, within_ms);
+    const char *position = earlier != NULL ? earlier->binlog : m->facts.binlog;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(ackers, i)) continue;
         const struct view_observation *o = best_reading(w, i);
         /* The age of this reading does not matter: an incarnation never loses what it received. */
-        if (o == NULL || !o->facts.replica_on || !has_received(w, master, &o->facts, m->facts.binlog)) return false;
+        if (o == NULL || !o->facts.replica_on || !has_received(w, master, &o->facts, position)) return false;
     }
     return true;
 }

@@ -32,12 +32,13 @@ bool proof_sees_other(const struct work *w, uint8_t master, fsm_set ackers);
 
 /* Finds a position g of 'master' such that all 'ackers' have received g, while no other server was attached and no
  * commit skipped the acknowledgement (A7): the managers' oldest recent reading of the master names g, then the ackers
- * were read, then the master again, in the same incarnations. Returns false when these observations do not show it.
+ * were read, then the master again, in the same incarnations. Failing that, the leader's own earlier probes give these
+ * three readings. Returns false when the observations do not show it.
  * At most 'spares_n' ackers may lack g; the proof leaves them out. */
 bool proof_find(const struct work *w, uint8_t master, fsm_set ackers, unsigned spares_n, struct proof *proof);
 
-/* True when all 'ackers' have received what 'master' had committed at this leader's last reading, which was made less
- * than 'within_ms' ago. */
+/* True when all 'ackers' have received what 'master' had committed at a reading that this leader has made less than
+ * 'within_ms' ago. */
 bool proof_has_caught_up(const struct work *w, uint8_t master, fsm_set ackers, int64_t within_ms);
 
 /* Withdraws the proof of the current reign when what it rests on has changed: proposes, and returns true. */

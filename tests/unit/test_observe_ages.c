@@ -102,6 +102,43 @@ static void what_was_seen_here_grows_old(void **state)
     assert_int_equal(seen(0, 1)->age_ms, 3);
 }
 
+static const struct view_trail *probe_after(int64_t ms, struct answer_server *s, const char *received)
+{
+    struct db_result answer;
+    fake_pass(f, ms);
+    observe_run(o);
+    s->channels[0].received = received;
+    answer_make(s, &answer);
+    assert_true(fake_fail(f, 1, PORT_PROBE, answer));
+    return &observe_view(o, 0)->trails[1];
+}
+
+static void earlier_positions_are_kept_while_nothing_else_changes(void **state)
+{
+    struct answer_server s = answer_replica();
+    (void)state;
+    assert_int_equal(probe_after(0, &s, "0-1-100")->n, 0);
+    assert_int_equal(probe_after(500, &s, "0-1-200")->n, 1);
+    assert_int_equal(probe_after(500, &s, "0-1-300")->n, 2);
+    const struct view_trail *trail = probe_after(500, &s, "0-1-400");
+    assert_string_equal(trail->earlier[0].received, "0-1-300");
+    assert_string_equal(trail->earlier[1].received, "0-1-200");
+    assert_int_equal(trail->earlier[1].age_ms, 1000);
+    assert_int_equal(trail->earlier[1].asked_ms, 1001);
+    assert_int_equal(trail->steady_ms, 1500);
+
+    const char **cells[] = {&s.uptime, &s.token, &s.clients, &s.source_enabled, &s.timeout, &s.channels[0].server_id};
+    for (size_t i = 0; i < ARRAY_LEN(cells); i++) {
+        *cells[i] = cells[i] == &s.source_enabled ? "1" : "7";
+        assert_int_equal(probe_after(500, &s, "0-1-400")->n, 0);
+        assert_int_equal(probe_after(500, &s, "0-1-400")->steady_ms, 500);
+    }
+    fake_pass(f, 500);
+    observe_run(o);
+    assert_true(fake_fail(f, 1, PORT_PROBE, FAKE_FULL));
+    assert_int_equal(probe_after(500, &s, "0-1-400")->n, 0);
+}
+
 static const char *voters; /* Their ids, in the order of the list. This manager is 3. */
 
 static uint8_t list_voters(void *ctx, struct port_manager *out, uint8_t max, uint8_t *self)
@@ -307,6 +344,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(all_that_another_told_grows_old),
         T(what_was_seen_here_grows_old),
+        T(earlier_positions_are_kept_while_nothing_else_changes),
         T(own_facts_move_when_a_voter_goes_and_returns),
         T(a_report_moves_with_its_manager_and_ends_with_it),
         T(a_cut_process_list_names_no_holder),
