@@ -288,13 +288,24 @@ static bool is_diverged(const struct work *w, uint8_t server)
            choose_is_errant(w, f->executed);
 }
 
+/* A replica has more than any reading of a busy master from before its last transaction, and the master may be lost
+ * since then. */
+static bool is_certainly_diverged(const struct work *w, uint8_t server)
+{
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    int64_t stopped_ms = o->age_ms + o->facts.stopped_ms;
+    int64_t had_ms = o->facts.unfed_ms > stopped_ms ? o->facts.unfed_ms : stopped_ms;
+    if (!is_diverged(w, server)) return false;
+    return work_is_read_after(w, w->cluster->master, had_ms) || choose_is_errant(w, o->facts.binlog);
+}
+
 bool follow_is_hopeless(const struct work *w, uint8_t server)
 {
     const struct view_channel *ch = only_channel(facts_of(w, server));
     if (ch == NULL || (ch->io != VIEW_IO_NO && ch->applier)) return false;
     if (!evidence_is_serving(w->cluster, facts_of(w, w->cluster->master))) return false;
     if (traits_of(w->cluster)->leaves_torn_binlog && may_pass_refusal(w, server)) return false;
-    return has_error(facts_of(w, server), ch) || (was_restarted(w, ch) && is_diverged(w, server));
+    return has_error(facts_of(w, server), ch) || (was_restarted(w, ch) && is_certainly_diverged(w, server));
 }
 
 /* A replaced master that runs would send the transactions that its successor lacks. */
@@ -364,8 +375,11 @@ static const char *refusal(const struct work *w, uint8_t server)
         return "a failover that did not finish has promoted it, and no replica is repaired until one does: see regent "
                "failover --dry-run";
     }
-    if (is_diverged(w, server)) {
+    if (is_certainly_diverged(w, server)) {
         return "it has transactions that the master lacks: save its data directory, then rebuild it";
+    }
+    if (is_diverged(w, server)) {
+        return "it has more than the master had at its last probe, so Regent compares them again: wait some seconds";
     }
     return NULL;
 }

@@ -131,6 +131,27 @@ static void test_a_replica_that_is_read_later_is_not_ahead(void **state)
     assert_true(ahead_seems(&x, DB2));
 }
 
+/* db3 has restarted, and has more than the master had at its last reading. */
+static void test_an_old_reading_of_the_master_condemns_no_replica(void **state)
+{
+    (void)state;
+    char said[FSM_TEXT_SIZE];
+    world_restart_and_forget(&w->servers[DB3]);
+    for (int is_master_newer = 0; is_master_newer <= 1; is_master_newer++) {
+        struct text t = TEXT_ON(said);
+        world_look(w);
+        world_position(own(DB1)->facts.binlog, 9000);
+        world_position(own(DB3)->facts.executed, 9005);
+        world_position(own(DB3)->facts.binlog, 9005);
+        own(DB3)->facts.stopped_ms = is_master_newer ? 1000 : 0;
+        assert_int_equal(follow_is_hopeless(&x, DB3), is_master_newer);
+        (void)plan_report_stopped(in.state, in.cluster, w->view, DB3, &t);
+        assert_int_equal(strstr(said, "rebuild it") != NULL, is_master_newer);
+    }
+    own(DB1)->outcome = VIEW_REFUSED;
+    assert_false(follow_is_hopeless(&x, DB3));
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, enrolled, teardown)
@@ -140,6 +161,7 @@ int main(void)
         T(test_an_acker_catches_up),
         T(test_a_replica_is_current),
         T(test_a_replica_that_is_read_later_is_not_ahead),
+        T(test_an_old_reading_of_the_master_condemns_no_replica),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
