@@ -457,6 +457,11 @@ static bool awaits_applier(const struct work *w, uint8_t server)
     if (!has_backlog(w->cluster, f) || was_restarted(w, only_channel(f))) return false;
     /* Nor does that of a delayed replica, until the plan has stopped its receiver. */
     if (f->channels[0].delay_s > 0 && f->channels[0].io == VIEW_IO_YES) return false;
+    /* Nor while a former master, now a replica, passes new writes on. */
+    if (f->channels[0].io == VIEW_IO_YES && f->channels[0].applier && follows_returned_master(w, server)) {
+        MARK(follow_ends_endless_backlog);
+        return false;
+    }
     return !is_returning(w, server) || (f->channels[0].applier && f->channels[0].io != VIEW_IO_YES);
 }
 

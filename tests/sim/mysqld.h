@@ -43,6 +43,7 @@ struct mysqld_options {
     bool binlog, log_replica_updates, gtid_strict, wait_no_slave, after_sync;
     bool ignores_duplicates; /* MariaDB: gtid_ignore_duplicates. */
     bool resolves_names;     /* skip_name_resolve is off. */
+    int64_t lag_us;          /* Its appliers execute nothing sooner than this after its arrival. */
     bool filters_binlog, filters_channels; /* binlog_ignore_db, replicate_ignore_db: a schema that no client writes. */
     uint64_t source_timeout_ms;
     uint32_t kill_conn_timeout_s, slave_net_timeout_s;

@@ -450,7 +450,9 @@ void applier_look(struct channel *c)
     struct mysqld *m = c->m;
     if (!c->sql || c->sql_is_stopping || m->is_held || c->is_applying || c->apply != 0) return;
     if (c->relay.head == c->relay.n && !is_at_tear(&c->relay)) return;
-    c->apply = sim_after(m->sim, m->node, work_us(m, 50, 400), on_apply, c);
+    int64_t wait_us = 0;
+    if (c->relay.head < c->relay.n) wait_us = c->relay.e[c->relay.head].at_us + m->now.lag_us - sim_now_us(m->sim);
+    c->apply = sim_after(m->sim, m->node, (wait_us > 0 ? wait_us : 0) + work_us(m, 50, 400), on_apply, c);
 }
 
 /* The schema comes with the transactions that make it. */

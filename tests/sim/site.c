@@ -229,6 +229,7 @@ static void make_server(struct site *site, unsigned i)
     options.boot_ms = (uint32_t)draw_log_number(line, "boot_ms", 200, 4000);
     options.sync_relay_log = draw_flag(line, "syncs_relay_log", 200000) ? 1 : 10000;
     if (line_has(line, "durable") && !line_flag(line, "durable", true)) options.sync_binlog = 0;
+    if (line_has(line, "lags")) options.lag_us = line_get_time(line, "lags");
     options.resolves_names = line_has(line, "resolves_names") && line_flag(line, "resolves_names", false);
     site->servers[i] = mysqld_new(site->world->sim, name, &options);
 }
