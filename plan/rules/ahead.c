@@ -47,7 +47,7 @@ static bool is_beyond_site(const struct work *w, const char *position, const str
     return false;
 }
 
-/* True when only the order of two probes lets it seem ahead: its position in the probe before is in the master's log. */
+/* True when only the order of two probes lets it seem ahead: the master has its position in the probe before. */
 static bool is_only_read_later(const struct work *w, uint8_t server, const struct view_observation *master)
 {
     const struct view_observation *o = evidence_self(w->in->view, server);
