@@ -9,6 +9,7 @@
 #include "fsm/job.h"
 #include "fsm/kind.h"
 #include "fsm/version.h"
+#include "lib/base/mark.h"
 #include "model/gtid/gtid.h"
 #include "model/passing.h"
 #include "model/position.h"
@@ -416,13 +417,19 @@ static bool is_master_lost(const struct work *w)
     return d.row == DIAGNOSIS_GONE || d.row == DIAGNOSIS_SILENT || d.row == DIAGNOSIS_WAITING;
 }
 
+/* No plan reads or cures them beside such a master, and none replaces it. False: it is read, or lost. */
+static bool add_unread_master(const struct work *w, struct text *t)
+{
+    if (read_master(w) != NULL || is_master_lost(w)) return false;
+    MARK(errant_awaits_unread_master);
+    text_addf(t, "leave it as it is, and find out why the managers cannot read %s", work_name(w, w->cluster->master));
+    return true;
+}
+
 static void add_ways(const struct work *w, uint8_t server, struct text *t)
 {
     const char *cluster = w->cluster->name, *name = work_name(w, server), *master = work_name(w, w->cluster->master);
-    if (read_master(w) == NULL && !is_master_lost(w)) {
-        text_addf(t, "leave it as it is, and find out why the managers cannot read %s", master);
-        return;
-    }
+    if (add_unread_master(w, t)) return;
     if (read_master(w) == NULL) {
         if (neutralise_helps_failover(w, server)) {
             neutralise_add_outlook(w, server, t);
@@ -455,6 +462,7 @@ static bool report_by_domains(const struct work *w, uint8_t server, struct text 
     text_addf(t, "%s (", s->state == SERVER_MEMBER ? ERRANT_REASON : PHRASE_SHOWN(s->reason));
     errant_add_of(w, server, t);
     text_add(t, "): ");
+    if (add_unread_master(w, t)) return true;
     if (s->state == SERVER_MEMBER) {
         neutralise_add_outlook(w, server, t);
     } else if (read_master(w) == NULL) {
