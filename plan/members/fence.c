@@ -2,7 +2,8 @@
  * all replicas), or the server was rebuilt. PURE. See fence.h.
  *
  * Without its row no verb acts on a server, so no failover would succeed. The server counts as the enrolled member when
- * it has that server_id and follows the master, or is the master; then ENROL gives it its identity again, unlogged.
+ * it has that server_id and follows a server of the cluster, or is the master; then ENROL gives it its identity again,
+ * unlogged.
  * Data that a rebuilt server lacks is not checked here: it was quarantined before, and an operator has vouched for
  * it. */
 #include "plan/members/fence.h"
@@ -11,9 +12,8 @@
 #include "plan/evidence.h"
 
 enum { RESTORE_MS = 2000 }; /* For so long a failover waits for the row. */
-static const char VERDICT[] = "fence-lost";
 
-static bool is_missing(const struct work *w, uint8_t server)
+static bool lacks_row(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     const struct view_observation *o = evidence_self(w->in->view, server);
@@ -22,7 +22,23 @@ static bool is_missing(const struct work *w, uint8_t server)
     if (!work_is_read_since(w, server)) return false; /* An enrolment has just created it. */
     if (s->server_id == 0 || o->facts.server_id != s->server_id) return false; /* It may be another server. */
     if (server == w->cluster->master) return evidence_is_serving(w->cluster, &o->facts);
-    return o->facts.read_only && evidence_feed(w->cluster, &o->facts) != NULL;
+    return o->facts.read_only;
+}
+
+static bool is_missing(const struct work *w, uint8_t server)
+{
+    if (!lacks_row(w, server)) return false;
+    return server == w->cluster->master || evidence_feed(w->cluster, facts_of(w, server)) != NULL;
+}
+
+bool fence_is_missing_elsewhere(const struct work *w, uint8_t server)
+{
+    if (!lacks_row(w, server) || is_missing(w, server)) return false;
+    if (w->cluster->last_forked != 0) return false; /* G5: a new token would hide that it has missed the fork. */
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i != server && evidence_channel_from(w->cluster, facts_of(w, server), i) != NULL) return true;
+    }
+    return false;
 }
 
 /* Finds the replica for the plan FOLLOW: one that lacks its row or, when only the master lacks one, any replica that
@@ -42,7 +58,7 @@ static uint8_t find_follower(const struct work *w)
 static void propose(struct work *w, uint8_t server)
 {
     fsm_set awaited = fsm_reign_awaited(w->cluster, fsm_reign_current(w->cluster));
-    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW, server, w->cluster->master, VERDICT);
+    struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_FOLLOW, server, w->cluster->master, FENCE_LOST_VERDICT);
     b->acker = fsm_set_has(awaited, server) ? server : FSM_SERVER_NONE;
     (void)TEXT_COPY(b->evidence, "the table regent.fence is missing: it was dropped, or the server was rebuilt\n");
     WORK_WHY(w, "%s: the table regent.fence is missing, so it is created again", work_name(w, server));
@@ -87,7 +103,7 @@ void fence_begin_for_failover(struct work *w)
 
 bool fence_precedes_failover(const struct work *w)
 {
-    if (!text_equal(w->plan->verdict, VERDICT) || work_step_ms(w) >= RESTORE_MS) return false;
+    if (!text_equal(w->plan->verdict, FENCE_LOST_VERDICT) || work_step_ms(w) >= RESTORE_MS) return false;
     return facts_of(w, w->plan->from)->identity[0] == '\0' && !would_prove(w, w->plan->from);
 }
 

@@ -7,6 +7,7 @@
 #include "model/words.h"
 #include "plan/due/admit.h"
 #include "plan/due/repair.h"
+#include "plan/members/fence.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/stopped.h"
@@ -21,6 +22,7 @@ enum {
 
 static const char net_timeout[] = "long-net-timeout", semi_sync[] = "semi-sync-changed", channel[] = "channel-changed";
 static const char guards[] = "procedures-missing", admins[] = "super-read-only-off", old_channel[] = "old-channel";
+static const char fence[] = FENCE_LOST_VERDICT;
 
 static const char *find_source_problem(const struct work *w)
 {
@@ -89,6 +91,7 @@ static bool has_stopped_old_channel(const struct work *w)
 static const char *find_cause(struct work *w, uint8_t server)
 {
     if (!work_may_touch(w, server)) return NULL;
+    if (fence_is_missing_elsewhere(w, server)) return fence;
     if (!work_reads(w, server)) return NULL;
     /* A verb would replace the token, which shows whether a plan stopped this replica. */
     if (stopped_by_hand(w, server) || stopped_awaits_repointing(w, server)) return NULL;
@@ -108,6 +111,11 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
         text_addf(t, "%s: %s\n", work_name(w, server),
                   cause == guards ? "a stored procedure of the schema regent is missing, and is installed again"
                                   : "super_read_only is off and is set, so that no account writes on a replica");
+        return;
+    }
+    if (cause == fence) {
+        MARK(tune_restores_fence);
+        text_addf(t, "%s: the table regent.fence is missing, and is created again\n", work_name(w, server));
         return;
     }
     if (cause == old_channel) {
@@ -145,6 +153,7 @@ static void step(struct work *w)
     bool is_channel = text_equal(w->plan->verdict, channel);
     enum verb_kind kind = text_equal(w->plan->verdict, semi_sync) ? VERB_PROTECT : VERB_TUNE;
     if (text_equal(w->plan->verdict, old_channel)) kind = VERB_CLEAR;
+    if (text_equal(w->plan->verdict, fence)) kind = VERB_ENROL;
     if (work_is_done(w, from, kind)) {
         (void)work_advance(w, STEP_DONE);
         return;
