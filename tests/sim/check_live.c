@@ -4,7 +4,8 @@
  * docs/internals/design.md, not by the code of plan/; Regent's own reports come from the functions that answer
  * `regent status`.
  * Each expectation must be met when its condition has held for a while in the healed core. Problems that this version
- * leaves to an operator (docs/operate/rare-failures.md) are no violation as long as they are reported. */
+ * leaves to an operator (docs/operate/rare-failures.md) are no violation as long as they are reported. But no report
+ * excuses a replica that Regent could repair. */
 #include <string.h>
 
 #include "fsm/fencing.h"
@@ -24,6 +25,7 @@ enum {
     FLOW_US = 12 * SIM_S,   /* L1: commits that could be acknowledged, or need not be, wait no longer. */
     FLOWS_US = 2 * SIM_S,   /* A commit was answered this recently: they succeed. */
     PLACE_US = 30 * SIM_S,  /* L2 */
+    RETRY_US = 15 * SIM_S,  /* L2: after the first plan FOLLOW that fails. */
     STEP_US = 45 * SIM_S,   /* L3: no step takes longer. */
     BACKLOG_US = 75 * SIM_S, /* L3: but a site failover gives the backlog of a head a minute. */
     TRY_US = 12 * SIM_S,    /* L3: for one leader (10 s before it gives a step up). */
@@ -159,10 +161,22 @@ static void check_failed(struct check_site *cs, const struct fsm_plan *plan)
                     "come: %s", (unsigned long long)plan->token, fsm_step_name(plan->step), PHRASE_SHOWN(plan->reason));
 }
 
+/* L2: after a plan FOLLOW that the faults have spoilt, the next one waits 15 s, 30 s, then a minute. */
+static void note_retry(struct check_site *cs, const struct fsm_plan *plan)
+{
+    if (plan->kind != PLAN_FOLLOW || plan->state == PLAN_STATE_RUNNING || plan->from >= CLUSTER_SERVERS_MAX) return;
+    uint8_t *failed_n = &cs->follows_failed_n[plan->from];
+    if (plan->state == PLAN_STATE_FINISHED) *failed_n = 0;
+    else if (*failed_n < 3) ++*failed_n;
+    if (cs->check->healed_us != 0 && cs->step_since_us > cs->check->healed_us) return;
+    cs->retry_us[plan->from] = *failed_n == 0 ? 0 : sim_now_us(sim_of(cs)) + ((int64_t)RETRY_US << (*failed_n - 1));
+}
+
 void check_live_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
 {
     const struct fsm_plan *plan = fsm_plan_find(state, cs->plan);
     bool has_failed = plan && plan->state != PLAN_STATE_RUNNING && plan->state != PLAN_STATE_FINISHED;
+    if (plan) note_retry(cs, plan);
     /* An operator's site failover ends any plan. */
     if (has_failed && !fsm_plan_moves_site(fsm_plan_find(state, c->plan))) check_failed(cs, plan);
     plan = fsm_plan_find(state, c->plan);
@@ -652,6 +666,60 @@ static const char *find_astray(const struct check_site *cs, const struct fsm_clu
     return is_set && is_receiving ? NULL : find_promise(cs, server);
 }
 
+/* Both threads work, and its source is the master, or a backup that passes on what it gets. */
+static bool replicates(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    struct mysqld *const *all = cs->site->servers;
+    sim_node master = mysqld_node(all[c->master]);
+    if (mysqld_follows(all[server], master)) return true;
+    if (!is_below_backup(cs, c, server) || !runs(cs, c->backup)) return false;
+    if (!is_up(cs, c->backup)) return true; /* One outside may be well for all that the managers see. */
+    return mysqld_follows(all[server], mysqld_node(all[c->backup])) && mysqld_follows(all[c->backup], master);
+}
+
+/* A8: that candidate may have acknowledged writes, so no relay log is discarded until an operator's failover. */
+static bool has_other_open_reign(const struct fsm_cluster *c)
+{
+    for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++)
+        if (r->epoch != c->epoch && r->opened && !r->loss_accepted) return true;
+    return false;
+}
+
+/* True when only an operator can make this member follow. What status says counts for nothing here. */
+static bool needs_operator(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    const struct mysqld *m = cs->site->servers[server], *master = cs->site->servers[c->master];
+    if (c->paused || c->servers[server].maintenance || mysqld_is_open(m)) return true; /* A person has taken it over. */
+    if (mysqld_applier_error(m) != 0) return true;
+    if (!mysqld_has_all(master, m)) return true; /* A person's write, or a part of a tail. */
+    if (mysqld_needs_purged(m, master)) return true;
+    if (mysqld_is_full(master)) return true; /* No manager can log in. */
+    if (fsm_set_has(fsm_given_up_ackers(c, NULL, 0), server)) return true; /* It may acknowledge for that reign. */
+    return has_other_open_reign(c);
+}
+
+static bool is_left_behind(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    struct world *w = cs->site->world;
+    if (server == c->master || c->servers[server].state != SERVER_MEMBER) return false;
+    if (!has_open_master(cs, c) || !is_up(cs, c->master) || !is_up(cs, server)) return false;
+    if (!world_in_core(w, world_leader(w)->node)) return false; /* It may reach neither of them. */
+    if (sim_now_us(w->sim) < cs->retry_us[server]) return false;
+    return !replicates(cs, c, server) && !needs_operator(cs, c, server);
+}
+
+/* Unlike the time of find_astray(), this one runs on while plans come and go. */
+static void check_follows(struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    char buffer[FSM_TEXT_SIZE * 4];
+    struct text text = TEXT_ON(buffer);
+    struct word word;
+    if (!lasts(cs, &cs->behind_since_us[server], is_left_behind(cs, c, server), PLACE_US) || !ask(cs, &word)) return;
+    (void)report_server_health(&word.report, server, &text);
+    world_break(cs->site->world, WORLD_LIVENESS, "L2: %s does not replicate from the master, and could: %s",
+                name_of(cs, server), buffer);
+}
+
 /* The stored reason states only the fact. Status adds the step, unless Regent takes the server back by itself. */
 static void check_quarantine_told(struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
 {
@@ -702,6 +770,7 @@ static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint
                     fsm_job_kind_name(s->job.kind), name_of(cs, server), fsm_job_step_name(s->job.step));
     cs->job_token[server] = s->job.token;
     check_quarantine_told(cs, c, server);
+    check_follows(cs, c, server);
     if (lasts(cs, &cs->astray_since_us[server], how != NULL, PLACE_US))
         world_break(cs->site->world, WORLD_LIVENESS, "L2: %s %s", name_of(cs, server), how);
 }
@@ -768,7 +837,10 @@ void check_live_look(struct check_site *cs)
     const struct fsm_state *state = manager_state(world_leader(cs->site->world));
     const struct fsm_cluster *c = fsm_cluster_find(state, cs->site->name);
     if (!c) return;
-    if (c->epoch != cs->live_epoch) memset(cs->astray_since_us, 0, sizeof cs->astray_since_us);
+    if (c->epoch != cs->live_epoch) {
+        memset(cs->astray_since_us, 0, sizeof cs->astray_since_us);
+        memset(cs->behind_since_us, 0, sizeof cs->behind_since_us);
+    }
     cs->live_epoch = c->epoch;
     check_kept_demoted(cs, c);
     if (!cs->site->world->options.checks_live || depends_on_others(cs)) return;

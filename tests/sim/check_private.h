@@ -110,6 +110,9 @@ struct check_site {
     int64_t step_since_us; /* L3: the running plan stands at its step since. */
     /* L1, L2: since when commits wait, there is no open master, a server is out of its place; 0: it is not so. */
     int64_t stalled_since_us, no_master_since_us, astray_since_us[CLUSTER_SERVERS_MAX];
+    int64_t behind_since_us[CLUSTER_SERVERS_MAX]; /* L2: a member could replicate, and has not, since. */
+    int64_t retry_us[CLUSTER_SERVERS_MAX];        /* L2: its next plan FOLLOW may wait until then, */
+    uint8_t follows_failed_n[CLUSTER_SERVERS_MAX]; /* after so many failures in a row. */
     uint64_t live_epoch;
     uint64_t job_token[CLUSTER_SERVERS_MAX]; /* L2: the job of a server has had it since. */
     int64_t job_since_us[CLUSTER_SERVERS_MAX];
