@@ -21,6 +21,41 @@ static bool has_replaced(const struct fsm_plan *p)
     return (p->step == STEP_REPOINT || p->step == STEP_DONE) && p->from != FSM_SERVER_NONE && p->from != p->to;
 }
 
+static bool has_replaced_earlier(const struct fsm_plan *end, const struct fsm_plan *p)
+{
+    return end->token < p->token && end->from == p->to && (has_replaced(end) || end->kind == PLAN_ADOPT);
+}
+
+/* The last tail that was saved of the server that 'p' promotes; NULL: none. */
+static const struct fsm_salvage *find_earlier_salvage(const struct work *w, const struct fsm_plan *p)
+{
+    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, w->cluster, p->to);
+    if (saved == NULL || saved->id >= p->token) return NULL;
+    return overrun_is_of_other_data(w->cluster, saved, p->target) ? NULL : saved;
+}
+
+/* True when the server that 'p' promotes may have had a tail before. That leaves no salvage if a start has cut it from
+ * the binary log, or a rebuild has removed it unread. */
+static bool may_have_lost_tail(const struct work *w, const struct fsm_plan *p)
+{
+    FOR_EACH_PLAN(w, end) {
+        if (has_replaced_earlier(end, p)) return true;
+    }
+    return find_earlier_salvage(w, p) != NULL;
+}
+
+/* MySQL: an errant transaction of the candidate is beyond the target too, and its promotion has made it valid. */
+static bool has_only_successors(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (!traits_of(c)->has_gtid_sets || end->epoch != c->epoch || end->to != c->master) return false;
+    if (may_have_lost_tail(w, end)) return false; /* Equal GTIDs may be other transactions. */
+    if (!work_reads(w, c->master)) return false;
+    if (!position_contains(c->flavour, facts_of(w, c->master)->binlog, f->binlog)) return false;
+    MARK(overrun_has_only_successors);
+    return true;
+}
+
 /* The former master may have been promoted again, and write under the same numbers. But then the replica has the row of
  * the reign in between. */
 static bool is_past(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
@@ -30,7 +65,8 @@ static bool is_past(const struct work *w, const struct view_facts *f, const stru
     if (!position_contains(flavour, f->binlog, end->target)) return false; /* It is behind. */
     /* An undo would not cover its own writes. */
     if (position_has_own(flavour, f->binlog, end->target, f)) return false;
-    return position_is_own(flavour, f->binlog, end->target, w->cluster->servers[end->from].server_id);
+    if (!position_is_own(flavour, f->binlog, end->target, w->cluster->servers[end->from].server_id)) return false;
+    return !has_only_successors(w, f, end);
 }
 
 /* The candidate of a failed failover may have written its reign row. The tail then begins at the target of that
@@ -151,29 +187,6 @@ static bool has_reused(const struct work *w, const char *position, const struct 
         if (overrun_has_gtid_of(w, position, s)) return true;
     }
     return false;
-}
-
-static bool has_replaced_earlier(const struct fsm_plan *end, const struct fsm_plan *p)
-{
-    return end->token < p->token && end->from == p->to && (has_replaced(end) || end->kind == PLAN_ADOPT);
-}
-
-/* The last tail that was saved of the server that 'p' promotes; NULL: none. */
-static const struct fsm_salvage *find_earlier_salvage(const struct work *w, const struct fsm_plan *p)
-{
-    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, w->cluster, p->to);
-    if (saved == NULL || saved->id >= p->token) return NULL;
-    return overrun_is_of_other_data(w->cluster, saved, p->target) ? NULL : saved;
-}
-
-/* True when the server that 'p' promotes may have had a tail before. That leaves no salvage if a start has cut it from
- * the binary log, or a rebuild has removed it unread. */
-static bool may_have_lost_tail(const struct work *w, const struct fsm_plan *p)
-{
-    FOR_EACH_PLAN(w, end) {
-        if (has_replaced_earlier(end, p)) return true;
-    }
-    return find_earlier_salvage(w, p) != NULL;
 }
 
 static bool was_admitted_since(const struct work *w, uint8_t server, uint64_t token)
