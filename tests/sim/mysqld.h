@@ -144,6 +144,8 @@ bool mysqld_has_filter(const struct mysqld *m);
 /* Another group of managers stores its token; a person drops the table that has it. */
 void mysqld_store_token(struct mysqld *m, uint64_t token);
 void mysqld_drop_fence(struct mysqld *m);
+/* regent.reign loses the rows that it has now; the positions stay. */
+void mysqld_drop_reigns(struct mysqld *m);
 /* STOP SLAVE, then RESET SLAVE ALL. */
 void mysqld_remove_channel(struct mysqld *m);
 /* SET GLOBAL read_only = 0, which on MySQL also ends super_read_only. */

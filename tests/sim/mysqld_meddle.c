@@ -36,6 +36,11 @@ void mysqld_drop_fence(struct mysqld *m)
     m->has_fence = m->has_term = m->has_fence_row = false;
 }
 
+void mysqld_drop_reigns(struct mysqld *m)
+{
+    m->log.reigns_n = 0;
+}
+
 static void on_remove_channel(void *arg)
 {
     struct mysqld *m = arg;

@@ -114,6 +114,7 @@ static const struct {
     {"fault other-group", nemesis_other_group},
     {"fault circle", nemesis_circle},
     {"fault open-replica", nemesis_open_replica},
+    {"fault drop-reigns", nemesis_drop_reigns},
     {"fault plot-lag", nemesis_plot_lag},
     {"fault plot-acker", nemesis_plot_acker},
     {"fault plot-deaf", nemesis_plot_deaf},

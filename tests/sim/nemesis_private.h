@@ -140,7 +140,7 @@ fault_fn nemesis_restart_master, nemesis_promote_by_hand, nemesis_switchover;
 
 /* --- nemesis_setup.c --- */
 fault_fn nemesis_filter, nemesis_name_server, nemesis_misdirect, nemesis_other_group, nemesis_circle,
-    nemesis_open_replica;
+    nemesis_open_replica, nemesis_drop_reigns;
 
 /* --- nemesis_strike.c --- */
 fault_fn nemesis_hit_leader, nemesis_part_managers, nemesis_isolate_leader, nemesis_pause_leader,

@@ -103,3 +103,9 @@ void nemesis_open_replica(struct nemesis *n)
     mysqld_open(v.m);
     check_replica_opened(n->world->check, v.site, server);
 }
+
+/* A person reloads a replica from a dump of the application's schemas alone. */
+void nemesis_drop_reigns(struct nemesis *n)
+{
+    mysqld_drop_reigns(named(n, "who").m);
+}
