@@ -652,7 +652,7 @@ const char *diagnose_server(const struct fsm_cluster *cluster, const struct view
     if (evidence_lacks_plugin(cluster, facts)) return EVIDENCE_NO_PLUGIN;
     bool is_acker = fsm_set_has(fsm_reign_awaited(cluster, reign), server);
     if (is_acker && !facts->replica_on) return "a semi-sync replica that does not acknowledge";
-    /* While commits wait for nobody, a listed one keeps its flag until it has caught up. */
+    /* While semi-sync is off on the master, a listed one keeps its flag until it has caught up. */
     bool is_listed = reign != NULL && fsm_set_has(reign->ackers, server) && cluster->durability != DURABILITY_ASYNC;
     if (!is_listed && facts->replica_enabled && cluster->plan == 0) { /* A plan may be about to make it one. */
         return ADVICE_END_ACKS(facts, "may acknowledge, but is no semi-sync replica: ", " IO_THREAD");
