@@ -364,7 +364,9 @@ void mysqld_write_errant(struct mysqld *m, uint64_t write_id)
 {
     struct mysqld_trx t = {.domain = m->now.domain_id, .server = m->now.server_id, .id = write_id,
                            .kind = MYSQLD_TRX_WRITE};
-    if (sim_process(m->sim, m->node) == SIM_RUNNING && m->is_ready && !m->read_locker) commit_begin(m, NULL, &t);
+    if (sim_process(m->sim, m->node) != SIM_RUNNING || !m->is_ready || m->read_locker) return;
+    struct session *s = session_by_hand(m);
+    if (s) commit_begin(m, s, &t);
 }
 
 static void on_flush(void *arg)

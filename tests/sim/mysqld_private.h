@@ -225,6 +225,7 @@ struct session {
     enum account account;
     bool is_in;        /* Logged in. */
     bool is_busy;
+    bool is_by_hand;   /* See session_by_hand(). */
     enum kill kill;
     enum wait wait;
     sim_event event;   /* Of WAIT_TIME, and the time-out of the others. */
@@ -261,6 +262,8 @@ void undo_reset_log(struct mysqld *m);
 unsigned undo_set_purged(struct mysqld *m, const struct value *set);
 
 void sessions_listen(struct mysqld *m); /* New sessions are taken from now on. */
+/* The session of a person, for one commit: it runs no program, and ends with that commit. NULL: there is no room. */
+struct session *session_by_hand(struct mysqld *m);
 void sessions_free(struct mysqld *m); /* The process died: no peer notices. */
 /* The statement that waited continues, from an event of its own. */
 void session_wake(struct session *s);

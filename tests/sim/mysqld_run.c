@@ -69,7 +69,8 @@ static void on_wake(void *arg)
 {
     struct session *s = arg;
     s->wake = 0;
-    if (s->is_busy) session_run(s);
+    if (s->is_by_hand) session_end(s);
+    else if (s->is_busy) session_run(s);
 }
 
 void session_wake(struct session *s)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/mark.h"
 #include "mysql/acknowledge.h"
 #include "mysql/binlog/undo.h"
 #include "tests/sim/mysqld_program.h"
@@ -126,6 +127,7 @@ void session_kill(struct session *s, enum kill kill)
         return;
     }
     if (kill > s->kill) s->kill = kill;
+    if (s->is_by_hand) MARK(sim_kills_write_by_hand);
     if (!s->is_busy) {
         if (kill == KILL_ONE_QUERY) s->kill = KILL_NONE;
         else if (s->event == 0) s->event = sim_after(m->sim, m->node, work_us(m, 20, 200), end_event, s);
@@ -392,11 +394,8 @@ static void login_is_late(void *arg)
     session_end(s);
 }
 
-static bool on_accept(void *arg, struct sim_stream *stream, sim_node from)
+static struct session *session_new(struct mysqld *m, struct sim_stream *stream)
 {
-    struct mysqld *m = arg;
-    (void)from;
-    if (m->sessions_n >= SESSIONS_MAX) return false;
     struct session *s = calloc(1, sizeof(*s));
     MUST(s);
     s->m = m;
@@ -409,6 +408,26 @@ static bool on_accept(void *arg, struct sim_stream *stream, sim_node from)
     if (m->sessions) m->sessions->prev = s;
     m->sessions = s;
     m->sessions_n++;
+    return s;
+}
+
+struct session *session_by_hand(struct mysqld *m)
+{
+    if (m->sessions_n >= SESSIONS_MAX) return NULL;
+    struct session *s = session_new(m, NULL);
+    (void)TEXT_COPY(s->user, "root");
+    s->account = ACCOUNT_ROOT;
+    s->is_in = s->is_busy = s->is_by_hand = true;
+    s->wait = WAIT_COMMIT;
+    return s;
+}
+
+static bool on_accept(void *arg, struct sim_stream *stream, sim_node from)
+{
+    struct mysqld *m = arg;
+    (void)from;
+    if (m->sessions_n >= SESSIONS_MAX) return false;
+    struct session *s = session_new(m, stream);
     s->idle_event = sim_after(m->sim, m->node, 10 * SIM_S, login_is_late, s);
     sim_stream_take(stream, &session_ops, s);
     return true;
