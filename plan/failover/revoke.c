@@ -58,6 +58,22 @@ static bool can_be_closed(const struct work *w)
     return work_reads(w, old_master(w));
 }
 
+/* MySQL: a commit on an earlier candidate waits for an acker, even when its session was killed. Until CLOSE ends that
+ * wait, the server can neither be promoted nor follow. A failover may succeed without it, so CLOSE gets one attempt. */
+static bool has_waiting_commit(const struct work *w, uint8_t server)
+{
+    const struct verb_outcome *o = &w->in->outcomes[server];
+    const struct view_facts *f = facts_of(w, server);
+    if (!traits_of(w->cluster)->has_gtid_sets || !work_reads(w, server) || f->wait_sessions == 0) return false;
+    if (view_first_link(f) != NULL) return false; /* CLOSE would kill its applier. */
+    if (work_step_ms(w) >= OTHERS_MS) return false;
+    if (work_outcome(w, server, o->kind) != NULL && (o->kind != VERB_CLOSE || o->state != VERB_STATE_RUNNING)) {
+        return false;
+    }
+    MARK(revoke_ends_waiting_commit);
+    return true;
+}
+
 /* True for an open candidate of an earlier plan: it is closed before it begins another reign, or is replaced. CLOSE
  * also ends the sessions of probes, so a server that cannot be read for a moment still has to be closed. A server that
  * was revoked while it could not be read is closed if it is then seen to be open. */
@@ -66,6 +82,7 @@ static bool is_to_close(const struct work *w, uint8_t server)
     const struct view_observation *seen = evidence_self(w->in->view, server);
     const struct verb_outcome *revoked = work_outcome(w, server, VERB_REVOKE);
     if (!choose_was_promoted(w, server) || work_is_done(w, server, VERB_CLOSE)) return false;
+    if (has_waiting_commit(w, server)) return true;
     if (!work_reads(w, server)) return work_outcome(w, server, VERB_CLOSE) != NULL;
     bool is_older = revoked != NULL &&
                     (revoked->state == VERB_STATE_RUNNING || !evidence_is_after(seen, revoked->age_ms));
