@@ -25,7 +25,7 @@ bool plan_kind_begin(struct work *w)
         /* Commits wait. */
         count_begin_lower, attach_begin_urgent, degrade_begin, detach_begin, stall_begin,
         /* A second server may take writes. */
-        close_begin, fence_begin,
+        close_begin_or_repair, fence_begin,
         /* A channel or a server does not replicate. */
         link_begin, follow_begin, switchover_set_aside, neutralise_begin, plan_kind_rejoin.begin, plan_kind_admit.begin,
         /* Writes have less protection than declared. */

@@ -2,20 +2,26 @@
  * So is the master of a lossless cluster whose binary log has failed. PURE.
  *
  * Happy path: SHUT asks CLOSE of the server, DONE. Failure modes: it vanishes again, or its clients do not end: the
- * plan fails after a while and is repeated after the back-off, as long as the server is seen open. */
+ * plan fails after a while and is repeated after the back-off, as long as the server is seen open. Meanwhile the
+ * master keeps its replicas and its protection. */
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
 #include "fsm/site_move.h"
 #include "fsm/version.h"
 #include "lib/base/mark.h"
 #include "plan/binlog.h"
+#include "plan/due/protect.h"
 #include "plan/evidence.h"
 #include "plan/promoted.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/kind.h"
+#include "plan/rules/proof.h"
 #include "plan/sick.h"
 
-enum { BEFORE_FAILOVER_MS = 1000 }; /* A busy master is closed in 0.3 s. */
+enum {
+    BEFORE_FAILOVER_MS = 1000, /* A busy master is closed in 0.3 s. */
+    BEFORE_COMMITS_MS = 2500,  /* Of attempts that fail, while commits wait on the master. */
+};
 
 /* G1. That of a new primary site is opened by a plan, which may have to be repeated. */
 static bool is_head(const struct work *w, uint8_t server)
@@ -91,17 +97,37 @@ static bool is_settled(const struct work *w, uint8_t server)
     return true;
 }
 
+static bool is_due(const struct work *w, uint8_t server)
+{
+    if (!is_open_stranger(w, server) && !runs_events(w, server)) return false;
+    return is_settled(w, server) && !sick_cannot_close(w->cluster, w->in->view, server);
+}
+
 bool close_begin(struct work *w)
 {
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        bool is_open = is_open_stranger(w, i);
-        if ((!is_open && !runs_events(w, i)) || !is_settled(w, i)) continue;
-        if (sick_cannot_close(w->cluster, w->in->view, i)) continue;
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_CLOSE);
+    /* The server that has just failed comes last, or it would keep all others open. */
+    bool has_failed = last != NULL && last->state == PLAN_STATE_FAILED && last->from < w->cluster->servers_n;
+    for (unsigned n = 0, first = has_failed ? last->from + 1u : 0; n < w->cluster->servers_n; n++) {
+        uint8_t i = (uint8_t)((first + n) % w->cluster->servers_n);
+        if (!is_due(w, i)) continue;
         if (work_backs_off(w, PLAN_CLOSE)) return true;
-        propose(w, i, is_open);
+        if (has_failed && last->from < i && is_due(w, last->from)) MARK(close_takes_turns);
+        propose(w, i, is_open_stranger(w, i));
         return true;
     }
     return false;
+}
+
+/* Between two attempts the master still needs its replicas and its proof. These plans touch only read-only replicas,
+ * and judge them by the master alone. Those that compare, admit or remove servers, or choose a source, wait. */
+bool close_begin_or_repair(struct work *w)
+{
+    if (!close_begin(w)) return false;
+    if (w->update->propose) return true;
+    if (is_due(w, w->cluster->master)) return true; /* Its binary log may lack what a replica would fetch again. */
+    if (follow_begin(w) || protect_begin(w) || proof_restore(w)) MARK(close_lets_others_repair);
+    return true;
 }
 
 /* Only a replaced master: any other server may have been opened by an operator who needs a master now. */
@@ -126,6 +152,15 @@ static bool yields_to_failover(const struct work *w)
     return !fsm_server_is_replaced(&w->cluster->servers[w->plan->from]) || work_step_ms(w) >= BEFORE_FAILOVER_MS;
 }
 
+/* Only another plan can give the master an acker. */
+static bool holds_up_commits(const struct work *w, const struct verb_outcome *o)
+{
+    if (w->update->diagnosis.row != DIAGNOSIS_BLOCKED || w->plan->from == w->cluster->master) return false;
+    if (o == NULL || o->state == VERB_STATE_RUNNING || work_step_ms(w) < BEFORE_COMMITS_MS) return false;
+    MARK(close_gives_up_for_commits);
+    return true;
+}
+
 static void step(struct work *w)
 {
     uint8_t from = w->plan->from;
@@ -144,7 +179,7 @@ static void step(struct work *w)
         return;
     }
     const struct verb_outcome *o = work_outcome(w, from, VERB_CLOSE);
-    if (work_step_ms(w) >= WORK_GIVE_UP_MS) {
+    if (work_step_ms(w) >= WORK_GIVE_UP_MS || holds_up_commits(w, o)) {
         MARK(close_given_up);
         WORK_FAIL(w, not_closed, work_name(w, from), o != NULL ? o->error : "no answer");
         return;
