@@ -1,9 +1,11 @@
 /* REVOKE on MariaDB: servers that only seem to have acknowledged writes, since positions are compared by number. After
  * a failover that did not finish, the old master and each candidate have given out the same numbers (A4). PURE. */
 #include "fsm/kind.h"
+#include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/failover/failover.h"
 #include "plan/failover/revoke.h"
+#include "plan/rules/overrun.h"
 #include "plan/rules/ring.h"
 
 /* --- tails --- */
@@ -166,6 +168,23 @@ static fsm_set find_test_writes(const struct work *w, const struct revoke *r, co
     return found;
 }
 
+/* --- before the present reign --- */
+
+/* True when it ends with a transaction of an old master, under the very number of a sound follower's last one. The
+ * target could name the wrong one of the two, and no candidate would reach it. */
+static bool is_level_with_old_one(const struct work *w, const struct revoke *r, uint8_t server)
+{
+    if (!fsm_set_has(r->done & ~r->ackers, server)) return false; /* A4: what an acker has received stays in. */
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(r->done, i)) continue;
+        if (!position_conflicts(w->cluster->flavour, r->found[server].received, r->found[i].received)) continue;
+        if (!overrun_hides_present_reign(w, server) || overrun_hides_present_reign(w, i)) continue;
+        MARK(revoke_level_with_old_one);
+        return true;
+    }
+    return false;
+}
+
 fsm_set revoke_find_overtaken(const struct work *w, const struct revoke *r)
 {
     const struct fsm_cluster *c = w->cluster;
@@ -174,6 +193,9 @@ fsm_set revoke_find_overtaken(const struct work *w, const struct revoke *r)
     if (fsm_site_stays_closed(c)) return 0; /* The primary site may continue a domain of this one. */
     for (const struct fsm_reign *reign = c->reigns; reign < c->reigns + c->reigns_n; reign++) {
         overtaken |= find_tails(w, r, reign, read) | find_test_writes(w, r, reign, read);
+    }
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (is_level_with_old_one(w, r, i)) overtaken |= FSM_BIT(i);
     }
     return overtaken;
 }

@@ -373,11 +373,25 @@ static uint8_t find_head_beyond_fork(const struct work *w, uint8_t server)
     return FSM_SERVER_NONE;
 }
 
-static bool has_other_followed(const struct work *w, uint64_t epoch)
+/* MariaDB: true when the row of the reign that 'p' began is in its relay log, and will be executed. */
+static bool has_row_in_backlog(const struct work *w, uint8_t server, const struct fsm_plan *p)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_channel *ch = evidence_channel_from(c, facts_of(w, server), p->to);
+    if (ch == NULL || !ch->applier || ch->delay_s > 0) return false;
+    if (may_have_got_tail(w, server, p)) return false; /* It may be an old transaction of the same master. */
+    return position_is_own(c->flavour, ch->received, p->target, c->servers[p->to].server_id);
+}
+
+static bool has_other_followed(const struct work *w, uint8_t server, const struct fsm_plan *p)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i == w->cluster->master || w->cluster->servers[i].state != SERVER_MEMBER || !work_reads(w, i)) continue;
-        if (filter_has_reign(facts_of(w, i), epoch)) return true;
+        if (i == server || i == w->cluster->master) continue;
+        if (w->cluster->servers[i].state != SERVER_MEMBER || !work_reads(w, i)) continue;
+        if (filter_has_reign(facts_of(w, i), p->epoch)) return true;
+        if (!has_row_in_backlog(w, i, p)) continue;
+        MARK(overrun_row_is_in_backlog);
+        return true;
     }
     return false;
 }
@@ -402,9 +416,22 @@ static bool has_more_of_others(const struct work *w, const char *position, const
     return false;
 }
 
-/* MariaDB: its part of a tail takes the numbers of what the masters since have written, so it seems to have that.
- * choose_is_errant() sees that only while the reign is proven. */
-static bool hides_present_reign(const struct work *w, uint8_t server)
+/* A switchover leaves no tail, but its old master may be written to before it follows. Without a channel those writes
+ * count as received. */
+static bool has_writes_after_switchover(const struct work *w, const char *position, const struct fsm_plan *end)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (end->kind != PLAN_SWITCHOVER || end->step_at[STEP_OPEN].us == 0 || end->from == FSM_SERVER_NONE) return false;
+    if (was_promoted_since(w, end, end->from)) return false;
+    FOR_EACH_PLAN(w, p) {
+        /* A8: it may be open, so it must stay a candidate. */
+        if (p->token > end->token && p->to == end->from && may_have_written_row(p)) return false;
+    }
+    return position_is_own(c->flavour, position, end->target, c->servers[end->from].server_id);
+}
+
+/* choose_is_errant() sees that only while the reign is proven. */
+bool overrun_hides_present_reign(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct fsm_cluster *c = w->cluster;
@@ -412,10 +439,12 @@ static bool hides_present_reign(const struct work *w, uint8_t server)
     if (!traits_of(c)->has_gtid_domains || reign == NULL) return false;
     if (f->reigns_denied || filter_has_reign(f, c->epoch)) return false;
     FOR_EACH_PLAN(w, p) {
-        if (p->epoch > c->epoch || !has_replaced(p) || filter_has_reign(f, p->epoch)) continue;
-        if (!has_more_of_others(w, choose_received(w, server), p)) continue;
-        if (!has_other_followed(w, p->epoch)) continue; /* Then no replica has anything better. */
-        MARK(overrun_hides_present_reign);
+        if (p->epoch > c->epoch || filter_has_reign(f, p->epoch)) continue;
+        bool has_tail = has_replaced(p) && has_more_of_others(w, choose_received(w, server), p);
+        if (!has_tail && !has_writes_after_switchover(w, choose_received(w, server), p)) continue;
+        if (!has_other_followed(w, server, p)) continue; /* Then no replica has anything better. */
+        if (has_tail) MARK(overrun_hides_present_reign);
+        else MARK(overrun_written_after_switchover);
         return true;
     }
     return false;
@@ -460,7 +489,7 @@ const char *overrun_problem(const struct work *w, uint8_t server)
         problem = "Regent cannot read whether it has skipped transactions: grant the probe account SELECT ON regent.*";
     }
     if (find_head_beyond_fork(w, server) != FSM_SERVER_NONE) return "it has transactions that were lost: rebuild it";
-    if (hides_present_reign(w, server)) return "it has transactions of the old master that were lost";
+    if (overrun_hides_present_reign(w, server)) return "it has transactions of an old master that its successor lacks";
     if (find_old_author(w, server) != FSM_SERVER_NONE) return problem;
     if (!may_have_old_ones(w, facts_of(w, server))) return NULL;
     if (has_skipped_opening(w, facts_of(w, server))) return problem;

@@ -34,6 +34,9 @@ bool overrun_keep_out(struct work *w);
 /* MySQL: the server of this cluster whose undone transactions are in those positions, and which has used their GTIDs
  * again; or none. The positions may be those of another cluster. 'w' needs no view. */
 uint8_t overrun_find_reuse(const struct work *w, const char *executed, const char *received);
+/* MariaDB: true when what it has of an old master takes the numbers of what the masters since have written, so that it
+ * seems to have that, and another replica really has some of it. */
+bool overrun_hides_present_reign(const struct work *w, uint8_t server);
 /* Why such a replica is no candidate, acker, source or donor, also before it is quarantined; NULL: it is sound. */
 const char *overrun_problem(const struct work *w, uint8_t server);
 /* Why a replica is no candidate or new acker yet: its relay log may hide such a tail. NULL: it has none there. */
