@@ -122,16 +122,25 @@ static void judge_demoted(struct check_site *cs, unsigned server)
                 name_of(cs, cs->master));
 }
 
-/* A former master that receives from the master, and has nothing of its own, is a replica. The commit that says so may
- * come much later, and no manager can see a write in between. */
+/* A former master that receives from the master, or from the source of its rejoin, and has nothing of its own, is a
+ * replica. The commit that says so may come much later, and no manager can see a write in between, on it or on that
+ * source. */
 void check_before_errant(struct check *check, const struct site *site, const struct mysqld *m)
 {
     struct check_site *cs = &check->sites[site->index];
     if (cs->master >= site->servers_n) return;
     const struct mysqld *master = site->servers[cs->master];
-    bool is_receiving = false;
-    if (mysqld_source(m, &is_receiving) != mysqld_node(master) || !is_receiving || errant_of(m, master)) return;
-    for (unsigned i = 0; i < site->servers_n; i++) cs->was_master[i] &= site->servers[i] != m;
+    for (unsigned i = 0; i < site->servers_n; i++) {
+        bool is_receiving = false;
+        sim_node source = mysqld_source(site->servers[i], &is_receiving);
+        if (!cs->was_master[i] || !is_receiving || errant_of(site->servers[i], master)) continue;
+        if (site->servers[i] != m && source != mysqld_node(m)) continue; /* The write does not reach it. */
+        bool is_rejoining = fsm_set_has(cs->rejoining, (uint8_t)i) &&
+                            source == mysqld_node(site->servers[cs->rejoin_source]);
+        if (source != mysqld_node(master) && !is_rejoining) continue;
+        if (site->servers[i] != m) MARK(sim_write_on_source_of_rejoin);
+        cs->was_master[i] = false;
+    }
 }
 
 /* S6: that quarantine costs a rebuild, and may leave the cluster without an acker. */
@@ -150,6 +159,9 @@ static void judge_skipped(const struct check_site *cs, const struct fsm_cluster 
 void check_kept_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
 {
     const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
+    bool is_repointing = plan && plan->kind == PLAN_REJOIN && plan->step == STEP_REPOINT;
+    cs->rejoining = is_repointing && plan->to != FSM_SERVER_NONE ? FSM_BIT(plan->from) : 0;
+    if (cs->rejoining != 0) cs->rejoin_source = plan->to;
     bool has_moved = plan && (plan->step == STEP_OPEN || plan->step == STEP_REPOINT); /* A new head is not opened. */
     if (has_moved && plan->kind == PLAN_SWITCHOVER && cs->was_master[plan->from]) {
         judge_demoted(cs, plan->from);

@@ -98,6 +98,8 @@ struct check_site {
     uint64_t logged_n[CLUSTER_SERVERS_MAX];
     struct gtid_pos applied[CLUSTER_SERVERS_MAX];
     bool was_master[CLUSTER_SERVERS_MAX]; /* By a commit, and no replica since. */
+    fsm_set rejoining;     /* The server that plan `rejoin` makes a replica now, */
+    uint8_t rejoin_source; /* and of which one. */
     char saved[CLUSTER_SERVERS_MAX][FSM_GTID_SIZE]; /* The end of its newest whole salvage, by a commit. */
     struct mysqld_trx undone[CHECK_UNDONE_MAX];     /* The first that its servers have undone. */
     unsigned undone_n;
