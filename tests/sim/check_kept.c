@@ -86,8 +86,6 @@ void check_kept(struct check_site *cs, unsigned server)
     if (!mysqld_is_up(m)) return;
     if (mysqld_promises_unsynced(m))
         world_break(w, WORLD_SAFETY, "S2: %s is open with semi-sync, and does not sync commits", name_of(cs, server));
-    if (mysqld_acknowledges_behind_tear(m))
-        world_break(w, WORLD_SAFETY, "S2: %s acknowledges behind a tear in its relay log", name_of(cs, server));
     if (mysqld_link_acknowledges(m))
         world_break(w, WORLD_SAFETY, "S2: %s acknowledges for another cluster", name_of(cs, server));
     mysqld_applied_pos(m, &applied);

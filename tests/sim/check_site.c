@@ -217,6 +217,16 @@ static void check_ackers(struct check_site *cs)
     }
 }
 
+/* A10: no applier would reach what is acknowledged there. */
+static void check_tears(struct check_site *cs)
+{
+    for (uint8_t i = 0; i < cs->site->servers_n; i++) {
+        if (!mysqld_acknowledges_behind_tear(cs->site->servers[i])) continue;
+        world_break(cs->site->world, WORLD_SAFETY, "S2: %s acknowledges behind a tear in its relay log",
+                    name_of(cs, i));
+    }
+}
+
 /* --- S6 ----------------------------------------------------------------------------------------------------------- */
 
 static bool runs(const struct check_site *cs, unsigned server)
@@ -440,6 +450,7 @@ void check_site_look(struct check_site *cs)
     check_sites_look(cs);
     check_lease_stopped(cs);
     check_ackers(cs);
+    check_tears(cs);
     follow_health(cs);
 }
 
