@@ -743,6 +743,74 @@ static void a_reopening_that_fails_keeps_its_ackers(void **arg)
     assert_false(reign->lossless);
 }
 
+static void enrol_in_version_3(struct fixture *x)
+{
+    for (unsigned from = 1; from < 3; from++) {
+        x->command.kind = CMD_VERSION;
+        x->command.u.version = (struct fsm_cmd_version){.from = from, .to = from + 1};
+        fixture_ok(x);
+    }
+    fixture_enrolled(x);
+}
+
+static const struct fsm_reign *fail_reopening(struct fixture *x)
+{
+    fixture_end(x, PLAN_STATE_FAILED);
+    fixture_ok(x);
+    return fsm_reign_current(fixture_shop(x));
+}
+
+static void an_unopened_master_keeps_its_proof_with_all_ackers(void **arg)
+{
+    struct fixture *x = *arg;
+
+    enrol_in_version_3(x);
+    until_reopened(x, STEP_ESTABLISH);
+    fixture_step(x, STEP_ESTABLISH)->acker = DB3;
+    fixture_all_started(x->command.u.plan_step.started_s);
+    fixture_ok(x);
+    ((struct fsm_plan *)fixture_plan(x))->ended_reigns[0].k = 2; /* As if the old reign had waited for more. */
+    const struct fsm_reign *reign = fail_reopening(x);
+    assert_true(reign->lossless);
+    assert_int_equal(reign->ackers, FSM_BIT(DB2) | FSM_BIT(DB3));
+    assert_int_equal(reign->started_s[DB3], 1000 + DB3);
+    assert_int_equal(reign->k, 1);
+}
+
+static void a_master_that_was_to_continue_alone_loses_its_proof(void **arg)
+{
+    struct fixture *x = *arg;
+
+    enrol_in_version_3(x);
+    until_reopened(x, STEP_ESTABLISH);
+    fixture_step(x, STEP_ESTABLISH);
+    fixture_ok(x);
+    assert_false(fail_reopening(x)->lossless);
+}
+
+static void a_master_that_follows_another_candidate_loses_its_proof(void **arg)
+{
+    struct fixture *x = *arg;
+
+    enrol_in_version_3(x);
+    fixture_failover_until(x, STEP_ESTABLISH);
+    fixture_end(x, PLAN_STATE_FAILED);
+    fixture_ok(x);
+    until_reopened(x, STEP_ESTABLISH);
+    assert_false(fail_reopening(x)->lossless);
+}
+
+static void a_master_that_was_asked_to_open_has_only_its_new_proof(void **arg)
+{
+    struct fixture *x = *arg;
+
+    enrol_in_version_3(x);
+    until_reopened(x, STEP_OPEN);
+    fixture_step(x, STEP_ESTABLISH)->acker = DB3;
+    fixture_ok(x);
+    assert_string_equal(fail_reopening(x)->since, "0-2-101");
+}
+
 /* --- the short cut --- */
 
 static void raise_version(struct fixture *x)
@@ -854,6 +922,10 @@ int main(void)
         FSM_TEST(a_restarted_master_goes_on),
         FSM_TEST(it_goes_on_only_closed_and_complete),
         FSM_TEST(a_reopening_that_fails_keeps_its_ackers),
+        FSM_TEST(an_unopened_master_keeps_its_proof_with_all_ackers),
+        FSM_TEST(a_master_that_was_to_continue_alone_loses_its_proof),
+        FSM_TEST(a_master_that_follows_another_candidate_loses_its_proof),
+        FSM_TEST(a_master_that_was_asked_to_open_has_only_its_new_proof),
         FSM_TEST(revoke_ends_all_reigns),
         FSM_TEST(a_reign_that_may_acknowledge_is_not_passed_over),
         FSM_TEST(f1_proves_nothing_while_not_lossless),
