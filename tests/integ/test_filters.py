@@ -169,6 +169,27 @@ def test_schema_regent_is_dropped(scene):
 
 
 @pytest.mark.only_in_full
+def test_replica_without_its_fence_row_has_missed_a_failover(scene):
+    """It comes back as from a copy, set to the old master. It gets its row first, and then follows the new one."""
+    lab = Lab(scene)
+    lab.enrol()
+    lab.group.wait_ok("db1")
+    lab.db3.stop()
+    lab.master.kill()
+    lab.wait_promoted(lab.db2)
+    lab.group.wait_cluster(lambda c: c["master"] == "db2" and not c["plan"], "the failover has ended", 30)
+    lab.db2.sql("CREATE DATABASE billing")
+    with lab.group.paused():  # Else Regent would repoint it before the table is dropped.
+        lab.db3.start()
+        lab.db3.wait_ready()
+        lab.db3.force("DROP TABLE regent.fence", "START SLAVE", logged=False)
+        lab.group.wait_cluster(lambda c: c["servers"][2]["receiver"] == "connecting", "db3 is read in that state")
+    lab.cluster.wait_followers(lab.db2, [lab.db3], 30)
+    lab.cluster.wait_caught_up(lab.db2, [lab.db3])
+    lab.group.wait_cluster(lambda c: c["lossless"] and c["ackers"] == ["db3"], "db3 acknowledges", 30)
+
+
+@pytest.mark.only_in_full
 def test_dump_of_a_replica_is_loaded_into_the_master(scene):
     """It has that replica's regent.fence, which reaches all servers."""
     lab = Lab(scene)
