@@ -66,6 +66,18 @@ const struct fsm_plan *fsm_plan_failed_fetch(const struct fsm_state *state, uint
     return newest;
 }
 
+/* Plans fill the slots of their ring in order, so one that was dropped has left a gap. */
+bool fsm_keeps_plans_after(const struct fsm_state *state, const struct fsm_plan *plan)
+{
+    const struct fsm_plan *plans = fsm_plans_of(state, plan->cluster);
+    size_t end = state->plans_next[plan->cluster / FSM_BLOCK_PLACES];
+
+    for (size_t i = (size_t)(plan - plans + 1) % FSM_PLANS_MAX; i != end; i = (i + 1) % FSM_PLANS_MAX) {
+        if (plans[i].token == 0) return false;
+    }
+    return true;
+}
+
 uint64_t fsm_find_opening(const struct fsm_state *state, uint8_t cluster)
 {
     const struct fsm_plan *plans = fsm_plans_of(state, cluster);
