@@ -197,6 +197,14 @@ static void wait_for_ack(struct mysqld *m)
         cs->timeout = sim_after(m->sim, m->node, (int64_t)m->source_timeout_ms * 1000, on_timeout, m);
 }
 
+static void rotate(struct mysqld *m)
+{
+    m->commits.is_rotating = false;
+    m->log.synced_n = m->log.n;
+    m->log.file_n++;
+    m->log.file_pos = 4;
+}
+
 static void advance(struct mysqld *m)
 {
     struct commits *cs = &m->commits;
@@ -207,7 +215,14 @@ static void advance(struct mysqld *m)
         else if (cs->logged.first && !cs->is_syncing) group_move(&cs->logged, &cs->waiting);
         else break;
     }
-    if (!cs->logged.first && cs->queue.first) write_group(m);
+    if (cs->is_rotating && !cs->waiting.first && !cs->logged.first) rotate(m);
+    if (!cs->is_rotating && !cs->logged.first && cs->queue.first) write_group(m);
+}
+
+void commit_rotate(struct mysqld *m)
+{
+    m->commits.is_rotating = true;
+    advance(m);
 }
 
 void commit_look(struct mysqld *m)

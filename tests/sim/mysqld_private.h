@@ -305,6 +305,7 @@ struct commits {
     struct group queue, logged, waiting;
     struct group synced;        /* MySQL: all that were logged behind 'waiting'. They are the next group. */
     bool is_syncing;            /* The fsync of 'logged' runs. */
+    bool is_rotating;           /* FLUSH BINARY LOGS waits for the groups under way, and 'queue' waits for it. */
     unsigned active_n;          /* Statements in the way of read_only. */
     sim_event event, timeout, look;
     /* Semi-sync. */
@@ -326,6 +327,8 @@ bool acks_release_group(struct mysqld *m);
 void commit_begin(struct mysqld *m, struct session *s, const struct mysqld_trx *t);
 /* The applier's. Calls applier_committed(). */
 void commit_begin_applied(struct channel *channel, const struct mysqld_trx *t);
+/* Begins a new file of the binlog when all that are logged have ended. Nothing takes that back. */
+void commit_rotate(struct mysqld *m);
 /* An ack came, a waiter was killed, semi-sync was switched, the number of clients changed. */
 void commit_look(struct mysqld *m);
 /* The same when the threads that were woken get to it: another waiter may be killed before. */

@@ -171,15 +171,13 @@ enum outcome perform_empty(struct session *s, const char *gtid)
     return s->frame.stage < 2 && pos_has(&s->m->log.last, &t) ? next(s) : perform_commit(s, &t);
 }
 
-/* FLUSH BINARY LOGS needs the lock of the group that is being written, and that one may wait behind an ack. */
+/* FLUSH BINARY LOGS holds later commits back, and waits for those that are logged, which may wait for an ack. */
 enum outcome perform_flush(struct session *s)
 {
     if (!run_is_due(s, fsync_us(s->m))) return WAITS;
-    if (commit_waiting_n(s->m) > 0 || s->m->commits.logged.first) return run_wait(s, WAIT_TIME, 5 * SIM_MS);
-    s->m->log.synced_n = s->m->log.n;
-    s->m->log.file_n++;
-    s->m->log.file_pos = 4;
-    return next(s);
+    if (s->frame.stage == 1) commit_rotate(s->m);
+    s->frame.stage = 2;
+    return s->m->commits.is_rotating ? run_wait(s, WAIT_TIME, 5 * SIM_MS) : next(s);
 }
 
 /* The lock ends with its session. */
