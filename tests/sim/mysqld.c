@@ -540,6 +540,10 @@ bool mysqld_knows_received(const struct mysqld *m)
 static bool has(const struct mysqld *m, const struct mysqld_trx *t)
 {
     struct gtid_domain gtid = {t->domain, t->server, t->seq};
+    /* The index of rows first: the checks ask for each transaction of a long relay log. */
+    size_t at = t->kind == MYSQLD_TRX_WRITE ? log_find_row(&m->log, t->id) : SIZE_MAX;
+    const struct mysqld_trx *own = at < m->log.n ? &m->log.e[at].t : NULL;
+    if (own && own->domain == t->domain && own->server == t->server && own->seq == t->seq) return true;
     return log_find(&m->log, &gtid) != SIZE_MAX;
 }
 
