@@ -3,9 +3,9 @@
  * Happy path: a replica follows and has what the master has. It becomes a member of A as the plan begins; then its flag
  * is set and its receiver is restarted (FOLLOW), and semi-sync is switched on at the master (PROTECT), while exactly
  * this acker is attached; DONE. No commit waits meanwhile. plan/rules/proof.c then proves the reign lossless. The
- * former acker is chosen first, then the declared backup, then the replica that received most. Another server that is
- * still in A leaves it when it is back (plan/repair/kind_follow.c, plan/ackers/stall.c); until then it might
- * acknowledge too, so the reign is not proven.
+ * former acker is chosen first, then the declared backup, then the replica that received most; one whose applier lags
+ * comes last. Another server that is still in A leaves it when it is back (plan/repair/kind_follow.c,
+ * plan/ackers/stall.c); until then it might acknowledge too, so the reign is not proven.
  * Failure modes: the master must be replaced; the acker does not attach, or is lost: the plan fails, and DEGRADE
  * switches semi-sync off where it is on. An acker that comes and goes costs its clients a stall each time: the pause
  * before the next PROTECT doubles with every DEGRADE of the last ten minutes. */

@@ -18,9 +18,14 @@ enum {
     BACKUP_FIRST_MS = 2000, /* After the enrolment, which may just have restarted the backup's receiver. */
 };
 
-/* True when it receives from the master, applies, and is not far behind: commits may wait once for that lag when
- * semi-sync is switched on. Two probes cannot show whether it has everything of a busy master; plan/rules/proof.c
- * proves that later. */
+/* Commits may wait once for its receiver when semi-sync is switched on. A short lag shows soonest that this wait is
+ * short; plan/rules/proof.c proves later that it has everything. */
+static bool is_close_behind(const struct work *w, uint8_t server)
+{
+    const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, server), w->cluster->master);
+    return ch != NULL && ch->lag_ms >= 0 && ch->lag_ms <= BEHIND_MS;
+}
+
 bool protect_is_ready(const struct work *w, uint8_t server)
 {
     const struct view_observation *o = evidence_self(w->in->view, server);
@@ -34,10 +39,13 @@ bool protect_is_ready(const struct work *w, uint8_t server)
     }
     if (!ch->applier || !ch->gtid) return false; /* A failover could not use what it has received. */
     if (!ackers_keeps_relay_log(w, &o->facts)) return false; /* A10: a restart would lose what it acknowledged. */
-    return ch->lag_ms >= 0 && ch->lag_ms <= BEHIND_MS;
+    if (is_close_behind(w, server)) return true;
+    if (ch->delay_s > 0) return false;                   /* A failover would wait for its delay. */
+    if (o->facts.held_up_ms > BEHIND_MS) return false;   /* The lock that holds it up may hold up the plan, too. */
+    return repair_has_received(w, server, INT64_MAX);    /* A commit waits for the receiver only. */
 }
 
-static uint8_t choose_ready(const struct work *w, fsm_set among)
+static uint8_t choose_among(const struct work *w, fsm_set among)
 {
     fsm_set except = choose_given_up(w) | ~among;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -46,6 +54,18 @@ static uint8_t choose_ready(const struct work *w, fsm_set among)
         if (!is_fit || fsm_server_steps_down(&w->cluster->servers[i])) except |= FSM_BIT(i);
     }
     return choose_acker(w, w->cluster->master, except);
+}
+
+static uint8_t choose_close(const struct work *w, fsm_set among)
+{
+    return choose_among(w, work_select(w, among, is_close_behind));
+}
+
+/* One that lags is the last choice: a failover waits for its backlog, but without an acker there may be none at all. */
+static uint8_t choose_any(const struct work *w, fsm_set among)
+{
+    uint8_t close = choose_close(w, among);
+    return close != FSM_SERVER_NONE ? close : choose_among(w, among);
 }
 
 bool protect_is_pausing(const struct work *w)
@@ -67,10 +87,10 @@ bool protect_is_pausing(const struct work *w)
 static uint8_t choose_new(const struct work *w)
 {
     const struct fsm_plan *enrolment = work_newest_ended(w, PLAN_ENROL);
-    uint8_t backup = admit_with_role(w->cluster, ROLE_BACKUP), ready = choose_ready(w, fsm_set_one(backup));
+    uint8_t backup = admit_with_role(w->cluster, ROLE_BACKUP), ready = choose_close(w, fsm_set_one(backup));
     bool is_early = enrolment != NULL && work_since_ms(w, enrolment) < BACKUP_FIRST_MS;
     if (ready != FSM_SERVER_NONE || (backup != FSM_SERVER_NONE && is_early)) return ready;
-    return choose_ready(w, ~(fsm_set)0);
+    return choose_any(w, ~(fsm_set)0);
 }
 
 static bool is_likely_to_fail(const struct work *w, uint8_t server)
@@ -86,18 +106,19 @@ bool protect_begin(struct work *w)
     if (reign->k != 0) return false;
     work_look_again(w); /* No event wakes us when a replica has caught up. */
     if (!follow_has_master(w) || protect_is_pausing(w) || work_backs_off(w, PLAN_PROTECT)) return false;
-    uint8_t acker = choose_ready(w, reign->ackers);
+    uint8_t acker = choose_close(w, reign->ackers);
     if (acker == FSM_SERVER_NONE) acker = choose_new(w);
     if (acker == FSM_SERVER_NONE) return false;
     fsm_set allowed = zones_allowed_ackers(w->cluster, w->cluster->master);
-    if (!fsm_set_has(allowed, acker) && choose_ready(w, allowed) != FSM_SERVER_NONE) acker = choose_ready(w, allowed);
+    if (!fsm_set_has(allowed, acker) && choose_close(w, allowed) != FSM_SERVER_NONE) acker = choose_close(w, allowed);
     uint8_t other = FSM_SERVER_NONE;
-    if (is_likely_to_fail(w, acker)) other = choose_ready(w, ~work_select(w, ~(fsm_set)0, is_likely_to_fail));
+    if (is_likely_to_fail(w, acker)) other = choose_any(w, ~work_select(w, ~(fsm_set)0, is_likely_to_fail));
     if (other != FSM_SERVER_NONE) {
         MARK(protect_passes_over_failed);
         acker = other;
     }
     MARK(protect_begins);
+    if (!is_close_behind(w, acker)) MARK(protect_by_lagging);
     if (!fsm_set_has(reign->ackers, acker)) MARK(protect_by_another);
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_PROTECT, FSM_SERVER_NONE, w->cluster->master, "acker-ready");
     b->acker = acker;

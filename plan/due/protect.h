@@ -25,7 +25,7 @@ bool count_begin_lower(struct work *w);
 bool count_begin_raise(struct work *w);
 #define COUNT_ACKERS_LOST "ackers-lost" /* The verdict of a plan that takes the place of DEGRADE. */
 
-/* True when 'server' follows the master closely enough to become its acker. */
+/* True when 'server' receives from the master closely enough to become its acker. Its applier may lag. */
 bool protect_is_ready(const struct work *w, uint8_t server);
 
 #endif

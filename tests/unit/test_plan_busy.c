@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "plan/due/protect.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
 #include "plan/rules/ahead.h"
@@ -119,6 +120,36 @@ static void test_a_replica_is_current(void **state)
     assert_false(repair_has_received(&x, DB2, INT64_MAX));
 }
 
+static void test_a_replica_that_lags_may_acknowledge(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 5; i++) {
+        read_in_step(i == 1 ? -1001 : -5);
+        struct view_facts *f = &own(DB2)->facts;
+        f->channels[0].lag_ms = 60000;
+        f->channels[0].applier = i != 2;
+        f->channels[0].delay_s = i == 3 ? 60 : 0;
+        f->held_up_ms = i == 4 ? 3000 : 0;
+        if (protect_is_ready(&x, DB2) != (i == 0)) fail_msg("case %u", i);
+    }
+}
+
+static void test_one_that_lags_is_the_last_choice(void **state)
+{
+    (void)state;
+    struct fsm_cluster *cluster = (struct fsm_cluster *)x.cluster;
+    ((struct fsm_state *)in.state)->version = 2; /* The first with plans PROTECT. */
+    cluster->reigns[cluster->reigns_n - 1].k = 0;
+    for (unsigned lagging_n = 0; lagging_n <= 2; lagging_n++) {
+        world_look(w);
+        own(DB2)->facts.channels[0].lag_ms = lagging_n >= 1 ? 60000 : 0;
+        own(DB3)->facts.channels[0].lag_ms = lagging_n >= 2 ? 60000 : 0;
+        assert_true(protect_begin(&x));
+        assert_int_equal(x.update->command.u.plan_begin.acker, lagging_n == 1 ? DB3 : DB2);
+        x.update->propose = false;
+    }
+}
+
 /* `regent server trust` and the return of a rebuilt server wait for that. */
 static void test_a_replica_that_is_read_later_is_not_ahead(void **state)
 {
@@ -160,6 +191,8 @@ int main(void)
         T(test_each_condition_of_that_proof_is_needed),
         T(test_an_acker_catches_up),
         T(test_a_replica_is_current),
+        T(test_a_replica_that_lags_may_acknowledge),
+        T(test_one_that_lags_is_the_last_choice),
         T(test_a_replica_that_is_read_later_is_not_ahead),
         T(test_an_old_reading_of_the_master_condemns_no_replica),
     };

@@ -25,7 +25,7 @@ static void a_replica_that_lags_is_not_called_silent(void **state)
     assert_reason("(no answer; semi-sync was not switched on)");
     (void)says(DB2, VERB_FOLLOW, VERB_STATE_DONE, LATE_MS);
     assert_reason("(it is connected; semi-sync was not switched on)");
-    HANDMADE_FACTS(h, DB2, f->channels[0].lag_ms = 21000);
+    HANDMADE_FACTS(h, DB2, f->channels[0].lag_ms = f->held_up_ms = 21000);
     assert_reason("(it has not caught up; semi-sync was not switched on)");
 }
 
