@@ -24,7 +24,9 @@ void set_session(struct session *s, enum system name)
     int64_t n = pop(&s->frame).number;
     if (name == SYSTEM_SQL_LOG_BIN) s->log_bin = n != 0;
     if (name == SYSTEM_LOCK_WAIT) s->lock_wait_s = n == 0 && is_mysql(s->m) ? 1 : (uint32_t)n;
-    if (name == SYSTEM_WAIT_TIMEOUT) s->wait_timeout_s = (uint32_t)n;
+    if (name != SYSTEM_WAIT_TIMEOUT) return;
+    s->wait_timeout_s = (uint32_t)n;
+    sim_cancel(s->m->sim, &s->idle_event); /* It was set by the value before. */
 }
 
 static unsigned set_slave_pos(struct mysqld *m, const struct value *v)
