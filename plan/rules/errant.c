@@ -407,20 +407,23 @@ bool errant_release_harmless(struct work *w)
 
 /* --- telling --- */
 
-/* A master that replicas still hear, or that answers with errors, may be taking writes. A pause hides that verdict. */
-static bool is_master_lost(const struct work *w)
+/* A pause hides it. */
+static enum diagnosis_row verdict_on_master(const struct work *w)
 {
     struct fsm_cluster resumed = *w->cluster;
     struct diagnosis d;
     resumed.paused = false;
     diagnose_verdict(&resumed, w->in->view, &d);
-    return d.row == DIAGNOSIS_GONE || d.row == DIAGNOSIS_SILENT || d.row == DIAGNOSIS_WAITING;
+    return d.row;
 }
 
-/* No plan reads or cures them beside such a master, and none replaces it. False: it is read, or lost. */
+/* A master that replicas still hear, or that answers with errors, may be taking writes. While too few managers read it,
+ * no plan reads or cures them, and none replaces it. False: it is read, or lost. */
 static bool add_unread_master(const struct work *w, struct text *t)
 {
-    if (read_master(w) != NULL || is_master_lost(w)) return false;
+    enum diagnosis_row row = verdict_on_master(w);
+    if (row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT || row == DIAGNOSIS_WAITING) return false;
+    if (read_master(w) != NULL && row != DIAGNOSIS_RECEIVERS_ALIVE) return false;
     MARK(errant_awaits_unread_master);
     text_addf(t, "leave it as it is, and find out why the managers cannot read %s", work_name(w, w->cluster->master));
     return true;
