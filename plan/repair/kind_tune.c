@@ -10,6 +10,7 @@
 #include "plan/members/fence.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/kind.h"
+#include "plan/rules/overrun.h"
 #include "plan/rules/stopped.h"
 
 enum {
@@ -87,12 +88,23 @@ static bool has_stopped_old_channel(const struct work *w)
     return true;
 }
 
+/* MySQL: a procedure reads its reign rows. Without them all that later masters wrote looks like a tail, and no plan
+ * repoints it, which would install the procedure. */
+static bool may_only_seem_past(const struct work *w, uint8_t server)
+{
+    if (!facts_of(w, server)->mysql.lacks_guards || stopped_by_hand(w, server)) return false;
+    if (!stopped_awaits_repointing(w, server) || overrun_find(w, server) == NULL) return false;
+    MARK(tune_shows_reign_rows);
+    return true;
+}
+
 /* The verdict of the plan that 'server' needs; NULL: none. */
 static const char *find_cause(struct work *w, uint8_t server)
 {
     if (!work_may_touch(w, server)) return NULL;
     if (fence_is_missing_elsewhere(w, server)) return fence;
     if (!work_reads(w, server)) return NULL;
+    if (may_only_seem_past(w, server)) return guards;
     /* A verb would replace the token, which shows whether a plan stopped this replica. */
     if (stopped_by_hand(w, server) || stopped_awaits_repointing(w, server)) return NULL;
     if (facts_of(w, server)->mysql.lacks_guards) return guards;
