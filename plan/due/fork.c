@@ -86,6 +86,53 @@ void fork_judge(const struct work *w, uint8_t server, struct fork_verdict *verdi
     verdict->obstacle = "it has transactions of its own that the head of its site lacks";
 }
 
+/* True when 'position' has writes beyond 'kept' by that server; for the head: by any server of its site. */
+static bool has_own_writes(const struct work *w, uint8_t server, const char *position, const char *kept)
+{
+    const struct fsm_cluster *c = w->cluster;
+    char own[FSM_GTID_SIZE];
+    if (server != c->master) return position_has_own(c->flavour, position, kept, facts_of(w, server));
+    if (traits_of(c)->has_gtid_sets) {
+        return ring_part(w->in->state, ring_one(w->in->cluster), position, own) &&
+               !position_contains(c->flavour, kept, own);
+    }
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (position_is_own(c->flavour, position, kept, c->servers[i].server_id)) return true;
+    }
+    return false;
+}
+
+/* True when the failover of that fork, or a later one, has opened a new master without 'position'. */
+static bool has_primary_lost(const struct work *w, const struct fsm_cluster *primary, const struct fsm_fork *fork,
+                             const char *position)
+{
+    const struct fsm_plan *plans = fsm_plans_of(w->in->state, fsm_cluster_index(w->in->state, primary));
+    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
+        if (p->token == 0 || p->cluster != fsm_cluster_index(w->in->state, primary)) continue;
+        if (p->kind != PLAN_FAILOVER && p->kind != PLAN_ADOPT) continue;
+        if (p->from == p->to || p->step_at[STEP_REPOINT].us == 0) continue;
+        if (p->token < fork->since && !text_equal(p->target, fork->at)) continue;
+        if (!position_contains(primary->flavour, p->target, position)) return true;
+    }
+    return false;
+}
+
+bool fork_may_get_own_back(const struct work *w, uint8_t server, const char *kept)
+{
+    const struct fsm_cluster *primary = fsm_site_primary(w->in->state, w->cluster);
+    char handed_over[FSM_GTID_SIZE];
+    if (primary == NULL) return false;
+    (void)TEXT_COPY(handed_over, primary->site.due);
+    if (!position_intersect(primary->flavour, handed_over, facts_of(w, server)->binlog)) return false;
+    if (!has_own_writes(w, server, handed_over, kept)) return false;
+    if (has_primary_lost(w, primary, fsm_fork_of(w->cluster, server), handed_over)) {
+        MARK(fork_undoes_own_lost_writes);
+        return false;
+    }
+    MARK(fork_keeps_own_writes);
+    return true;
+}
+
 /* --- the relay log of the head --- */
 
 /* NULL: it has none, or it is not read. */

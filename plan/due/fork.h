@@ -17,6 +17,9 @@ void fork_judge(const struct work *w, uint8_t server, struct fork_verdict *verdi
 bool fork_admits(const struct work *w, uint8_t server, const char *position);
 /* True when the head has all that the server has of the primary's history up to the last fork. */
 bool fork_head_has_shared(const struct work *w, uint8_t server);
+/* S5: true when an undo to 'kept' would take writes that this site has handed over to the primary, which may still have
+ * them: a failover that does not finish leaves its fork. Their author would skip them when they come again. */
+bool fork_may_get_own_back(const struct work *w, uint8_t server, const char *kept);
 
 /* S5: true when the relay log of the head may have the last copy of a write: the primary is lost, or has lost it. */
 bool fork_needs_relay_log(const struct work *w);
