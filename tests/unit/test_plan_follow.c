@@ -414,6 +414,17 @@ static void test_chain_by_hand_is_left_alone(void **state)
     assert_left_alone(DB4, "from another replica");
 }
 
+/* No verb acts on it, but the managers read it well. */
+static void test_missing_fence_row_is_not_blamed_on_the_network(void **state)
+{
+    (void)state;
+    begin(DURABILITY_PREFER_LOSSLESS);
+    world_cluster(w)->paused = true;
+    w->servers[DB4].source = DB3;
+    w->servers[DB4].identity[0] = '\0';
+    assert_left_alone(DB4, "regent.fence");
+}
+
 int main(void)
 {
 #define T(test) cmocka_unit_test_teardown(test, teardown)
@@ -431,6 +442,7 @@ int main(void)
         T(test_who_was_away_follows_the_new_master), T(test_the_next_master_dies_too), T(test_receiver_that_gave_up),
         T(test_receiver_that_was_refused), T(test_chain_by_hand_is_left_alone),
         T(test_no_failover_is_advised_while_the_master_answers),
+        T(test_missing_fence_row_is_not_blamed_on_the_network),
     };
     return cmocka_run_group_tests_name("plan_follow", tests, NULL, NULL);
 }
