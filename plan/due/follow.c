@@ -34,7 +34,6 @@
 #include "plan/due/repair.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
-#include "plan/members/fence.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
@@ -700,7 +699,7 @@ enum replica_stop plan_report_stopped(const struct fsm_state *state, uint8_t clu
         describe_without_backup(&w, server, t);
         return REPLICA_STOP_OTHER;
     }
-    if (work_reads(&w, c->master) && fence_is_missing_elsewhere(&w, server)) {
+    if (work_reads(&w, c->master) && repair_lacks_fence_elsewhere(&w, server)) {
         text_addf(t, "its table regent.fence is missing, and Regent creates it again %s",
                   c->paused ? "when the cluster is resumed" : "first: wait some seconds");
         return REPLICA_STOP_OTHER;

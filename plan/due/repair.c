@@ -149,3 +149,25 @@ const char *repair_error(const struct work *w, uint8_t server, enum verb_kind ki
     const struct verb_outcome *o = work_outcome(w, server, kind);
     return o != NULL && o->error[0] != '\0' ? o->error : "no answer";
 }
+
+bool repair_lacks_fence(const struct work *w, uint8_t server)
+{
+    const struct fsm_server *s = &w->cluster->servers[server];
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    if (!work_may_touch(w, server) || !evidence_ok(w->cluster, o)) return false;
+    if (s->identity[0] == '\0' || o->facts.identity[0] != '\0') return false;
+    if (s->server_id == 0 || o->facts.server_id != s->server_id) return false; /* It may be another server. */
+    if (server == w->cluster->master) return evidence_is_serving(w->cluster, &o->facts);
+    return o->facts.read_only;
+}
+
+bool repair_lacks_fence_elsewhere(const struct work *w, uint8_t server)
+{
+    if (server == w->cluster->master || !repair_lacks_fence(w, server)) return false;
+    if (evidence_feed(w->cluster, facts_of(w, server)) != NULL) return false; /* That is for a plan FOLLOW. */
+    if (w->cluster->last_forked != 0) return false; /* G5: a new token would hide that it has missed the fork. */
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i != server && evidence_channel_from(w->cluster, facts_of(w, server), i) != NULL) return true;
+    }
+    return false;
+}

@@ -9,37 +9,16 @@
 #include "plan/members/fence.h"
 
 #include "lib/base/mark.h"
+#include "plan/due/repair.h"
 #include "plan/evidence.h"
 
 enum { RESTORE_MS = 2000 }; /* For so long a failover waits for the row. */
 
-static bool lacks_row(const struct work *w, uint8_t server)
-{
-    const struct fsm_server *s = &w->cluster->servers[server];
-    const struct view_observation *o = evidence_self(w->in->view, server);
-    if (!work_may_touch(w, server) || !evidence_ok(w->cluster, o)) return false;
-    if (s->identity[0] == '\0' || o->facts.identity[0] != '\0') return false;
-    if (s->server_id == 0 || o->facts.server_id != s->server_id) return false; /* It may be another server. */
-    if (server == w->cluster->master) return evidence_is_serving(w->cluster, &o->facts);
-    return o->facts.read_only;
-}
-
 static bool is_missing(const struct work *w, uint8_t server)
 {
-    if (!lacks_row(w, server)) return false;
+    if (!repair_lacks_fence(w, server)) return false;
     if (!work_is_read_since(w, server)) return false; /* An enrolment has just created it. */
     return server == w->cluster->master || evidence_feed(w->cluster, facts_of(w, server)) != NULL;
-}
-
-bool fence_is_missing_elsewhere(const struct work *w, uint8_t server)
-{
-    if (server == w->cluster->master || !lacks_row(w, server)) return false;
-    if (evidence_feed(w->cluster, facts_of(w, server)) != NULL) return false; /* That is for a plan FOLLOW. */
-    if (w->cluster->last_forked != 0) return false; /* G5: a new token would hide that it has missed the fork. */
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (i != server && evidence_channel_from(w->cluster, facts_of(w, server), i) != NULL) return true;
-    }
-    return false;
 }
 
 /* Finds the replica for the plan FOLLOW: one that lacks its row or, when only the master lacks one, any replica that

@@ -6,10 +6,6 @@
 
 #define FENCE_LOST_VERDICT "fence-lost"
 
-/* True for a replica without its row whose source is another server of the cluster: no failover could repoint it. A
- * plan TUNE gives it only the row, since it is still to be judged whether it may follow the master. */
-bool fence_is_missing_elsewhere(const struct work *w, uint8_t server);
-
 /* Begins a plan FOLLOW for a server whose fence row is missing: proposes, and returns true. */
 bool fence_begin(struct work *w);
 

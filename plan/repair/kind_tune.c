@@ -102,7 +102,7 @@ static bool may_only_seem_past(const struct work *w, uint8_t server)
 static const char *find_cause(struct work *w, uint8_t server)
 {
     if (!work_may_touch(w, server)) return NULL;
-    if (fence_is_missing_elsewhere(w, server) && work_is_read_since(w, server)) return fence;
+    if (repair_lacks_fence_elsewhere(w, server) && work_is_read_since(w, server)) return fence;
     if (!work_reads(w, server)) return NULL;
     if (may_only_seem_past(w, server)) return guards;
     /* A verb would replace the token, which shows whether a plan stopped this replica. */
