@@ -18,6 +18,7 @@
 #include "plan/restarted.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
+#include "plan/rules/overrun.h"
 #include "plan/rules/ring.h"
 #include "plan/rules/work.h"
 
@@ -43,7 +44,9 @@ static bool has_more(const struct work *w)
     if (own == NULL || own->lossless) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == w->cluster->master || choose_problem(w, i) != NULL) continue;
-        if (position_contains(w->cluster->flavour, choose_received(w, i), its)) return false;
+        if (!position_contains(w->cluster->flavour, choose_received(w, i), its)) continue;
+        if (!overrun_hides_master(w, i)) return false;
+        MARK(reopen_sees_through_tail);
     }
     MARK(reopen_has_more);
     return true;

@@ -430,21 +430,34 @@ static bool has_writes_after_switchover(const struct work *w, const char *positi
     return position_is_own(c->flavour, position, end->target, c->servers[end->from].server_id);
 }
 
-/* choose_is_errant() sees that only while the reign is proven. */
-bool overrun_hides_present_reign(const struct work *w, uint8_t server)
+/* MariaDB: true when it has missed the reign that 'p' began, and has writes of an old master under those numbers. */
+static bool has_old_writes_instead(const struct work *w, uint8_t server, const struct fsm_plan *p)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct fsm_cluster *c = w->cluster;
-    const struct fsm_reign *reign = fsm_reign_current(c);
-    if (!traits_of(c)->has_gtid_domains || reign == NULL) return false;
+    if (!traits_of(c)->has_gtid_domains || fsm_reign_current(c) == NULL) return false;
     if (f->reigns_denied || filter_has_reign(f, c->epoch)) return false;
+    if (p->epoch > c->epoch || filter_has_reign(f, p->epoch)) return false;
+    if (has_replaced(p) && has_more_of_others(w, choose_received(w, server), p)) return true;
+    return has_writes_after_switchover(w, choose_received(w, server), p);
+}
+
+bool overrun_hides_master(const struct work *w, uint8_t server)
+{
     FOR_EACH_PLAN(w, p) {
-        if (p->epoch > c->epoch || filter_has_reign(f, p->epoch)) continue;
-        bool has_tail = has_replaced(p) && has_more_of_others(w, choose_received(w, server), p);
-        if (!has_tail && !has_writes_after_switchover(w, choose_received(w, server), p)) continue;
+        if (has_old_writes_instead(w, server, p)) return true;
+    }
+    return false;
+}
+
+/* choose_is_errant() sees that only while the reign is proven. */
+bool overrun_hides_present_reign(const struct work *w, uint8_t server)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (!has_old_writes_instead(w, server, p)) continue;
         if (!has_other_followed(w, server, p)) continue; /* Then no replica has anything better. */
-        if (has_tail) MARK(overrun_hides_present_reign);
-        else MARK(overrun_written_after_switchover);
+        if (p->kind == PLAN_SWITCHOVER) MARK(overrun_written_after_switchover);
+        else MARK(overrun_hides_present_reign);
         return true;
     }
     return false;

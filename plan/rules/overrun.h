@@ -39,6 +39,8 @@ uint8_t overrun_find_reuse(const struct work *w, const char *executed, const cha
 bool overrun_hides_present_reign(const struct work *w, uint8_t server);
 /* Why such a replica is no candidate, acker, source or donor, also before it is quarantined; NULL: it is sound. */
 const char *overrun_problem(const struct work *w, uint8_t server);
+/* MariaDB: true when a lost tail has the numbers of the master's writes there, so that it only seems to have them. */
+bool overrun_hides_master(const struct work *w, uint8_t server);
 /* Why a replica is no candidate or new acker yet: its relay log may hide such a tail. NULL: it has none there. */
 const char *overrun_backlog_problem(const struct work *w, uint8_t server);
 /* True when such a replica shows only by lacking the row of the running plan's reign. A second row would hide that. */
