@@ -126,6 +126,7 @@ static bool may_master_have_answered(const struct work *w, const struct revoke *
 {
     if (!r->is_closed || w->plan->accept_loss) return false;
     if (fsm_reign_is_revoked(w->cluster, fsm_reign_current(w->cluster), r->done, r->started_s)) return false;
+    if (!fsm_keeps_plans_after(w->in->state, failover)) return true; /* The plans below may not be all. */
     FOR_EACH_PLAN(w, p) {
         bool frees_commits = p->kind == PLAN_FOLLOW || p->kind == PLAN_ATTACH || p->kind == PLAN_DEGRADE;
         if (frees_commits && p->token > failover->token) return true;

@@ -1,6 +1,8 @@
-/* When a failover in a ring may leave out the tail of the old master (R2; plan/failover/revoke_overtaken.c). */
+/* What a failover concludes from the plans since a failed one: whether the old master has only a tail (A4, R2;
+ * plan/failover/revoke_overtaken.c). */
 #include "fsm/channel.h"
 #include "plan/failover/failover.h"
+#include "plan/failover/revoke.h"
 #include "tests/unit/limits_fixture.h"
 
 #define READER "west"
@@ -42,11 +44,26 @@ static bool leaves_tail(const struct fixture *x)
     return failover_leaves_tail(&(struct work){.in = &in, .cluster = &x->state->clusters[0]}, "0-1-105", "0-1-100");
 }
 
+/* The candidate has restarted, so only the closed master proves its reign. Both have used the number 101. */
+static bool distrusts_test_write(const struct fixture *x)
+{
+    const struct fsm_cluster *c = &x->state->clusters[0];
+    const struct plan_input in = {.state = x->state};
+    const struct fsm_plan next = {.kind = PLAN_FAILOVER, .from = DB1};
+    struct revoke r = {.is_closed = true, .done = FSM_BIT(DB2), .ackers = FSM_BIT(DB2)};
+    for (uint8_t i = DB1; i <= DB2; i++) {
+        struct text received = TEXT_ON(r.found[i].received);
+        text_addf(&received, "0-%u-101", c->servers[i].server_id);
+    }
+    return revoke_find_overtaken(&(struct work){.in = &in, .cluster = c, .plan = &next}, &r) == FSM_BIT(DB2);
+}
+
 static void plans_of_other_clusters_change_nothing(void **arg)
 {
     struct fixture *x = failed_at_establish(*arg);
     for (unsigned i = 0; i < 100; i++) {
         assert_true(leaves_tail(x));
+        assert_false(distrusts_test_write(x));
         run_plan(x, READER);
     }
 }
@@ -64,12 +81,26 @@ static void a_dropped_plan_may_have_let_the_master_go_on(void **arg)
     }
 }
 
+/* The ring keeps the failover for one turn. */
+static void a_test_write_hides_no_write_after_a_dropped_plan(void **arg)
+{
+    struct fixture *x = failed_at_establish(*arg);
+    quickly(limit(x, LIMIT_PLANS, 64));
+    run_plan(x, "shop");
+    for (unsigned i = 0; i < FSM_PLANS_MAX - 1; i++) {
+        if (!distrusts_test_write(x)) fail_msg("it is trusted after %u further plans", i);
+        run_plan(x, READER);
+        if (i == 80) quickly(limit(x, LIMIT_PLANS, FSM_LIMIT_DEFAULT));
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         TEST(plans_of_other_clusters_change_nothing),
         TEST(a_dropped_plan_may_have_let_the_master_go_on),
+        TEST(a_test_write_hides_no_write_after_a_dropped_plan),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
