@@ -173,6 +173,8 @@ def test_the_last_copy_of_a_write_is_in_the_relay_log_of_the_head(sites: Sites, 
         rows = write_tail(sites)
         master.force(f"INSERT INTO {TABLE} VALUES ('last copy', 1, 0)")
         wait_for("the head has received the rows", 30, is_in_relay_log)
+        # Else the check begins at once, and ends the lock by itself.
+        wait_for("the leader has seen that backlog", 30, lambda: sites.status()["site-west"]["lag_ms"], 0.2)
         sites.regent("cluster", "pause", "west")  # So the failover does not fetch them from there.
         master.kill()
         backup.start()
