@@ -222,8 +222,10 @@ static bool was_pointed_since(const struct work *w, uint8_t server, const struct
     const struct fsm_plan *last = fsm_plan_find(w->in->state, token);
     if (last == NULL || token < move->token) return token >= move->token;
     if (last->kind == PLAN_NEUTRALISE || last->kind == PLAN_TUNE) return false;
-    /* A failover may list an acker that it never reaches, which is detached afterwards. */
-    return last->kind != PLAN_DETACH || move->kind != PLAN_FAILOVER || move->found[server].set;
+    if (move->kind != PLAN_FAILOVER || move->found[server].set) return true;
+    /* A failover may lose a replica just after it has stored its token, or list it as acker and never reach it. Such an
+     * acker is detached afterwards. */
+    return last != move && last->kind != PLAN_DETACH;
 }
 
 /* True when its source was replaced as master by a plan that did not reach it, and is a member again. */
@@ -518,6 +520,7 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
     }
     if (was_passed_over(w, server)) {
         if (last != NULL && last->kind == PLAN_DETACH && ch->io != VIEW_IO_NO) MARK(follow_detached_unreached);
+        if (last != NULL && last->kind == PLAN_FAILOVER && ch->io == VIEW_IO_YES) MARK(follow_only_got_token);
         *text = "set to a master that was replaced while it could not follow";
         return "replica-passed-over";
     }
