@@ -155,6 +155,8 @@ def test_the_cluster_that_is_behind_catches_up_and_the_lost_one_returns(scene):
     wait_for("north has the change", 60, lambda: ring.has("north", {(*changed[:2], 7)}))
     ring.writers["east"].stop()
     ring.restart("east")
+    wait_for("the leader reads east again", 60,
+             lambda: "held out of its ring" in ring.regent("channel", "return", "east", check=False)[2], 0.5)
     code, out, err = ring.regent("channel", "return", "east", check=False)
     assert code == 5 and "held out of its ring" in err and "--policy merge" in err
     assert "undoes no rows in NDB" in ring.regent("channel", "return", "east", "--policy", "discard", check=False)[2]
