@@ -3,6 +3,7 @@
 Each advice is read out of what Regent says at that moment, not out of this file: statements and commands as they stand
 there are typed where it says so.
 """
+import json
 import re
 
 from jepsen.stage import outage
@@ -25,6 +26,7 @@ def said_of(stage, server, status=None):
 
 
 NO_SOURCE = 1200  # Regent is pointing the server at the master at this very moment.
+STILL_RUNS = 1198  # Right only if a plan has started or changed the replication between two typed statements.
 
 # What somebody does to the servers of a cluster, and the statements that Regent must come to advise there. The master
 # has rounds of its own: status names its settings only when the replicas are well, and after 10 s Regent sets them.
@@ -63,8 +65,19 @@ def is_well(status):
     return status["state"] == "ok" and status["lossless"] and not status["plan"]
 
 
+def has_plan_run(stage, plans_before):
+    """True when a plan runs, or has begun or ended since that list was read."""
+    return bool(stage.group.status_now()["plan"]) or plans_of(stage) != plans_before
+
+
+def plans_of(stage):
+    plans = json.loads(stage.group.regent("--json", "plan", "list")[1])["plans"]
+    return [plan["state"] for plan in plans]
+
+
 def obey(stage, damage, typed):
     """Types each statement that Regent advises now, where it says so. True when all advice came, and has helped."""
+    plans = plans_of(stage)
     status = stage.group.status_now()
     if is_well(status):
         return all(set(advised) <= set(typed[name]) for name, (_, advised) in damage.items())
@@ -73,7 +86,7 @@ def obey(stage, damage, typed):
         try:
             server.type(*statements)
         except pymysql.OperationalError as e:
-            if e.args[0] != NO_SOURCE:
+            if e.args[0] != NO_SOURCE and not (e.args[0] == STILL_RUNS and has_plan_run(stage, plans)):
                 raise
         typed[server.name] += map(str.lower, statements)
     return False
