@@ -1,5 +1,5 @@
-/* What an agent that is not declared is told about the virtual IP. manager/agents.c is compiled into this test, and its
- * agents have no sockets. */
+/* What the leader tells an undeclared agent about the virtual IP. This test includes manager/agents.c, and uses no
+ * sockets. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
