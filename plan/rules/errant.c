@@ -102,8 +102,31 @@ static void explain_by_ring(const struct work *w, struct gtid_set *rest, const c
     if (!ring_is_empty(others) && ring_part(w->in->state, others, position, theirs)) explain(rest, theirs);
 }
 
+/* A server that does not follow a master may have its transactions from the replica that wrote them, so it is no second
+ * witness of those. Unless a position says where the master began, they may also be from before its reign. */
+static void explain_by_witness(const struct work *w, struct gtid_set *rest, uint8_t witness, bool has_position)
+{
+    const struct fsm_cluster *c = w->cluster;
+    struct gtid_set has, author;
+    fsm_set masters = 0;
+    bool is_second_hand = has_position;
+    if (gtid_set_parse(&has, choose_received(w, witness)) != 0) return;
+    for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
+        if (!may_write(r)) continue;
+        masters |= FSM_BIT(r->master);
+        if (evidence_channel_from(c, facts_of(w, witness), r->master) != NULL) is_second_hand = false;
+    }
+    for (uint8_t i = 0; i < c->servers_n && is_second_hand; i++) {
+        const struct view_facts *f = last_facts(w, i);
+        if (f == NULL || fsm_set_has(masters, i)) continue;
+        gtid_set_first_of(&author, f->mysql.uuid);
+        gtid_set_drop_uuids(&has, &author);
+    }
+    if (gtid_set_subtract(rest, &has) != 0) return;
+}
+
 /* No manager has ever read the master: what two replicas have is taken as its work. False: there are no two. */
-static bool explain_by_replicas(const struct work *w, struct gtid_set *rest)
+static bool explain_by_replicas(const struct work *w, struct gtid_set *rest, bool has_position)
 {
     struct gtid_set first, second;
     bool has_two = false;
@@ -113,8 +136,8 @@ static bool explain_by_replicas(const struct work *w, struct gtid_set *rest)
             has_two = true;
             gtid_set_copy(&first, rest);
             gtid_set_copy(&second, rest);
-            explain(&first, choose_received(w, i));
-            explain(&second, choose_received(w, k));
+            explain_by_witness(w, &first, i, has_position);
+            explain_by_witness(w, &second, k, has_position);
             if (gtid_set_union(&first, &second) == 0) gtid_set_copy(rest, &first);
         }
     }
@@ -136,7 +159,7 @@ static bool find_unknown(const struct work *w, const char *position, struct gtid
     if (rest->sids_n == 0) return false;
     has_position |= explain_by_targets(w, rest);
     explain_by_ring(w, rest, position);
-    bool can_compare = last_facts(w, c->master) != NULL || explain_by_replicas(w, rest) || has_position;
+    bool can_compare = last_facts(w, c->master) != NULL || explain_by_replicas(w, rest, has_position) || has_position;
     return can_compare && rest->sids_n > 0;
 }
 

@@ -271,6 +271,28 @@ static void last_write_of_the_master_counts_under_any_uuid(void **arg)
     }
 }
 
+/* No manager has read the master, and db2 and db3 both have the GTID. */
+static bool is_errant_on_two(const char *gtid, int source_of_db3)
+{
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    struct plan_input in;
+    const struct fsm_cluster *c = begin(true);
+    more[1].written = more[2].written = gtid;
+    w->servers[2].source = source_of_db3;
+    kill_master(true);
+    run(WORLD_TICK_MS);
+    world_input(w, &in, outcomes);
+    return errant_is_in(&(struct work){.in = &in, .cluster = c}, gtid);
+}
+
+static void replica_is_no_witness_for_what_its_source_wrote(void **arg)
+{
+    (void)arg;
+    assert_true(is_errant_on_two(UUID(2) ":8", 1));
+    assert_false(is_errant_on_two(UUID(2) ":8", 0)); /* The master has cured it. */
+    assert_false(is_errant_on_two(UUID(9) ":1", 1)); /* The master has it from outside. */
+}
+
 static void write_that_only_an_errant_acker_has_is_not_given_up(void **arg)
 {
     (void)arg;
@@ -805,6 +827,7 @@ int main(void)
         cmocka_unit_test_teardown(replica_that_returns_with_a_tail_is_not_repointed, end),
         cmocka_unit_test_teardown(last_moment_write_stays_out_of_the_target, end),
         cmocka_unit_test_teardown(last_write_of_the_master_counts_under_any_uuid, end),
+        cmocka_unit_test_teardown(replica_is_no_witness_for_what_its_source_wrote, end),
         cmocka_unit_test_teardown(write_that_only_an_errant_acker_has_is_not_given_up, end),
         cmocka_unit_test_teardown(errant_server_is_trusted_only_without_a_master, end),
         cmocka_unit_test_teardown(no_promotion_by_hand_is_advised_beside_a_master_that_refuses_logins, end),
