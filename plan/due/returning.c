@@ -353,6 +353,24 @@ static bool has_received_more_of_ring(const struct work *w, const struct returni
     return is_ahead_in_ring(w, r->facts->binlog) || is_ahead_in_ring(w, choose_received(w, r->server));
 }
 
+/* MariaDB: its earlier source has passed on what it, or another replica, has written. The master accepts a replica that
+ * is ahead with gtid_ignore_duplicates, or in a domain that it lacks. A former primary site may still get them back. */
+static bool has_writes_of_replica(const struct work *w, const struct returning *r)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_facts *m = facts_of(w, c->master);
+    char masters[FSM_GTID_SIZE];
+    if (!traits_of(c)->has_gtid_domains || !m->set || !evidence_is_serving(c, m)) return false;
+    if (evidence_channel_from(c, r->facts, c->master) != NULL) return false;
+    ring_executed(c, m, masters);
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (i == c->master) continue; /* It may have been read before it wrote them. */
+        if (position_is_own(c->flavour, r->facts->executed, masters, c->servers[i].server_id)) return true;
+        if (position_is_own(c->flavour, choose_received(w, r->server), masters, c->servers[i].server_id)) return true;
+    }
+    return false;
+}
+
 /* A replica may have purged what the master still has. */
 static bool is_refused(const struct work *w, const struct view_facts *f, const struct fsm_plan *attempt)
 {
@@ -402,6 +420,10 @@ static void judge_channel(const struct work *w, struct returning *r)
     } else if (has_received_more_of_ring(w, r)) {
         MARK(rejoin_received_more_of_ring);
         hinder(r, RETURNING_SETTING, AHEAD_IN_RING, "");
+    } else if (has_writes_of_replica(w, r)) {
+        MARK(rejoin_has_writes_of_replica);
+        hinder(r, RETURNING_SETTING, "it has transactions of another server of its cluster that the master lacks; if "
+                                     "they never come, save its data directory and rebuild it", "");
     } else if (is_refused(w, f, p)) {
         hinder(r, RETURNING_COMMAND, "its source refuses it as a replica: that lacks the last transaction of this "
                                      "server, or has purged what came after it", "");
