@@ -602,6 +602,11 @@ static bool was_written_to(const struct work *w, uint8_t server)
     return has_own;
 }
 
+bool returning_is_source_errant(const struct work *w, uint8_t source)
+{
+    return choose_is_errant(w, facts_of(w, source)->binlog) || was_written_to(w, source);
+}
+
 /* returning_judge() compares with an open master. Without one, the source is checked here. */
 const char *returning_source_problem(const struct work *w, const struct returning *r, uint8_t source)
 {
@@ -615,7 +620,7 @@ const char *returning_source_problem(const struct work *w, const struct returnin
     /* The failover has that executed first, and ends a lock that holds it up. */
     if (!traits_of(w->cluster)->refuses_replica_ahead) (void)position_add(flavour, has, choose_received(w, source));
     /* The master may return, and would find that both differ. */
-    if (choose_is_errant(w, f->binlog) || was_written_to(w, source)) return "that server has transactions of its own";
+    if (returning_is_source_errant(w, source)) return "that server has transactions of its own";
     /* A6: it would acknowledge with transactions that the next master lacks. */
     if (!position_contains(flavour, has, r->base)) return has_less;
     if (!position_contains(flavour, has, r->end->target)) return has_less;

@@ -51,6 +51,8 @@ void returning_explain(const struct work *w, const struct returning *r, struct t
 /* The server that would be opened in place of a lost master, or after its restart, if the cluster were not lossless, or
  * had one more replica to acknowledge; else FSM_SERVER_NONE. */
 uint8_t returning_find_awaiting(const struct work *w);
+/* True when that server has transactions that the master never had, and would pass them on. */
+bool returning_is_source_errant(const struct work *w, uint8_t source);
 /* Why the former master must not follow that server: a static text, or NULL. */
 const char *returning_source_problem(const struct work *w, const struct returning *r, uint8_t source);
 /* That server, if the former master can follow it now; else FSM_SERVER_NONE. */

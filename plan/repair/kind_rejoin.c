@@ -165,6 +165,20 @@ static bool was_written_to(const struct work *w, const struct returning *r)
     return true;
 }
 
+/* A replica was judged as a source before the server connected, and may have been written to in between. */
+static bool is_source_read(const struct work *w, const struct returning *r)
+{
+    if (w->plan->to == w->cluster->master) return true;
+    return work_is_read_after(w, w->plan->to, work_outcome(w, r->server, VERB_REJOIN)->age_ms);
+}
+
+static bool was_source_written_to(const struct work *w)
+{
+    if (w->plan->to == w->cluster->master || !returning_is_source_errant(w, w->plan->to)) return false;
+    MARK(rejoin_source_written_to_meanwhile);
+    return true;
+}
+
 /* MySQL's receiver connects first, and is refused a moment later. The failover that follows would wait for it without
  * end, so the source has to have sent something. */
 static void finish(struct work *w, const struct returning *r)
@@ -174,11 +188,13 @@ static void finish(struct work *w, const struct returning *r)
     bool has_received = is_read && !position_contains(w->cluster->flavour, r->base, choose_received(w, r->server));
     bool has_no_more = position_contains(w->cluster->flavour, r->base, facts_of(w, w->plan->to)->executed);
     bool is_ordinary = w->plan->to == w->cluster->master && !is_awaited(w, r);
+    bool is_accepted = is_ordinary || has_received || has_no_more;
     if (was_written_to(w, r)) give_up(w, "it was written to meanwhile");
-    else if (is_ordinary || has_received || has_no_more) (void)work_advance(w, STEP_DONE);
+    else if (was_source_written_to(w)) give_up(w, "its source was written to meanwhile");
+    else if (is_accepted && is_source_read(w, r)) (void)work_advance(w, STEP_DONE);
     else if (is_read && passing_source_refuses(ch->io_errno)) give_up(w, ch->error);
     else if (w->update->diagnosis.acts && !is_awaited(w, r)) give_up(w, "the master must be replaced first");
-    else if (work_step_ms(w) >= PATIENT_MS) give_up(w, "its source sends nothing");
+    else if (work_step_ms(w) >= PATIENT_MS) give_up(w, "its source sends nothing, or cannot be read");
     else WORK_WHY(w, "%s: waiting for a transaction from %s", work_name(w, r->server), work_name(w, w->plan->to));
 }
 
