@@ -5,7 +5,6 @@
 #include "fsm/internal.h"
 #include "fsm/kind.h"
 #include "fsm/restore.h"
-#include "fsm/salvage.h"
 #include "fsm/site.h"
 #include "fsm/site_move.h"
 #include "lib/base/mutant.h"
@@ -60,34 +59,6 @@ static enum fsm_code check_begin(struct fsm_apply *a, const struct fsm_cluster *
                       fsm_plan_kind_name(c->kind));
 }
 
-/* A replaced master can rejoin only by the findings of its failover, however many plans have run since. One
- * that was not replaced may need the target of a failed fetch to continue. */
-static bool is_still_needed(const struct fsm_state *state, const struct fsm_plan *plan)
-{
-    if (state->version < 2 || !fsm_plan_moves_master(plan)) return false;
-    if (plan->state != PLAN_STATE_FINISHED) return plan == fsm_plan_failed_fetch(state, plan->cluster, plan->to);
-    return plan->from != FSM_SERVER_NONE && fsm_server_is_replaced(&state->clusters[plan->cluster].servers[plan->from]);
-}
-
-/* The oldest slot that holds no running plan, and in the first round none that is still needed. There always is one:
- * each cluster runs at most one plan. */
-static struct fsm_plan *take_slot(struct fsm_state *state, uint8_t cluster)
-{
-    uint32_t *next = &state->plans_next[cluster / FSM_BLOCK_PLACES];
-
-    for (size_t i = 0; i < 2 * FSM_PLANS_MAX; i++) {
-        struct fsm_plan *plan = &state->plans[fsm_plans_begin(cluster) + *next];
-
-        *next = (*next + 1) % FSM_PLANS_MAX;
-        if (plan->token != 0 && i < FSM_PLANS_MAX && is_still_needed(state, plan)) continue;
-        if (plan->token == 0 || plan->state != PLAN_STATE_RUNNING) {
-            if (plan->token != 0) memset(plan, 0, sizeof(*plan));
-            return plan;
-        }
-    }
-    MUST_NOT_REACH();
-}
-
 static void fill_kind(struct fsm_plan *plan, struct fsm_cluster *cluster, const struct fsm_cmd_plan_begin *c)
 {
     const struct fsm_kind *kind = fsm_kind_of(plan);
@@ -133,7 +104,7 @@ enum fsm_code fsm_apply_plan_begin(struct fsm_apply *a)
     code = check_begin(a, cluster);
     if (code != FSM_OK) return code;
     fsm_plan_interrupt(a, cluster, PHRASE_site_first);
-    plan = take_slot(a->state, fsm_cluster_index(a->state, cluster));
+    plan = fsm_take_plan_slot(a->state, fsm_cluster_index(a->state, cluster));
     plan->token = fsm_token_at(a->state, a->index);
     plan->kind = c->kind;
     plan->state = PLAN_STATE_RUNNING;

@@ -72,6 +72,7 @@ bool fsm_keeps_plans_after(const struct fsm_state *state, const struct fsm_plan 
     const struct fsm_plan *plans = fsm_plans_of(state, plan->cluster);
     size_t end = state->plans_next[plan->cluster / FSM_BLOCK_PLACES];
 
+    if (plan->was_kept) return false;
     for (size_t i = (size_t)(plan - plans + 1) % FSM_PLANS_MAX; i != end; i = (i + 1) % FSM_PLANS_MAX) {
         if (plans[i].token == 0) return false;
     }

@@ -196,6 +196,10 @@ enum fsm_code fsm_apply_limits(struct fsm_apply *a);
 /* FSM_OK, or FULL with a text: for one more cluster, at the first free place, and for a cluster of so many servers. */
 enum fsm_code fsm_limits_check_cluster(struct fsm_apply *a, unsigned place);
 enum fsm_code fsm_limits_check_servers(struct fsm_apply *a, const char *cluster, uint32_t servers_n);
+/* By slot: the plans of a block that run, or stay when a new one needs room (fsm/keep.c). */
+void fsm_find_kept_plans(const struct fsm_state *state, unsigned block, bool is_kept[FSM_PLANS_MAX]);
+/* Empties the next slot whose plan is not kept; if all are, the next one whose plan has ended. */
+struct fsm_plan *fsm_take_plan_slot(struct fsm_state *state, uint8_t cluster);
 /* Drops the plans of a block that are beyond the limit. */
 void fsm_limits_drop_plans(struct fsm_state *state, unsigned block);
 const char *fsm_limits_structure_problem(const struct fsm_state *state);

@@ -96,8 +96,8 @@ bool fsm_plan_is_promotion(const struct fsm_plan *plan);
 bool fsm_plan_moves_writes(const struct fsm_plan *plan);
 /* The newest failover since the master was opened that ended while 'server' fetched from a holder; NULL: none. */
 const struct fsm_plan *fsm_plan_failed_fetch(const struct fsm_state *state, uint8_t cluster, uint8_t server);
-/* False when a later plan may have been dropped: a lower limit keeps only those that moved a master. Not for a plan
- * that outlasts the turn of its ring, as a finished failover and a failed fetch do. */
+/* False when a later plan may have been dropped: by a lower limit, or while this one was kept. In version 2 not for
+ * a finished failover or a failed fetch, which are kept without a trace. */
 bool fsm_keeps_plans_after(const struct fsm_state *state, const struct fsm_plan *plan);
 /* The token of the newest plan that may have opened the present master, and is past that step; 0: none is kept. */
 uint64_t fsm_find_opening(const struct fsm_state *state, uint8_t cluster);

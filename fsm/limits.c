@@ -168,11 +168,14 @@ enum fsm_code fsm_limits_check_cluster(struct fsm_apply *a, unsigned place)
 void fsm_limits_drop_plans(struct fsm_state *state, unsigned block)
 {
     uint32_t kept_n = fsm_limit(state, LIMIT_PLANS);
+    bool is_kept[FSM_PLANS_MAX];
 
-    for (unsigned i = 0; kept_n < FSM_PLANS_MAX && i < FSM_PLANS_MAX; i++) {
+    if (kept_n >= FSM_PLANS_MAX) return;
+    fsm_find_kept_plans(state, block, is_kept);
+    for (unsigned i = 0; i < FSM_PLANS_MAX; i++) {
         struct fsm_plan *plan = &state->plans[block * FSM_PLANS_MAX + i];
 
-        if (plan->token == 0 || plan->state == PLAN_STATE_RUNNING || fsm_plan_moves_writes(plan)) continue;
+        if (plan->token == 0 || is_kept[i] || fsm_plan_moves_writes(plan)) continue;
         if (count_plans_after(state, block, plan->token) >= kept_n) memset(plan, 0, sizeof(*plan));
     }
 }

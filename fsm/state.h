@@ -344,6 +344,7 @@ struct fsm_plan {
     bool accept_loss;   /* By an operator's request: promotion without proof is allowed and reported. */
     bool by_operator;
     bool is_early;           /* FAILOVER: it began before its verdict, and changes nothing without. Since version 3. */
+    bool was_kept;           /* It has stayed at its turn, so later plans may be gone. Since version 3. */
     uint32_t kill_after_s;   /* SWITCHOVER: sessions in its way are ended after so long; 0: never. Since version 2. */
     uint64_t from_started_s; /* SWITCHOVER: the incarnation of the old master. Since version 2. */
     uint64_t to_started_s;   /* FAILOVER, REOPEN: the one that step PROMOTE has prepared; 0: none. Since version 3. */
@@ -638,7 +639,7 @@ struct fsm_state {
     struct fsm_cluster clusters[FSM_CLUSTERS_MAX];
     uint8_t last_block; /* No later one has a cluster. */
     struct fsm_graph graph;
-    /* A ring for each block: its plans_next is overwritten next, never a running one. */
+    /* A ring for each block: its plans_next is overwritten next, unless that plan is kept (fsm/keep.c). */
     struct fsm_plan plans[FSM_ALL_PLANS_MAX];
     uint32_t plans_next[FSM_BLOCKS_MAX];
     struct fsm_dedup dedup[FSM_DEDUP_MAX];   /* Ring. */

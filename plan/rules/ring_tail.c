@@ -81,11 +81,11 @@ static const struct view_facts *find_master(const struct work *from)
     return last->set && text_equal(last->identity, c->servers[c->master].identity) ? last : NULL;
 }
 
-/* The oldest plans go first, and many clusters share their list. */
+/* The oldest plans go first, unless they were kept, and many clusters share their list. */
 static bool are_plans_kept_since(const struct work *from, const struct fsm_salvage *saved)
 {
     FOR_EACH_PLAN(from, p) {
-        if (p->kind == PLAN_REJOIN && p->token <= saved->id) return true;
+        if (p->kind == PLAN_REJOIN && p->token <= saved->id && !p->was_kept) return true;
     }
     return false;
 }
