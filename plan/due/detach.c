@@ -36,6 +36,9 @@ bool detach_can_be_locked_out(const struct work *w, uint8_t server)
     if (ch == NULL || o->facts.channels_n != 1) return false; /* Another channel may have another account. */
     if (own[0] == '\0' || !text_equal(ch->user, own)) return false; /* A shared account would lock out the others. */
     const struct fsm_plan *last = find_attachment(w, server);
+    /* The attachment may have been dropped. Then only the flag shows that the reading is not from before it. */
+    bool may_be_dropped = last == NULL || (last->was_kept && fsm_plan_is_promotion(last));
+    if (may_be_dropped && !o->facts.replica_enabled) return false;
     if (last == NULL) return true;
     bool was_attached = ch->io == VIEW_IO_YES && o->facts.replica_on;
     return o->facts.token >= last->token && (was_attached || o->ok_age_ms < work_since_ms(w, last));

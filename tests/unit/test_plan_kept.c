@@ -207,6 +207,34 @@ static void a_tail_on_a_reader_is_still_known(void **state)
 
 /* --- repairs --- */
 
+static bool cannot_be_locked_out(void)
+{
+    return !detach_can_be_locked_out(&work, DB3);
+}
+
+/* The attachment may have given it the shared account, with which it would still acknowledge. */
+static void a_reading_from_before_an_attachment_shows_no_account(void **state)
+{
+    (void)state;
+    TEXT_COPY(h->view.own_users[DB3], "repl_db3");
+    HANDMADE_FACTS(h, DB3, TEXT_COPY(f->channels[0].user, "repl_db3"));
+    add(0, PLAN_ATTACH, FSM_SERVER_NONE, DB1)->acker = DB3;
+    assert_outlasts(cannot_be_locked_out, CROWD);
+    HANDMADE_FACTS(h, DB3, f->replica_enabled = true);
+    assert_false(cannot_be_locked_out());
+}
+
+static void a_kept_failover_does_not_stand_for_a_later_attachment(void **state)
+{
+    (void)state;
+    TEXT_COPY(h->view.own_users[DB3], "repl_db3");
+    uint64_t token = add_move(PLAN_FAILOVER, DB1, "0-12-100")->token;
+    HANDMADE_FACTS(h, DB3, (f->token = token, TEXT_COPY(f->channels[0].user, "repl_db3")));
+    assert_false(cannot_be_locked_out());
+    add(0, PLAN_ATTACH, FSM_SERVER_NONE, DB1)->acker = DB3;
+    assert_outlasts(cannot_be_locked_out, CROWD);
+}
+
 static bool is_stopped_by_plan(void)
 {
     return stopped_by_plan(&work, DB4);
@@ -289,6 +317,8 @@ int main(void)
         GROUP_TEST(a_tail_on_a_replica_is_still_known),
         GROUP_TEST(writes_of_a_later_master_are_no_tail),
         GROUP_TEST(a_tail_on_a_reader_is_still_known),
+        GROUP_TEST(a_reading_from_before_an_attachment_shows_no_account),
+        GROUP_TEST(a_kept_failover_does_not_stand_for_a_later_attachment),
         GROUP_TEST(a_stop_by_a_plan_is_not_taken_for_an_operators),
         GROUP_TEST(a_lower_limit_keeps_the_same_plans),
         GROUP_TEST(old_failovers_leave_room_for_other_plans),
