@@ -242,8 +242,47 @@ static bool follows_returned_master(const struct work *w, uint8_t server)
     return false;
 }
 
+/* True when a plan after 'move' has given it a source, or has found it in its place. */
+static bool was_placed_after(const struct work *w, uint8_t server, const struct fsm_plan *move)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (p->token <= move->token || p->state != PLAN_STATE_FINISHED) continue;
+        if (p->kind == PLAN_FOLLOW ? p->from == server : fsm_plan_moves_master(p) && p->found[server].set) return true;
+    }
+    const struct fsm_plan *last = fsm_plan_find(w->in->state, facts_of(w, server)->token);
+    if (last == NULL) return true;
+    bool may_keep_source = last->kind == PLAN_NEUTRALISE || last->kind == PLAN_TUNE || last->kind == PLAN_DETACH;
+    return !may_keep_source && !fsm_plan_moves_master(last);
+}
+
+/* The candidate to which a move has pointed it before that move failed; none: it has another source. That channel
+ * works again when the candidate is a replica, so that its threads do not show the failure. */
+static uint8_t find_failed_candidate(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    FOR_EACH_PLAN(w, p) {
+        if (!fsm_plan_moves_master(p) || p->state == PLAN_STATE_FINISHED || p->state == PLAN_STATE_RUNNING) continue;
+        if (p->step_at[STEP_ESTABLISH].us == 0 || f->token < p->token) continue; /* It has not pointed this one. */
+        if (p->to >= w->cluster->servers_n || p->to == w->cluster->master) continue;
+        if (evidence_channel_from(w->cluster, f, p->to) != only_channel(f)) continue;
+        if (!was_placed_after(w, server, p)) return p->to;
+    }
+    return FSM_SERVER_NONE;
+}
+
+/* True when it gets the master's writes through a server that was master, or was to be, and not by an operator's
+ * choice. */
+static bool is_fed_by_former_source(const struct work *w, uint8_t server)
+{
+    if (follows_returned_master(w, server)) return true;
+    uint8_t source = find_failed_candidate(w, server);
+    if (source == FSM_SERVER_NONE || w->cluster->servers[source].state != SERVER_MEMBER) return false;
+    return evidence_feed(w->cluster, facts_of(w, source)) != NULL; /* Until then it may send what the master lacks. */
+}
+
 /* True when its source is a replaced master: a failover ended while the replica still applied, or could not be reached.
- * Not true for a replica that an operator made receive from another replica. */
+ * Also when it is the candidate of a failed move. Not true for a replica that an operator made receive from another
+ * replica. */
 static bool was_passed_over(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -258,7 +297,7 @@ static bool was_passed_over(const struct work *w, uint8_t server)
         bool is_source = i != server && evidence_channel_from(w->cluster, f, i) == ch;
         if (is_source && (ch->io == VIEW_IO_NO || w->cluster->servers[i].state != SERVER_MEMBER)) return true;
     }
-    return follows_returned_master(w, server);
+    return follows_returned_master(w, server) || find_failed_candidate(w, server) != FSM_SERVER_NONE;
 }
 
 /* True when it has not executed all that it received from an earlier master. */
@@ -282,7 +321,7 @@ static bool is_diverged(const struct work *w, uint8_t server)
     /* A replica that still receives may be ahead of an older reading of the master. */
     bool may_receive = has_old_address(w, f) || is_returning(w, server);
     if (may_receive && only_channel(f)->io == VIEW_IO_YES) return choose_is_errant(w, f->binlog);
-    if (only_channel(f)->io == VIEW_IO_YES && follows_returned_master(w, server)) {
+    if (only_channel(f)->io == VIEW_IO_YES && is_fed_by_former_source(w, server)) {
         return choose_is_errant(w, f->binlog) || errant_is_in(w, f->executed);
     }
     if (!is_halted(w, f) && !position_contains(flavour, m->binlog, only_channel(f)->received)) return true;
@@ -340,7 +379,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     }
     const char *by_hand = advise_start(f);
     /* A former master may lack the binary logs that the present one has. */
-    bool has_wrong_source = ch->sql_errno == 0 && follows_returned_master(w, server);
+    bool has_wrong_source = ch->sql_errno == 0 && is_fed_by_former_source(w, server);
     if (has_error(f, ch) && !has_wrong_source && !may_pass_refusal(w, server)) {
         return ADVICE(f, "it stopped on an error: correct its cause, then ", ADVICE_START, " there");
     }
@@ -460,7 +499,7 @@ static bool awaits_applier(const struct work *w, uint8_t server)
     /* Nor does that of a delayed replica, until the plan has stopped its receiver. */
     if (f->channels[0].delay_s > 0 && f->channels[0].io == VIEW_IO_YES) return false;
     /* Nor while a former master, now a replica, passes new writes on. */
-    if (f->channels[0].io == VIEW_IO_YES && f->channels[0].applier && follows_returned_master(w, server)) {
+    if (f->channels[0].io == VIEW_IO_YES && f->channels[0].applier && is_fed_by_former_source(w, server)) {
         MARK(follow_ends_endless_backlog);
         return false;
     }
@@ -517,6 +556,11 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
     if (last != NULL && text_equal(last->verdict, STOPPED_APPLIER_VERDICT)) {
         *text = "it stopped acknowledging commits while its SQL thread was stopped, and that runs again";
         return "applier-started";
+    }
+    if (ch->io != VIEW_IO_NO && find_failed_candidate(w, server) != FSM_SERVER_NONE) {
+        if (facts_of(w, server)->has_resumed) MARK(follow_leaves_failed_candidate);
+        *text = "set to the candidate of a plan that did not succeed";
+        return "replica-left";
     }
     if (was_passed_over(w, server)) {
         if (last != NULL && last->kind == PLAN_DETACH && ch->io != VIEW_IO_NO) MARK(follow_detached_unreached);
