@@ -1,11 +1,13 @@
 /* TUNE: keeps the settings that Regent has made on a member, after a restart or a change by hand. PURE.
  *
  * Happy path: PREPARE corrects one setting; DONE. Failure modes: the server refuses, or the master needs attention: the
- * plan ends at once, because every other plan is more urgent. It is repeated after a pause that doubles. */
+ * plan ends at once, because every other plan is more urgent, unless commits may wait for this very change. It is
+ * repeated after a pause that doubles. */
 #include "fsm/words.h"
 #include "lib/base/mark.h"
 #include "model/words.h"
 #include "plan/due/admit.h"
+#include "plan/due/protect.h"
 #include "plan/due/repair.h"
 #include "plan/members/fence.h"
 #include "plan/rules/ackers.h"
@@ -93,7 +95,7 @@ static bool has_stopped_old_channel(const struct work *w)
 static bool may_only_seem_past(const struct work *w, uint8_t server)
 {
     if (!facts_of(w, server)->mysql.lacks_guards || stopped_by_hand(w, server)) return false;
-    if (!stopped_awaits_repointing(w, server) || overrun_find(w, server) == NULL) return false;
+    if (overrun_find(w, server) == NULL) return false;
     MARK(tune_shows_reign_rows);
     return true;
 }
@@ -143,13 +145,25 @@ static void add_evidence(const struct work *w, uint8_t server, const char *cause
               cause == semi_sync ? find_source_problem(w) : find_channel_problem(w, server));
 }
 
+/* Waiting commits may need this replica as their acker, and it cannot follow without its procedures. */
+static bool may_hold_up_commits(const struct work *w, uint8_t server, const char *cause)
+{
+    if (!text_equal(cause, guards) || server == w->cluster->master) return false;
+    if (facts_of(w, server)->channels[0].io == VIEW_IO_YES) return false;
+    return !degrade_is_due(w) && !attach_is_urgent(w); /* Those release the commits without it. */
+}
+
 static bool begin(struct work *w)
 {
-    if (w->in->state->version < 2 || w->update->diagnosis.row != DIAGNOSIS_OK || !follow_has_master(w)) return false;
+    bool is_blocked = w->update->diagnosis.row == DIAGNOSIS_BLOCKED;
+    if (w->update->diagnosis.row != DIAGNOSIS_OK && !is_blocked) return false;
+    if (w->in->state->version < 2 || !follow_has_master(w)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const char *cause = find_cause(w, i);
         if (cause == NULL || !work_is_read_since(w, i)) continue;
+        if (is_blocked && !(may_only_seem_past(w, i) && may_hold_up_commits(w, i, cause))) continue;
         if (repair_pauses(w, PLAN_TUNE, i, RETRY_MS, true) || repair_pauses(w, PLAN_TUNE, i, AGAIN_MS, false)) continue;
+        if (is_blocked) MARK(tune_for_waiting_commits);
         struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_TUNE, i, FSM_SERVER_NONE, cause);
         struct text evidence = TEXT_ON(b->evidence);
         add_evidence(w, i, cause, &evidence);
@@ -172,6 +186,7 @@ static void step(struct work *w)
     }
     bool is_acker = ackers_are_several(w) && fsm_set_has(work_reign(w)->ackers, from);
     bool is_awaited = is_channel && (from == w->cluster->backup || is_acker); /* Commits wait for this very change. */
+    is_awaited = is_awaited || may_hold_up_commits(w, from, w->plan->verdict);
     bool is_urgent = w->update->diagnosis.acts || (w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !is_awaited);
     if (is_urgent || work_step_ms(w) >= GIVE_UP_MS) {
         WORK_FAIL(w, not_tuned, work_name(w, from), is_urgent ? "a problem of the master is handled first"
