@@ -12,9 +12,9 @@
  * - Regent may start it: it was restarted and no receiver started since (after a stop by hand the position would still
  *   be known); it holds the token of a failover or FOLLOW that failed or was aborted; its receiver gave
  *   up, since the source was away for longer than master_retry_count allows, or was refused by a source that had
- *   accepted it; or its source is a master that was replaced while it could not follow; or a lock or a time limit
- *   stopped its applier, which is then started while its receiver runs, and nothing else is done. Any other stopped
- *   replica was stopped by an operator, and is reported.
+ *   accepted it; or its source is a master that was replaced while it could not follow, or the candidate of a move
+ *   that failed; or a lock or a time limit stopped its applier, which is then started while its receiver runs, and
+ *   nothing else is done. Any other stopped replica was stopped by an operator, and is reported.
  *   But a replica that returns from maintenance is started, however it was stopped.
  * - It has executed all that it received from an earlier master, because CHANGE MASTER discards the rest. That may take
  *   hours (a backlog, a report that holds a lock, MASTER_DELAY), and no plan waits for it.
@@ -215,12 +215,27 @@ static bool may_pass_refusal(const struct work *w, uint8_t server)
     return attempts_n < allowed_n;
 }
 
+/* True when a finished plan after 'move' has given it a source. */
+static bool was_placed_after(const struct work *w, uint8_t server, const struct fsm_plan *move)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (p->token <= move->token || p->state != PLAN_STATE_FINISHED) continue;
+        if (p->kind == PLAN_FOLLOW ? p->from == server : fsm_plan_moves_master(p) && p->found[server].set) return true;
+    }
+    return false;
+}
+
 /* True when its token shows that 'move' or a later plan has given it a source. Some plans keep any source. */
 static bool was_pointed_since(const struct work *w, uint8_t server, const struct fsm_plan *move)
 {
     uint64_t token = facts_of(w, server)->token;
     const struct fsm_plan *last = fsm_plan_find(w->in->state, token);
     if (last == NULL || token < move->token) return token >= move->token;
+    /* A verb stores the token first, and may get no further. */
+    if (last->state != PLAN_STATE_FINISHED) {
+        if (last->kind == PLAN_FOLLOW) return false; /* It was to leave that source. */
+        return move->found[server].set || was_placed_after(w, server, move);
+    }
     if (last->kind == PLAN_NEUTRALISE || last->kind == PLAN_TUNE) return false;
     if (move->kind != PLAN_FAILOVER || move->found[server].set) return true;
     /* A failover may lose a replica just after it has stored its token, or list it as acker and never reach it. Such an
@@ -242,17 +257,13 @@ static bool follows_returned_master(const struct work *w, uint8_t server)
     return false;
 }
 
-/* True when a plan after 'move' has given it a source, or has found it in its place. */
-static bool was_placed_after(const struct work *w, uint8_t server, const struct fsm_plan *move)
+/* True when a plan has given it a source since 'move' has failed. */
+static bool was_taken_back(const struct work *w, uint8_t server, const struct fsm_plan *move)
 {
-    FOR_EACH_PLAN(w, p) {
-        if (p->token <= move->token || p->state != PLAN_STATE_FINISHED) continue;
-        if (p->kind == PLAN_FOLLOW ? p->from == server : fsm_plan_moves_master(p) && p->found[server].set) return true;
-    }
     const struct fsm_plan *last = fsm_plan_find(w->in->state, facts_of(w, server)->token);
-    if (last == NULL) return true;
+    if (last == NULL || was_placed_after(w, server, move)) return true;
     bool may_keep_source = last->kind == PLAN_NEUTRALISE || last->kind == PLAN_TUNE || last->kind == PLAN_DETACH;
-    return !may_keep_source && !fsm_plan_moves_master(last);
+    return last->state == PLAN_STATE_FINISHED && !may_keep_source && !fsm_plan_moves_master(last);
 }
 
 /* The candidate to which a move has pointed it before that move failed; none: it has another source. That channel
@@ -265,7 +276,7 @@ static uint8_t find_failed_candidate(const struct work *w, uint8_t server)
         if (p->step_at[STEP_ESTABLISH].us == 0 || f->token < p->token) continue; /* It has not pointed this one. */
         if (p->to >= w->cluster->servers_n || p->to == w->cluster->master) continue;
         if (evidence_channel_from(w->cluster, f, p->to) != only_channel(f)) continue;
-        if (!was_placed_after(w, server, p)) return p->to;
+        if (!was_taken_back(w, server, p)) return p->to;
     }
     return FSM_SERVER_NONE;
 }
@@ -565,6 +576,7 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
     if (was_passed_over(w, server)) {
         if (last != NULL && last->kind == PLAN_DETACH && ch->io != VIEW_IO_NO) MARK(follow_detached_unreached);
         if (last != NULL && last->kind == PLAN_FAILOVER && ch->io == VIEW_IO_YES) MARK(follow_only_got_token);
+        if (last != NULL && last->kind == PLAN_FOLLOW && facts_of(w, server)->has_resumed) MARK(follow_after_own_token);
         *text = "set to a master that was replaced while it could not follow";
         return "replica-passed-over";
     }
