@@ -5,8 +5,10 @@
 #include <stdlib.h>
 
 #include "lib/clock.h"
+#include "lib/log.h"
 
 enum { HOLD_MS = 1000 };
+enum { RECORDS_MAX = 2048 }; /* One for each run of a hook that can wait. */
 
 struct record {
     struct records *owner;
@@ -59,9 +61,15 @@ void records_run(struct records *records, struct consensus *consensus)
 void records_add(struct records *records, struct consensus *consensus, const struct fsm_cmd_event *event)
 {
     struct record **end = &records->first;
-    while (*end != NULL) end = &(*end)->next;
-    *end = malloc(sizeof **end);
-    if (*end == NULL) return;
+    unsigned n = 0;
+    for (; *end != NULL; end = &(*end)->next) n++;
+    /* The newest is left out: the next leader then repeats the last runs of a hook, and not only an older one. */
+    *end = n < RECORDS_MAX ? malloc(sizeof **end) : NULL;
+    if (*end == NULL) {
+        log_limited(LOG_LEVEL_ERR, "hook.unrecorded", "kind=%s text=\"%u events of hooks wait to be committed, so this "
+                    "one is only in this log: see regent status\"", event->kind, n);
+        return;
+    }
     **end = (struct record){.owner = records, .event = *event};
     (void)consensus_is_established(consensus, &(*end)->term);
     records_run(records, consensus);

@@ -14,7 +14,7 @@ struct records {
     struct mono held_until; /* After a refusal. */
 };
 
-/* Copies the event, and proposes it at once unless a refusal was just now. */
+/* Copies the event, and proposes it at once unless a refusal was just now. It is left out if too many wait. */
 void records_add(struct records *records, struct consensus *consensus, const struct fsm_cmd_event *event);
 /* Once a round. */
 void records_run(struct records *records, struct consensus *consensus);

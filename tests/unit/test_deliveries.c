@@ -270,6 +270,25 @@ static void a_later_term_records_only_its_own_run(void **state)
     assert_int_equal(count_events("hook.failed"), 0);
 }
 
+/* A gate that refuses again and again adds events while a full disk takes none. */
+static void refused_events_are_bounded(void **state)
+{
+    enum { ADDED_N = 3000 };
+    unsigned kept_n = 0;
+    (void)state;
+    keeps_records = false;
+    refusal = -ENOSPC;
+    for (unsigned i = 0; i < ADDED_N; i++) records_add(&deliveries->records, NULL, &(struct fsm_cmd_event){0});
+    for (const struct record *r = deliveries->records.first; r != NULL; r = r->next) kept_n++;
+    assert_in_range(kept_n, QUEUE_MAX, ADDED_N - 1);
+    refusal = 0;
+    pass_seconds(3, true, true);
+    assert_null(deliveries->records.first);
+    keeps_records = true;
+    records_add(&deliveries->records, NULL, &(struct fsm_cmd_event){.kind = "hook.failed"});
+    assert_int_equal(count_events("hook.failed"), 1);
+}
+
 /* As a follower sees them. */
 static void elect(unsigned leaders_n, unsigned election_s, unsigned led_s)
 {
@@ -327,6 +346,7 @@ int main(void)
         TEST(a_hook_whose_retries_ran_out_without_a_leader_has_failed),
         TEST(the_end_of_a_hook_is_recorded_after_a_refusal),
         TEST(a_later_term_records_only_its_own_run),
+        TEST(refused_events_are_bounded),
         TEST(leaders_that_keep_changing_raise_one_alarm),
         TEST(a_restart_of_all_managers_raises_none),
     };
