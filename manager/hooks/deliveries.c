@@ -34,7 +34,7 @@ enum {
     TELL_AGAIN_MS = 1800000, /* The event is repeated, because its warning ends after an hour. */
     PAUSE_MAX_MS = 60000,
     SETTLE_MS = HOST_SEARCH_MS + 5000, /* Until a new leader sees every cause of an alarm. */
-    BRIEF_LEADERS_MAX = 5,             /* A restart of the managers, one by one, makes no more in a row. */
+    BRIEF_LEADERS_MAX = 5,             /* In a row; in a larger group, as many as it has managers. */
 };
 
 struct delivery {
@@ -344,7 +344,9 @@ static bool leaders_keep_changing(struct deliveries *d, bool has_leader)
     }
     if (has_leader && mono_since_ms(now, s->newest_at) >= (int64_t)d->config->alarm_after_ms + SETTLE_MS)
         s->leaders_n = 0;
-    return s->leaders_n > BRIEF_LEADERS_MAX && mono_since_ms(s->newest_at, s->first_at) >= d->config->alarm_after_ms;
+    /* When the managers are restarted one by one, each of them may lead once. */
+    bool are_too_many = s->leaders_n > BRIEF_LEADERS_MAX && s->leaders_n > consensus_state(d->consensus)->members_n;
+    return are_too_many && mono_since_ms(s->newest_at, s->first_at) >= d->config->alarm_after_ms;
 }
 
 static void watch_leader(struct deliveries *d, bool has_leader)

@@ -336,6 +336,32 @@ static void a_restart_of_all_managers_raises_none(void **state)
     assert_string_equal(receivers[PAGER].state, "resolved");
 }
 
+/* The manager that is restarted first finds a leader, and then each of the others may lead before its own restart. */
+static void a_restart_of_seven_managers_raises_none(void **state)
+{
+    (void)state;
+    h->state.members_n = 7;
+    elect(7, 1, 5);
+    pass_seconds(31, false, true);
+    assert_int_equal(receivers[PAGER].runs_n, 0);
+    elect(8, 1, 5);
+    assert_int_equal(receivers[PAGER].runs_n, 1);
+}
+
+/* Leaders that last minutes are too brief then: none of them raises an alarm, however long its cause lasts. */
+static void a_long_delay_raises_it_only_while_other_alarms_are_held_up(void **state)
+{
+    (void)state;
+    config.alarm_after_ms = HOUR_S * 1000;
+    elect(5, 1, HOUR_S / 2);
+    pass_seconds(HOUR_S, false, true);
+    elect(20, 1, 60);
+    pass_seconds(HOUR_S, false, true);
+    assert_int_equal(receivers[PAGER].runs_n, 0);
+    elect(6, 1, HOUR_S / 2);
+    assert_int_equal(receivers[PAGER].runs_n, 1);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -349,6 +375,8 @@ int main(void)
         TEST(refused_events_are_bounded),
         TEST(leaders_that_keep_changing_raise_one_alarm),
         TEST(a_restart_of_all_managers_raises_none),
+        TEST(a_restart_of_seven_managers_raises_none),
+        TEST(a_long_delay_raises_it_only_while_other_alarms_are_held_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
