@@ -20,6 +20,7 @@
 #include "lib/clock.h"
 
 enum { POLL_MS = 2, REAP_US = 500, EXEC_MS = 1000, CANCEL_MS = 500, FDS_N = SUBPROCESS_EXTRA_FD + 1 };
+enum { CANCELLED_MAX = 256 };
 
 /* --- starting --- */
 
@@ -308,8 +309,20 @@ bool subprocess_reap(pid_t pid, int64_t wait_ms, int *status)
     return false;
 }
 
+/* Killed, and not yet ended. */
+static pid_t cancelled[CANCELLED_MAX];
+static unsigned cancelled_n;
+
 void subprocess_cancel(pid_t pid)
 {
-    if (pid > 0 && kill(-pid, SIGKILL) != 0) (void)kill(pid, SIGKILL);
-    (void)subprocess_reap(pid, CANCEL_MS, NULL);
+    if (pid <= 0) return;
+    if (kill(-pid, SIGKILL) != 0) (void)kill(pid, SIGKILL);
+    if (!subprocess_reap(pid, CANCEL_MS, NULL) && cancelled_n < CANCELLED_MAX) cancelled[cancelled_n++] = pid;
+}
+
+void subprocess_reap_cancelled(void)
+{
+    for (unsigned i = cancelled_n; i-- > 0;) {
+        if (waitpid(cancelled[i], NULL, WNOHANG) != 0) cancelled[i] = cancelled[--cancelled_n];
+    }
 }

@@ -94,5 +94,8 @@ bool subprocess_reap(pid_t pid, int64_t wait_ms, int *status);
 /* Kills the copy and the group that it leads, and waits for it, but only briefly: on a mount that hangs it may not end
  * for long. It then finishes one system call at most, and is left to waitpid(-1). Harmless unless 'pid' is positive. */
 void subprocess_cancel(pid_t pid);
+/* Reaps those that have ended since. Only for a process that never calls waitpid(-1): after that, another child may
+ * have the same number. */
+void subprocess_reap_cancelled(void);
 
 #endif

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "lib/log.h"
+#include "lib/subprocess.h"
 #include "manager/alarms/metrics.h"
 #include "manager/hooks/process.h"
 #include "manager/shell_private.h"
@@ -99,6 +100,7 @@ void shell_outside_run(struct shell *s, const struct raft_node_status *status)
     next = mono_earlier(next, procedures_run(&s->procedures));
     if (mono_is_set(next)) s->ports.clock.wake_at(s, next);
     if (!s->stopping) peers_set_users_error(s->peers, api_users_error(s->api));
+    subprocess_reap_cancelled();
     bool runs_hook = gates_run(s->gates, status->established);
     /* All other alarms need a commit before their hooks run. */
     runs_hook |= deliveries_run(s->deliveries, status->established, status->leader_id != 0 && !status->cannot_commit);

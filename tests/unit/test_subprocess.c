@@ -157,6 +157,25 @@ static void test_cancel_leaves_a_child_that_cannot_end(void **state)
     assert_true(subprocess_reap(pid, PATIENCE_MS, NULL));
 }
 
+static void test_child_that_ends_after_its_cancel_is_no_zombie(void **state)
+{
+    siginfo_t end;
+    (void)state;
+    pid_t pid = subprocess_fork(SUBPROCESS_WORKER);
+    if (pid == 0) _exit(poll(NULL, 0, PATIENCE_MS));
+    pid_t other = subprocess_fork(SUBPROCESS_PLAIN);
+    if (other == 0) _exit(0);
+    holds_signals_back = true;
+    subprocess_cancel(pid);
+    holds_signals_back = false;
+    subprocess_reap_cancelled();
+    assert_int_equal(kill(pid, SIGKILL), 0);
+    assert_int_equal(waitid(P_PID, (id_t)pid, &end, WEXITED | WNOWAIT), 0);
+    subprocess_reap_cancelled();
+    assert_int_equal(kill(pid, 0), -1);
+    assert_true(subprocess_reap(other, PATIENCE_MS, NULL)); /* Its end is for its owner. */
+}
+
 static void test_detached_copy_becomes_a_program_that_gets_signals(void **state)
 {
     int status = 0;
@@ -252,6 +271,7 @@ int main(void)
         cmocka_unit_test(test_group_ends_with_its_program),
         cmocka_unit_test(test_children_end_with_their_parent),
         cmocka_unit_test(test_cancel_leaves_a_child_that_cannot_end),
+        cmocka_unit_test(test_child_that_ends_after_its_cancel_is_no_zombie),
         cmocka_unit_test(test_detached_copy_becomes_a_program_that_gets_signals),
         cmocka_unit_test_setup_teardown(test_child_that_hangs_before_its_program_is_ended_at_its_limit, stop_children,
                                         let_children_run),
