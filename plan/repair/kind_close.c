@@ -97,10 +97,27 @@ static bool is_settled(const struct work *w, uint8_t server)
     return true;
 }
 
-static bool is_due(const struct work *w, uint8_t server)
+static bool is_to_close(const struct work *w, uint8_t server)
 {
     if (!is_open_stranger(w, server) && !runs_events(w, server)) return false;
-    return is_settled(w, server) && !sick_cannot_close(w->cluster, w->in->view, server);
+    return !sick_cannot_close(w->cluster, w->in->view, server);
+}
+
+static bool is_due(const struct work *w, uint8_t server)
+{
+    return is_to_close(w, server) && is_settled(w, server);
+}
+
+/* A reading that is too early to close a server by does not show that it is closed, either. */
+static bool awaits_reading(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!is_to_close(w, i)) continue;
+        WORK_WHY(w, "%s may still take writes: reading it again", work_name(w, i));
+        work_look_again(w);
+        return true;
+    }
+    return false;
 }
 
 bool close_begin(struct work *w)
@@ -116,7 +133,7 @@ bool close_begin(struct work *w)
         propose(w, i, is_open_stranger(w, i));
         return true;
     }
-    return false;
+    return awaits_reading(w);
 }
 
 /* Between two attempts the master still needs its replicas and its proof. These plans touch only read-only replicas,
@@ -125,7 +142,7 @@ bool close_begin_or_repair(struct work *w)
 {
     if (!close_begin(w)) return false;
     if (w->update->propose) return true;
-    if (is_due(w, w->cluster->master)) return true; /* Its binary log may lack what a replica would fetch again. */
+    if (is_to_close(w, w->cluster->master)) return true; /* Its binary log may lack what a replica would fetch again. */
     if (follow_begin(w) || protect_begin(w) || proof_restore(w)) MARK(close_lets_others_repair);
     return true;
 }

@@ -95,6 +95,29 @@ static void nobody_is_closed_by_an_old_look_or_on_his_way(void **state)
     assert_null(closes());
 }
 
+static bool holds_others_back;
+
+static bool close_or_repair(struct work *w)
+{
+    return holds_others_back = close_begin_or_repair(w);
+}
+
+/* The next attempt needs new readings. A plan that began meanwhile would work beside a second writable server. */
+static void other_plans_wait_also_just_after_a_failed_close(void **state)
+{
+    struct fsm_plan *last = handmade_plan(h, PLAN_STATE_FAILED, STEP_SHUT);
+    (void)state;
+    last->kind = PLAN_CLOSE;
+    last->from = DB3;
+    last->ended.us = HANDMADE_TIME + 99500000;
+    (void)begins(close_or_repair, DIAGNOSIS_OK);
+    assert_false(holds_others_back);
+    HANDMADE_FACTS(h, DB3, f->read_only = false);
+    const struct fsm_cmd_plan_begin *b = begins(close_or_repair, DIAGNOSIS_OK);
+    assert_true(b == NULL || b->kind != PLAN_CLOSE);
+    assert_true(holds_others_back);
+}
+
 /* --- a master that goes on --- */
 
 static void as_restarted(void)
@@ -204,6 +227,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(who_is_open_and_no_master_is_closed),
         TEST(nobody_is_closed_by_an_old_look_or_on_his_way),
+        TEST(other_plans_wait_also_just_after_a_failed_close),
         TEST(a_restarted_master_goes_on_with_an_acker),
         TEST(an_unfit_master_does_not_go_on),
         TEST(other_reigns_come_first),
