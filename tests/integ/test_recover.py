@@ -213,26 +213,43 @@ class NewManager(socketserver.StreamRequestHandler):
             size, _, _, request = struct.unpack("<IHHQ", header)
             op = self.rfile.read(size)[1]
             self.server.asked.add(op)
-            if op == self.server.failing or op not in self.READS:
+            if op == self.server.failing or op not in self.server.reads:
                 head, text = b"\x08\x01\x12", b"it has failed"
             else:
-                head, text = b"\x22", json.dumps(self.READS[op]).encode()
+                head, text = b"\x22", json.dumps(self.server.reads[op]).encode()
             body = head + bytes([len(text)]) + text
             self.wfile.write(struct.pack("<IHHQ", len(body), 2, 0, request) + body)
+
+
+def import_into_mock(scene, export, reads, failing=None):
+    """Returns how the command has ended, and the operations that it has asked for."""
+    path = scene.write("state.json", json.dumps({"regent_state": 1, "clusters": [], **export}))
+    with socketserver.UnixStreamServer(scene.path("mock"), NewManager) as mock:
+        mock.reads, mock.failing, mock.asked = reads, failing, set()
+        threading.Thread(target=mock.serve_forever, daemon=True).start()
+        done = subprocess.run([binary("regent"), "--connect", scene.path("mock"), "state", "import", path],
+                              capture_output=True, text=True, timeout=60, env={**os.environ, **SANITIZERS})
+        mock.shutdown()
+    return done, mock.asked
 
 
 @pytest.mark.mariadb_in_full
 @pytest.mark.parametrize("failing", ["STATUS", "MEMBER_LIST", "VERSION"])
 def test_import_changes_nothing_when_it_cannot_check_the_group(scene, failing):
-    path = scene.write("state.json", json.dumps({"regent_state": 1, "clusters": [], "limits": {"plans": 100}}))
-    with socketserver.UnixStreamServer(scene.path("mock"), NewManager) as mock:
-        mock.failing, mock.asked = getattr(NewManager, failing), set()
-        threading.Thread(target=mock.serve_forever, daemon=True).start()
-        done = subprocess.run([binary("regent"), "--connect", scene.path("mock"), "state", "import", path],
-                              capture_output=True, text=True, timeout=60, env={**os.environ, **SANITIZERS})
-        mock.shutdown()
-    assert mock.asked <= set(NewManager.READS)
+    done, asked = import_into_mock(scene, {"limits": {"plans": 100}}, NewManager.READS, getattr(NewManager, failing))
+    assert asked <= set(NewManager.READS)
     assert done.returncode == 1 and "it has failed" in done.stderr
+
+
+@pytest.mark.mariadb_in_full
+@pytest.mark.parametrize("differs, code", [({}, 0), ({"group_version": 2}, 5), ({"group": "b2"}, 5),
+                                           ({"index": 900}, 5)], ids=["own", "version", "id", "index"])
+def test_group_that_lacks_a_manager_imports_only_its_own_export(scene, differs, code):
+    """It has a cluster, so it may be one that is being upgraded."""
+    group = {"group_version": 1, "group": "a1", "index": 20}
+    reads = {**NewManager.READS, NewManager.MEMBER_LIST: group, NewManager.STATUS: {"clusters": [{"name": "other"}]}}
+    done, _ = import_into_mock(scene, {"group": {**group, **differs}}, reads)
+    assert done.returncode == code, done.stderr
 
 
 @pytest.mark.only_in_full

@@ -325,11 +325,24 @@ static void import_channels(struct import *x)
     }
 }
 
-/* A group that has clusters may be at the first version because it is being upgraded, and imports as its release did.
- * No such group has written an export of a later version. */
+/* True when 'group', which is at the first version, cannot be the one that has written the export. */
+static bool is_other_group(json_t *group, json_t *writer)
+{
+    if (number_at(writer, "group_version") > FSM_VERSION_FIRST) return true;
+    /* A new group with the old names and addresses has the old id, but a shorter log. */
+    if (number_at(writer, "index") > number_at(group, "index")) return true;
+    return json_object_get(writer, "group") != NULL && !text_equal(text_at(writer, "group"), text_at(group, "group"));
+}
+
+/* A group that has clusters may be at the first version because it is being upgraded. It imports its own export as its
+ * release did, since it has no servers to take over. */
 static bool may_be_new(struct import *x)
 {
-    if (number_at(json_object_get(x->root, "group"), "group_version") >= FSM_VERSION_IMPORT) return true;
+    json_t *group = ask_once_about(x->cli, CLIENT_MEMBER_LIST, "", &x->read);
+    bool is_other = is_other_group(group, json_object_get(x->root, "group"));
+    json_decref(group);
+    if (x->read.code != CLIENT_OK) return false;
+    if (is_other) return true;
     json_t *status = ask_once_about(x->cli, CLIENT_STATUS, "", &x->read);
     bool is_empty = status != NULL && json_array_size(json_object_get(status, "clusters")) == 0;
     json_decref(status);
