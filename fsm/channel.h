@@ -49,6 +49,12 @@ static inline bool fsm_source_equal(const struct fsm_source *a, const struct fsm
     return a->server_id == b->server_id && text_equal(a->cluster, b->cluster);
 }
 
+/* True for a failover whose candidate may read another cluster. */
+static inline bool fsm_plan_is_fetching(const struct fsm_plan *plan)
+{
+    return plan->kind == PLAN_FAILOVER && plan->link.source.cluster[0] != '\0';
+}
+
 /* --- sql_nodes.c --- */
 
 /* The server ids under which the updates of an NDB cluster may be logged. Returns their number. */

@@ -156,6 +156,9 @@ void fsm_channel_delete(struct fsm_apply *a, struct fsm_cluster *to, struct fsm_
 void fsm_channel_cut(struct fsm_channel *channel);
 void fsm_channel_note_finished(const struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan);
 void fsm_ring_set(struct fsm_apply *a, struct fsm_cluster *cluster, enum fsm_absence absence, const char *evidence);
+/* The link by which 'server' has fetched as a candidate is dropped. 'executed' ("": no news) becomes the target of the
+ * failovers that name it. */
+void fsm_ring_end_fetch(struct fsm_state *state, uint8_t cluster, uint8_t server, const char *executed);
 const char *fsm_channels_invariant(const struct fsm_state *state, const struct fsm_cluster *cluster);
 
 /* --- ackers that outlast their reign (strays.c) --- */

@@ -96,6 +96,36 @@ static enum fsm_code bound(struct fsm_apply *a, struct fsm_cluster *cluster)
     return FSM_REFUSE(a, FSM_STALE, "channel %s has changed", c->name);
 }
 
+void fsm_ring_end_fetch(struct fsm_state *state, uint8_t cluster, uint8_t server, const char *executed)
+{
+    struct fsm_plan *plans = &state->plans[fsm_plans_begin(cluster)];
+
+    for (struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
+        if (p->token == 0 || p->cluster != cluster || p->to != server || !fsm_plan_is_fetching(p)) continue;
+        FSM_TEXT_SET(p->link.source.cluster, "");
+        if (executed[0] != '\0') FSM_TEXT_SET(p->target, executed);
+    }
+}
+
+/* R1. As for a channel, no source is named in a cluster whose failover may have looked for its readers already. */
+static enum fsm_code note_fetch(struct fsm_apply *a, struct fsm_cluster *cluster)
+{
+    const struct fsm_cmd_ring *c = &a->command->u.ring;
+    const struct fsm_cluster *from = fsm_cluster_find(a->state, c->name);
+    struct fsm_plan *plan = fsm_apply_running(a->state, cluster);
+
+    if (plan == NULL || plan->kind != PLAN_FAILOVER || plan->step != STEP_PROMOTE)
+        return FSM_REFUSE(a, FSM_STALE, "no candidate of %s fetches now", cluster->name);
+    if (c->name[0] == '\0') {
+        fsm_ring_end_fetch(a->state, plan->cluster, plan->to, "");
+        return FSM_OK;
+    }
+    if (from == NULL || fsm_plan_is_fetching(plan) || fsm_plan_holds_reigns(fsm_plan_find(a->state, from->plan)))
+        return FSM_REFUSE(a, FSM_UNSAFE, "%s must not be read now", c->name);
+    FSM_TEXT_SET(plan->link.source.cluster, from->name);
+    return FSM_OK;
+}
+
 static enum fsm_code note_open(struct fsm_apply *a, struct fsm_cluster *cluster, bool is_open)
 {
     if (cluster->ring.absence != ABSENCE_LOST && cluster->ring.absence != ABSENCE_CATCHING_UP)
@@ -116,6 +146,7 @@ enum fsm_code fsm_apply_ring(struct fsm_apply *a)
     if (c->act == RING_ACT_MOVE) return move(a, cluster);
     if (c->act == RING_ACT_FORK || c->act == RING_ACT_DIVERGE) return fsm_fork_apply(a, cluster);
     if (c->act == RING_ACT_BOUND) return bound(a, cluster);
+    if (c->act == RING_ACT_FETCH) return note_fetch(a, cluster);
     if (c->act == RING_ACT_OPEN || c->act == RING_ACT_SILENT) return note_open(a, cluster, c->act == RING_ACT_OPEN);
     if (c->act == RING_ACT_EVENTS) {
         FSM_TEXT_SET(cluster->foreign_events, c->foreign_events);

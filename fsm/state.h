@@ -337,7 +337,9 @@ struct fsm_plan {
     fsm_set partners; /* Further ackers of the reign to come, where k is above 1. Since version 2. */
     uint8_t k;        /* COUNT: the k to come. ENROL: that of the master, if above 1. Since version 2. */
     uint8_t holder; /* Server to catch up from; FSM_SERVER_NONE if none. */
-    struct fsm_link link; /* LINK, ROUTE. Since version 2. */
+    /* LINK, ROUTE. Since version 2. FAILOVER, since version 3: 'to' may read link.source.cluster, also after the plan
+     * has failed (R1). */
+    struct fsm_link link;
     char site[FSM_NAME_SIZE]; /* The cluster that is to be the primary site. Since version 3. */
     uint64_t epoch; /* Of the reign to come (FAILOVER, ENROL); of the current one (CLOSE, FOLLOW). */
     enum fsm_fence fence;

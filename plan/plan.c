@@ -26,6 +26,7 @@
 #include "plan/rules/kind.h"
 #include "plan/rules/overrun.h"
 #include "plan/rules/proof.h"
+#include "plan/rules/ring.h"
 #include "plan/rules/skipped.h"
 #include "plan/rules/stopped.h"
 #include "plan/servers.h"
@@ -160,6 +161,7 @@ static void begin(struct work *w)
     if (d->acts && !w->cluster->paused && !w->update->propose) close_begin_replaced(w);
     if (d->acts && !w->cluster->paused && !w->update->propose) fence_begin_for_failover(w);
     if (d->acts && !w->cluster->paused && !w->update->propose) rejoin_begin_for_failover(w);
+    if (d->acts && !w->cluster->paused && !w->update->propose) link_begin_after_fetch(w);
 }
 
 /* True while the check of a forked site holds the other plans back. */

@@ -66,6 +66,8 @@ static void enact_revoke(const struct fsm_step_context *s)
 {
     struct fsm_channel *channel = fsm_step_channel(s);
 
+    if (s->plan->link.channel[0] == '\0')
+        fsm_ring_end_fetch(s->a->state, s->plan->cluster, s->plan->from, s->c->target);
     if (channel == NULL) return;
     if (channel->is_leaving && text_equal(s->plan->verdict, FSM_CHANNEL_REMOVED)) {
         fsm_channel_delete(s->a, s->cluster, channel);

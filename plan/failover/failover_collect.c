@@ -3,7 +3,8 @@
  * A server whose position REVOKE did not read, above all the old master, may have sent another cluster transactions
  * that no replica has. On MariaDB the new master would reuse their numbers, and that cluster would skip the new ones.
  * So each such reader is cut first, by a plan of its own cluster, and commits what it has received. One that is
- * down cannot do that, and need not if the log says how much it has at most (plan/rules/ring_bound.c).
+ * down cannot do that, and need not if the log says how much it has at most (plan/rules/ring_bound.c). The
+ * candidate of another cluster is a reader too if it has fetched from this one (plan/rules/ring_fetch.c).
  *
  * Happy path: every channel reads an acker, and there is nothing to do. Failure modes: a reader is not cut, or cannot
  * send: the failover fails, unless an operator accepts the loss. A standby site is waited for only briefly: it has no
@@ -26,6 +27,8 @@ struct reader {
     uint8_t cluster;
     const struct fsm_channel *channel;
     bool is_cut;
+    const char *received; /* All that it has, if it is cut. */
+    bool by_fetch;        /* It has that by a failover of its own, not by that channel. */
 };
 
 /* MariaDB: true when the reader has the test write of an earlier candidate, whose number is still free. */
@@ -148,6 +151,18 @@ static bool may_have_it_second_hand(const struct work *w, const struct fsm_chann
     return true;
 }
 
+/* An old master that continues has all that it sent. A candidate is waited for until it is the master. */
+static bool find_fetcher(const struct work *w, uint8_t cluster, struct reader *r)
+{
+    const struct fsm_cluster *to = &w->in->state->clusters[cluster];
+    const struct fsm_plan *p = w->plan->from != w->plan->to ? ring_find_fetch(w, cluster, w->plan->target) : NULL;
+    if (p == NULL) return false;
+    if (fsm_plan_is_fetching(p)) MARK(collect_awaits_fetching_candidate);
+    else MARK(collect_needs_what_candidate_fetched);
+    *r = (struct reader){cluster, to->channels, p->epoch == to->epoch, p->target, true};
+    return true;
+}
+
 static bool find_reader(const struct work *w, struct reader *r)
 {
     const struct fsm_state *state = w->in->state;
@@ -157,10 +172,14 @@ static bool find_reader(const struct work *w, struct reader *r)
         const struct fsm_cluster *to = &state->clusters[c];
         if (!fsm_cluster_reads(to)) continue;
         if (is_passed_over(w, c)) continue;
+        struct reader fetcher;
+        if (find_fetcher(w, c, &fetcher) && (!fetcher.is_cut || r->channel == NULL)) *r = fetcher;
+        if (r->channel != NULL && !r->is_cut) return true;
         for (const struct fsm_channel *ch = to->channels; ch < to->channels + to->channels_n; ch++) {
             if (ring_is_bounded(w, c, ch, w->plan->target)) continue;
             bool is_awaited = collect_awaits(state, w->cluster, ch) || may_have_it_second_hand(w, ch);
-            if (is_awaited || (r->channel == NULL && has_more(w, ch))) *r = (struct reader){c, ch, !is_awaited};
+            if (is_awaited || (r->channel == NULL && has_more(w, ch)))
+                *r = (struct reader){c, ch, !is_awaited, ch->received, false};
             if (is_awaited) return true;
         }
     }
@@ -185,7 +204,7 @@ static bool is_reader_applying(const struct work *w, const struct reader *r)
     char executed[FSM_GTID_SIZE];
     if (link == NULL || !link->applier) return false;
     ring_executed(w->cluster, master, executed);
-    return !position_contains(w->cluster->flavour, executed, r->channel->received);
+    return !position_contains(w->cluster->flavour, executed, r->received);
 }
 
 /* The reader may have lost the rest with its relay log. Its own writes keep the candidate busy all the same. */
@@ -200,13 +219,31 @@ static bool has_all_of_reader(const struct work *w, const struct reader *r)
     return position_contains(w->cluster->flavour, executed, own);
 }
 
+static bool is_failing_over(const struct work *w, uint8_t cluster)
+{
+    return fsm_plan_holds_reigns(fsm_plan_running(w->in->state, cluster));
+}
+
+/* R1: the log names the source before the candidate reads it. Returns NULL once it does, or what is awaited. */
+static const char *name_source(struct work *w, const struct reader *r)
+{
+    const struct fsm_cluster *gateway = &w->in->state->clusters[r->cluster];
+    if (w->in->state->version < FSM_VERSION_RING_NOTES) return NULL;
+    if (fsm_site_is_same_set(gateway, w->cluster)) return NULL; /* Only one of them writes. */
+    if (text_equal(w->plan->link.source.cluster, gateway->name)) return NULL;
+    if (is_failing_over(w, r->cluster)) return "that cluster fails over too";
+    if (fsm_plan_is_fetching(w->plan)) (void)ask(w, VERB_UNLINK); /* It was begun for another reader. */
+    else (void)TEXT_COPY(ring_propose(w, RING_ACT_FETCH, w->cluster)->name, gateway->name);
+    return "no answer yet";
+}
+
 /* LINK, DRAIN and UNLINK on the candidate. Returns why it is not done yet. */
 static const char *fetch(struct work *w, const struct reader *r)
 {
     const struct fsm_cluster *gateway = &w->in->state->clusters[r->cluster];
     uint8_t to = w->plan->to;
     char wanted[FSM_GTID_SIZE];
-    (void)TEXT_COPY(wanted, r->channel->received);
+    (void)TEXT_COPY(wanted, r->received);
     if (!ring_want(w->in->state, w->in->cluster, w->plan->target, wanted)) {
         return "MySQL would send that cluster's own updates with them";
     }
@@ -225,6 +262,8 @@ static const char *fetch(struct work *w, const struct reader *r)
         MARK(collect_reader_lags);
         return "that cluster's master lags: end any session that locks it; Regent retries";
     }
+    const char *awaited = name_source(w, r);
+    if (awaited != NULL) return awaited;
     struct verb *v = ask(w, VERB_LINK);
     ring_source(w, v, r->cluster, gateway->master);
     if (v != NULL) (void)TEXT_COPY(v->until, wanted);
@@ -235,13 +274,31 @@ static const char *fetch(struct work *w, const struct reader *r)
 static bool is_fetching(const struct work *w)
 {
     uint8_t to = w->plan->to;
-    const struct view_channel *link = view_find_link(facts_of(w, to), VIEW_TAIL_LINK);
-    char executed[FSM_GTID_SIZE];
     if (work_outcome(w, to, VERB_DRAIN) == NULL) return false;
     if (failover_is_moving(w) || work_has_missed_probe(w, to)) return true;
-    if (!work_reads(w, to) || link == NULL || !link->applier) return false;
+    return work_reads(w, to) && ring_executes_tail(w, to);
+}
+
+static bool has_tried_in_vain(const struct work *w, enum verb_kind kind)
+{
+    const struct verb_outcome *o = work_outcome(w, w->plan->to, kind);
+    return o != NULL && o->state != VERB_STATE_RUNNING && o->state != VERB_STATE_DONE;
+}
+
+/* True when a failover of the source waits for a link that brings nothing more. This plan then ends, so that the link
+ * is dropped, and the next one fetches from the new master there. */
+static bool holds_up_source(const struct work *w, const struct reader *r)
+{
+    uint8_t to = w->plan->to;
+    const struct view_channel *link = view_find_link(facts_of(w, to), VIEW_TAIL_LINK);
+    char executed[FSM_GTID_SIZE];
+    if (!r->is_cut || !ring_is_fetching(w, to) || !is_failing_over(w, r->cluster)) return false;
+    if (work_outcome(w, to, VERB_UNLINK) != NULL) return false; /* It is being dropped. */
+    if (!work_reads(w, to) || ring_executes_tail(w, to) || (link != NULL && link->io == VIEW_IO_YES)) return false;
+    if (!fsm_plan_is_fetching(w->plan)) return true; /* An earlier plan has left it. */
     ring_executed(w->cluster, facts_of(w, to), executed);
-    return !position_contains(w->cluster->flavour, executed, link->received);
+    if (position_contains(w->cluster->flavour, executed, r->received)) return false; /* It has succeeded. */
+    return has_tried_in_vain(w, VERB_LINK) || has_tried_in_vain(w, VERB_DRAIN); /* Else it may be about to succeed. */
 }
 
 /* An operator has accepted only the loss that cannot be avoided. */
@@ -256,15 +313,20 @@ static bool finish(struct work *w)
     uint8_t to = w->plan->to;
     const char *executed = work_reading(w, to, VERB_UNLINK)->executed;
     if (work_is_done(w, to, VERB_UNLINK)) {
-        if (executed[0] == '\0' || position_contains(w->cluster->flavour, w->plan->target, executed)) return false;
-        (void)TEXT_COPY(work_advance(w, STEP_PROMOTE)->target, executed);
+        if (executed[0] != '\0' && !position_contains(w->cluster->flavour, w->plan->target, executed)) {
+            (void)TEXT_COPY(work_advance(w, STEP_PROMOTE)->target, executed);
+            return true;
+        }
+        if (!ring_is_fetching(w, to)) return false;
+        (void)ring_propose(w, RING_ACT_FETCH, w->cluster);
+        WORK_WHY(w, "recording that %s reads no other cluster", work_name(w, to));
         return true;
     }
     bool is_begun = work_outcome(w, to, VERB_LINK) != NULL || work_outcome(w, to, VERB_DRAIN) != NULL ||
                     work_outcome(w, to, VERB_UNLINK) != NULL;
     const struct view_observation *seen = evidence_self(w->in->view, to);
     bool has_link = view_find_link(&seen->facts, VIEW_TAIL_LINK) != NULL && work_outcome(w, to, VERB_PROMOTE) == NULL;
-    if (!is_begun && !has_link) return false;
+    if (!is_begun && !has_link && !ring_is_fetching(w, to)) return false;
     (void)ask(w, VERB_UNLINK);
     if (!failover_fail_if_stuck(w, VERB_UNLINK)) work_wait_for(w, to, VERB_UNLINK);
     return true;
@@ -289,17 +351,37 @@ static void fail_out_of_reach(struct work *w, const char *reader, const char *er
     WORK_FAIL(w, cannot_fetch, to, reader, advice, error);
 }
 
+static void fail(struct work *w, const char *reader, const char *why)
+{
+    WORK_FAIL(w, not_collected, work_name(w, w->plan->to), reader, work_name(w, w->plan->from), w->cluster->name, why);
+}
+
+static const char *name_way(const struct reader *r, char way[FSM_TEXT_SIZE])
+{
+    struct text t = text_on(way, FSM_TEXT_SIZE);
+    if (r->by_fetch) text_add(&t, "fetched in its own failover");
+    else text_addf(&t, "channel %s", r->channel->spec.name);
+    return way;
+}
+
 bool collect_step(struct work *w)
 {
     struct reader r;
+    char way[FSM_TEXT_SIZE];
     uint8_t to = w->plan->to;
     if (!find_reader(w, &r) || is_accepted(w, &r)) return finish(w) || commit_fork(w);
     if (work_is_done(w, to, VERB_UNLINK) && finish(w)) return true;
     const char *name = w->in->state->clusters[r.cluster].name;
-    const char *why = r.is_cut ? fetch(w, &r) : "it is not cut yet";
-    WORK_WHY(w, "%s needs the transactions that only %s may have (channel %s): %s", work_name(w, to), name,
-             r.channel->spec.name, why);
-    if (w->plan->accept_loss || work_step_ms(w) < WORK_GIVE_UP_MS) return true;
+    const char *why = r.is_cut ? fetch(w, &r) : r.by_fetch ? "its failover has to end first" : "it is not cut yet";
+    WORK_WHY(w, "%s needs the transactions that only %s may have (%s): %s", work_name(w, to), name,
+             name_way(&r, way), why);
+    if (w->update->propose || w->plan->accept_loss) return true;
+    if (holds_up_source(w, &r)) {
+        MARK(collect_yields_to_source);
+        fail(w, name, "that cluster fails over too");
+        return true;
+    }
+    if (work_step_ms(w) < WORK_GIVE_UP_MS) return true;
     bool may_come = r.is_cut && !has_all_of_reader(w, &r);
     if (may_come && failover_is_moving(w)) return true;
     if (r.is_cut && failover_is_moving(w)) MARK(collect_gets_only_other_writes);
@@ -309,15 +391,16 @@ bool collect_step(struct work *w)
         return true;
     }
     if (is_out_of_reach(w, &r)) fail_out_of_reach(w, name, why);
-    else WORK_FAIL(w, not_collected, work_name(w, to), name, work_name(w, w->plan->from), w->cluster->name, why);
+    else fail(w, name, why);
     return true;
 }
 
 void collect_add_missed(const struct work *w, char evidence[FSM_EVIDENCE_SIZE])
 {
     struct reader r;
+    char way[FSM_TEXT_SIZE];
     struct text t = text_on(evidence, FSM_EVIDENCE_SIZE);
     if (!find_reader(w, &r)) return;
-    text_addf(&t, "%s: may have transactions that %s lacks (channel %s); an operator accepted that\n",
-              w->in->state->clusters[r.cluster].name, work_name(w, w->plan->to), r.channel->spec.name);
+    text_addf(&t, "%s: may have transactions that %s lacks (%s); an operator accepted that\n",
+              w->in->state->clusters[r.cluster].name, work_name(w, w->plan->to), name_way(&r, way));
 }

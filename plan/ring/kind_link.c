@@ -21,6 +21,7 @@
 
 enum {
     DRAIN_MS = 300,     /* For the applier, within the plan. */
+    FETCHED_MS = 2000,  /* For the link of a failed fetch, before the next failover. */
     GIVE_UP_MS = 6000,  /* Of a step. */
     AGAIN_MS = 250,     /* After the first plan with the same aim; then it doubles, */
     DOUBLINGS_MAX = 8,  /* up to a minute. The group remembers a limited number of plans, failovers among them. */
@@ -73,15 +74,22 @@ static void fill_aim(const struct work *w, const struct fsm_channel *channel, co
     aim->source.server_id = from->servers[choice->server].server_id;
 }
 
+/* One that the log names may not show yet. */
+static bool may_have_tail_link(const struct work *w, uint8_t server)
+{
+    return view_find_link(facts_of(w, server), VIEW_TAIL_LINK) != NULL || ring_is_fetching(w, server);
+}
+
 /* On the master only that of a failover: another link without a channel was set up by an earlier group of managers, and
  * still carries data. */
 static bool has_leftovers(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     if (!work_reads(w, server) || w->cluster->servers[server].maintenance) return false;
-    if (server == w->cluster->master) return view_find_link(f, VIEW_TAIL_LINK) != NULL;
+    if (server == w->cluster->master) return may_have_tail_link(w, server);
     if (standby_kept_link(w->in, server) != NULL) return false;
-    return view_first_link(f) != NULL && f->read_only && w->cluster->servers[server].identity[0] != '\0';
+    if (view_first_link(f) == NULL && !may_have_tail_link(w, server)) return false;
+    return f->read_only && w->cluster->servers[server].identity[0] != '\0';
 }
 
 /* Its old channel must be gone: MariaDB's receivers share their semi-sync state (mysql/verbs/outside.c). */
@@ -107,6 +115,18 @@ bool link_begin(struct work *w)
         if (choice.verdict != NULL && propose(w, w->cluster->master, &aim, choice.verdict)) return true;
     }
     return false;
+}
+
+void link_begin_after_fetch(struct work *w)
+{
+    const struct fsm_link aim = {0};
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!ring_is_fetching(w, i) || !has_leftovers(w, i)) continue;
+        if (ring_executes_tail(w, i)) continue; /* Its relay log may be the last copy. */
+        if (!propose(w, i, &aim, leftover)) continue;
+        MARK(link_of_failed_fetch_is_dropped);
+        return;
+    }
 }
 
 bool link_begin_removal(struct work *w)
@@ -150,6 +170,8 @@ static void give_up(struct work *w, const char *why)
 /* False where no other plan would begin in its place. */
 static bool may_yield(const struct work *w)
 {
+    /* That failover may be impossible, and one of another cluster waits for this link to be dropped. */
+    if (ring_is_fetching(w, w->plan->from) && work_step_ms(w) < FETCHED_MS) return false;
     return w->cluster->ring.absence == fsm_absence_none && fsm_cluster_invariant(w->in->state, w->cluster) == NULL;
 }
 
@@ -178,7 +200,9 @@ static struct verb *ask(struct work *w, enum verb_kind kind)
 static void drop(struct work *w)
 {
     if (work_is_done(w, w->plan->from, VERB_UNLINK)) {
-        (void)work_advance(w, STEP_DONE);
+        struct fsm_cmd_plan_step *step = work_advance(w, STEP_DONE);
+        const char *executed = work_reading(w, w->plan->from, VERB_UNLINK)->executed;
+        if (ring_is_fetching(w, w->plan->from)) (void)TEXT_COPY(step->target, executed);
         return;
     }
     struct verb *v = ask(w, VERB_UNLINK);

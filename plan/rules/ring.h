@@ -85,6 +85,16 @@ bool ring_note_bound(struct work *w);
 /* True when 'channel' of cluster 'reader' has provably got nothing of w's cluster that 'position' lacks. */
 bool ring_is_bounded(const struct work *w, uint8_t reader, const struct fsm_channel *channel, const char *position);
 
+/* --- ring_fetch.c --- */
+
+/* True when the log says that this server of w's cluster may still read another cluster as a candidate. */
+bool ring_is_fetching(const struct work *w, uint8_t server);
+/* True while that link of it has a backlog, which its applier executes. The server is read. */
+bool ring_executes_tail(const struct work *w, uint8_t server);
+/* A failover of cluster 'reader' by which that may have got more of w's cluster than 'position', and than its channels
+ * show; the newest such, or NULL. */
+const struct fsm_plan *ring_find_fetch(const struct work *w, uint8_t reader, const char *position);
+
 /* --- ring_kept.c --- */
 
 /* True when a relay log of w's master may have the last copy of a cluster's updates: one whose master the leader does
@@ -125,6 +135,8 @@ bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *fro
 /* For a channel of w's cluster. */
 void link_choose(const struct work *w, const struct fsm_channel *channel, struct link_choice *choice);
 bool link_begin(struct work *w); /* True when it proposed. */
+/* While the master is lost, and no failover begins: drops the link of a candidate whose fetch has failed. */
+void link_begin_after_fetch(struct work *w);
 
 /* --- failover_collect.c --- */
 

@@ -14,6 +14,8 @@
  *     rejects CLUSTER MS          its master refuses the managers; its replicas lost it MS ago, or with 0 have not
  *     untried CLUSTER             no manager has a reading of its master, nor has tried to get one
  *     replaced CLUSTER TARGET     a failover has replaced its third server
+ *     promotes CLUSTER            its failover is at step promote, with its second server
+ *     fetch CLUSTER [SOURCE]      names the source of that candidate, or none    fetcher CLUSTER READER POSITION
  *     lease CLUSTER    given-up CLUSTER (an earlier epoch)    events CLUSTER (what follows from its parked ones) */
 #include <glob.h>
 #include <stdio.h>
@@ -268,6 +270,36 @@ static void add_failover(uint8_t c, const char *target)
     (void)TEXT_COPY(p->target, target);
 }
 
+static void begin_promotion(uint8_t c)
+{
+    struct fsm_cluster *cluster = &x->state->clusters[c];
+    struct fsm_plan *p = &x->state->plans[fsm_plans_begin(c)];
+    while (p->token != 0) p++;
+    x->state->index = ++x->index;
+    cluster->plan = fsm_token_at(x->state, x->index);
+    *p = (struct fsm_plan){.token = cluster->plan, .kind = PLAN_FAILOVER, .state = PLAN_STATE_RUNNING,
+                           .step = STEP_PROMOTE, .cluster = c, .to = 1, .acker = FSM_SERVER_NONE,
+                           .holder = FSM_SERVER_NONE, .epoch = ++cluster->epoch_used, .ended_reigns_n = 1,
+                           .ended_reigns = {cluster->reigns[0]}, .fence = FENCE_F2_CLOSED};
+    memset(cluster->reigns, 0, sizeof(cluster->reigns));
+    cluster->reigns_n = 0;
+}
+
+static void name_fetch(char **words)
+{
+    x->command = (struct fsm_command){.kind = CMD_RING, .u.ring.act = RING_ACT_FETCH};
+    (void)TEXT_COPY(x->command.u.ring.cluster, words[1]);
+    if (words[2] != NULL) (void)TEXT_COPY(x->command.u.ring.name, words[2]);
+    apply();
+}
+
+static void find_fetcher(uint8_t c, char **words)
+{
+    const struct work w = {.in = input(c), .cluster = &x->state->clusters[c]};
+    const struct fsm_plan *p = ring_find_fetch(&w, ring_place(x->state, words[2]), words[3]);
+    text_add(&out, p != NULL ? "it may have more\n" : "no\n");
+}
+
 static void reject_managers(uint8_t c, int64_t unheard_ms)
 {
     observe(c, VIEW_OK, 0);
@@ -348,6 +380,9 @@ static void perform(char **words)
     else if (text_equal(words[0], "untried")) forget_master(c);
     else if (text_equal(words[0], "replaced")) add_failover(c, words[2]);
     else if (text_equal(words[0], "rejects")) reject_managers(c, strtol(words[2], NULL, 10));
+    else if (text_equal(words[0], "promotes")) begin_promotion(c);
+    else if (text_equal(words[0], "fetch")) name_fetch(words);
+    else if (text_equal(words[0], "fetcher")) find_fetcher(c, words);
     else if (text_equal(words[0], "lease")) give_lease(&x->state->clusters[c]);
     else if (text_equal(words[0], "given-up")) give_up_reign(&x->state->clusters[c]);
     else if (text_equal(words[0], "events")) judge_events(c);
