@@ -288,6 +288,7 @@ static bool is_fed_by_former_source(const struct work *w, uint8_t server)
     if (follows_returned_master(w, server)) return true;
     uint8_t source = find_failed_candidate(w, server);
     if (source == FSM_SERVER_NONE || w->cluster->servers[source].state != SERVER_MEMBER) return false;
+    if (!work_reads(w, source)) return false; /* Its last reading may be from before it was promoted. */
     return evidence_feed(w->cluster, facts_of(w, source)) != NULL; /* Until then it may send what the master lacks. */
 }
 
