@@ -5,6 +5,7 @@
  * between tries are counted by the youngest plans. */
 #include <string.h>
 
+#include "fsm/channel.h"
 #include "fsm/internal.h"
 #include "fsm/kind.h"
 #include "fsm/salvage.h"
@@ -26,6 +27,23 @@ static bool is_still_needed(const struct fsm_state *state, const struct fsm_plan
     if (state->version < 2 || !fsm_plan_moves_master(plan)) return false;
     if (plan->state != PLAN_STATE_FINISHED) return plan == fsm_plan_failed_fetch(state, plan->cluster, plan->to);
     return plan->from != FSM_SERVER_NONE && fsm_server_is_replaced(&state->clusters[plan->cluster].servers[plan->from]);
+}
+
+/* R2: only a failed failover shows that its candidate may read another cluster, or has got writes of it. A later master
+ * counts instead, and so does a later try that says the same of the same candidate. */
+static bool is_last_fetch(const struct fsm_state *state, const struct fsm_plan *plan)
+{
+    const struct fsm_plan *plans = fsm_plans_of(state, plan->cluster);
+    const struct fsm_cluster *cluster = &state->clusters[plan->cluster];
+
+    if (state->version < FSM_VERSION_RING_NOTES || cluster->channels_n == 0) return false;
+    if (plan->kind != PLAN_FAILOVER || plan->step != STEP_PROMOTE || plan->epoch <= cluster->epoch) return false;
+    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
+        if (p->token <= plan->token || p->cluster != plan->cluster || p->kind != PLAN_FAILOVER) continue;
+        if (p->state == PLAN_STATE_RUNNING || p->step != STEP_PROMOTE || p->to != plan->to) continue;
+        if (text_equal(p->link.source.cluster, plan->link.source.cluster)) return false;
+    }
+    return true;
 }
 
 /* True when another server may have written because of it, so that the history of the cluster may branch there. */
@@ -90,6 +108,7 @@ static enum worth find_worth(const struct fsm_state *state, const struct fsm_pla
 {
     if (plan->token == 0) return WORTH_NOTHING;
     if (plan->state == PLAN_STATE_RUNNING || is_still_needed(state, plan)) return WORTH_NEEDED;
+    if (is_last_fetch(state, plan)) return WORTH_NEEDED;
     if (state->version < FSM_VERSION_KEPT_PLANS || is_repeated(state, plan)) return WORTH_NOTHING;
     return is_move_since_failover(state, plan) || is_last_link(state, plan) ? WORTH_PROOF : WORTH_HISTORY;
 }

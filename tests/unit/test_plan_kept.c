@@ -205,6 +205,50 @@ static void a_tail_on_a_reader_is_still_known(void **state)
     assert_outlasts(reader_has_tail, CROWD);
 }
 
+/* --- a candidate that has fetched from another cluster --- */
+
+static struct fsm_plan *fail_fetch(uint8_t candidate, const char *source, const char *target)
+{
+    struct fsm_cluster *reader = &h->state.clusters[READER];
+    struct fsm_plan *p = add(READER, PLAN_FAILOVER, DB1, candidate);
+    reader->channels[0].spec = (struct fsm_channel_spec){.name = "out", .from = "shop", .to = "c1"};
+    reader->channels_n = 1;
+    p->state = PLAN_STATE_FAILED;
+    p->step = STEP_PROMOTE;
+    p->epoch = ++reader->epoch_used;
+    TEXT_COPY(p->link.source.cluster, source);
+    TEXT_COPY(p->target, target);
+    return p;
+}
+
+static bool awaits_fetch(void)
+{
+    return ring_find_fetch(&work, READER, "0-11-100") != NULL;
+}
+
+static void a_link_that_is_not_dropped_stays_named(void **state)
+{
+    (void)state;
+    (void)fail_fetch(DB2, "shop", "");
+    (void)fail_fetch(DB2, "", ""); /* This try has ended before it named a source. */
+    assert_outlasts(awaits_fetch, CROWD);
+}
+
+static void what_a_dropped_link_has_brought_stays_known(void **state)
+{
+    (void)state;
+    (void)fail_fetch(DB2, "", "0-11-105");
+    assert_outlasts(awaits_fetch, CROWD);
+}
+
+static void a_fetch_that_is_retried_leaves_room_for_other_plans(void **state)
+{
+    (void)state;
+    uint64_t token = fail_follow(0)->token;
+    for (unsigned i = 0; i < 3 * FSM_PLANS_MAX; i++) (void)fail_fetch(DB2, "shop", "");
+    assert_non_null(fsm_plan_find(&h->state, token));
+}
+
 /* --- repairs --- */
 
 static bool cannot_be_locked_out(void)
@@ -317,6 +361,9 @@ int main(void)
         GROUP_TEST(a_tail_on_a_replica_is_still_known),
         GROUP_TEST(writes_of_a_later_master_are_no_tail),
         GROUP_TEST(a_tail_on_a_reader_is_still_known),
+        GROUP_TEST(a_link_that_is_not_dropped_stays_named),
+        GROUP_TEST(what_a_dropped_link_has_brought_stays_known),
+        GROUP_TEST(a_fetch_that_is_retried_leaves_room_for_other_plans),
         GROUP_TEST(a_reading_from_before_an_attachment_shows_no_account),
         GROUP_TEST(a_kept_failover_does_not_stand_for_a_later_attachment),
         GROUP_TEST(a_stop_by_a_plan_is_not_taken_for_an_operators),
