@@ -156,6 +156,7 @@ static void check_failed(struct check_site *cs, const struct fsm_plan *plan)
     if (strstr(reason, " fetched ")) return; /* It did, and has other transactions: waiting is useless. */
     if (strstr(reason, "logs are purged")) return; /* The requested transactions will not come. */
     if (strstr(reason, "history may differ")) return; /* Likewise. */
+    if (strstr(reason, "that cluster fails over too")) return; /* Its source is gone, and waits for this end. */
     if (!has_tried && cs->site->world->options.checks_live)
         world_break(cs->site->world, WORLD_LIVENESS, "L3: plan %llu was given up at step %s by a leader that had just "
                     "come: %s", (unsigned long long)plan->token, fsm_step_name(plan->step), PHRASE_SHOWN(plan->reason));
