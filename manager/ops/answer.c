@@ -238,7 +238,7 @@ static const struct fsm_plan *find_plan(const struct answer_world *w, const stru
     const struct fsm_plan *plan = r->number != 0 ? fsm_plan_find(w->state, r->number) : NULL;
     if (plan != NULL) return plan;
     a->refusal = REFUSAL_NO_PLAN;
-    say(a, CLIENT_FAILED, "no plan %" PRIu64 "; the last %u plans are kept: `regent plan list`", r->number,
+    say(a, CLIENT_FAILED, "no plan %" PRIu64 "; about %u plans are kept: `regent plan list`", r->number,
         fsm_limit(w->state, LIMIT_PLANS));
     return NULL;
 }
