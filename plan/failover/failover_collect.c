@@ -27,8 +27,8 @@ struct reader {
     uint8_t cluster;
     const struct fsm_channel *channel;
     bool is_cut;
-    const char *received; /* All that it has, if it is cut. */
-    bool by_fetch;        /* It has that by a failover of its own, not by that channel. */
+    const char *received;         /* All that it has, if it is cut. */
+    const struct fsm_plan *fetch; /* It has that by this failover of its own; NULL: by that channel. */
 };
 
 /* MariaDB: true when the reader has the test write of an earlier candidate, whose number is still free. */
@@ -159,7 +159,7 @@ static bool find_fetcher(const struct work *w, uint8_t cluster, struct reader *r
     if (p == NULL) return false;
     if (fsm_plan_is_fetching(p)) MARK(collect_awaits_fetching_candidate);
     else MARK(collect_needs_what_candidate_fetched);
-    *r = (struct reader){cluster, to->channels, p->epoch == to->epoch, p->target, true};
+    *r = (struct reader){cluster, to->channels, p->epoch == to->epoch, p->target, p};
     return true;
 }
 
@@ -179,7 +179,7 @@ static bool find_reader(const struct work *w, struct reader *r)
             if (ring_is_bounded(w, c, ch, w->plan->target)) continue;
             bool is_awaited = collect_awaits(state, w->cluster, ch) || may_have_it_second_hand(w, ch);
             if (is_awaited || (r->channel == NULL && has_more(w, ch)))
-                *r = (struct reader){c, ch, !is_awaited, ch->received, false};
+                *r = (struct reader){c, ch, !is_awaited, ch->received, NULL};
             if (is_awaited) return true;
         }
     }
@@ -359,20 +359,34 @@ static void fail(struct work *w, const char *reader, const char *why)
 static const char *name_way(const struct reader *r, char way[FSM_TEXT_SIZE])
 {
     struct text t = text_on(way, FSM_TEXT_SIZE);
-    if (r->by_fetch) text_add(&t, "fetched in its own failover");
+    if (r->fetch != NULL) text_add(&t, "fetched in its own failover");
     else text_addf(&t, "channel %s", r->channel->spec.name);
     return way;
+}
+
+/* The next failover there may wait for this one. Then nothing ends until the link of the failed one is dropped. */
+static const char *explain_wait(const struct work *w, const struct reader *r, char why[FSM_TEXT_SIZE])
+{
+    const struct fsm_plan *p = r->fetch;
+    if (p == NULL) return "it is not cut yet";
+    if (p->state == PLAN_STATE_RUNNING || !fsm_plan_is_fetching(p) || p->to == FSM_SERVER_NONE)
+        return "its failover has to end first";
+    MARK(collect_awaits_failed_candidate);
+    struct text t = text_on(why, FSM_TEXT_SIZE);
+    text_addf(&t, "%s may have fetched them: it must be up, and not in maintenance",
+              w->in->state->clusters[r->cluster].servers[p->to].name);
+    return why;
 }
 
 bool collect_step(struct work *w)
 {
     struct reader r;
-    char way[FSM_TEXT_SIZE];
+    char way[FSM_TEXT_SIZE], wait[FSM_TEXT_SIZE];
     uint8_t to = w->plan->to;
     if (!find_reader(w, &r) || is_accepted(w, &r)) return finish(w) || commit_fork(w);
     if (work_is_done(w, to, VERB_UNLINK) && finish(w)) return true;
     const char *name = w->in->state->clusters[r.cluster].name;
-    const char *why = r.is_cut ? fetch(w, &r) : r.by_fetch ? "its failover has to end first" : "it is not cut yet";
+    const char *why = r.is_cut ? fetch(w, &r) : explain_wait(w, &r, wait);
     WORK_WHY(w, "%s needs the transactions that only %s may have (%s): %s", work_name(w, to), name,
              name_way(&r, way), why);
     if (w->update->propose || w->plan->accept_loss) return true;
