@@ -5,7 +5,9 @@
  * master records the same, and replaces both. */
 #include "fsm/kind.h"
 #include "fsm/site.h"
+#include "lib/base/mark.h"
 #include "model/position.h"
+#include "plan/evidence.h"
 #include "plan/rules/ring.h"
 
 bool ring_is_fetching(const struct work *w, uint8_t server)
@@ -52,6 +54,21 @@ static bool may_have_more(const struct work *w, const struct fsm_cluster *to, co
     return !position_contains(flavour, position, own);
 }
 
+/* True when the master that this failover was to replace works again. No plan need have cut a channel since. */
+static bool has_master_continued(const struct work *w, const struct fsm_plan *failover)
+{
+    const struct fsm_cluster *c = &w->in->state->clusters[failover->cluster];
+    const struct view_facts *master = ring_master(w, failover->cluster);
+    if (failover->epoch <= c->epoch) return false; /* Its candidate is the master. */
+    if (fsm_plan_holds_reigns(fsm_plan_running(w->in->state, failover->cluster))) return false; /* It is replaced. */
+    if (master == NULL || !evidence_is_serving(c, master)) return false;
+    for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
+        if (r->epoch > c->epoch && r->opened) return false; /* A8: a candidate may be open. */
+    }
+    MARK(fetch_is_outlived_by_master);
+    return true;
+}
+
 const struct fsm_plan *ring_find_fetch(const struct work *w, uint8_t reader, const char *position)
 {
     const struct fsm_cluster *to = &w->in->state->clusters[reader];
@@ -62,7 +79,9 @@ const struct fsm_plan *ring_find_fetch(const struct work *w, uint8_t reader, con
     for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
         if (p->cluster != reader || p->kind != PLAN_FAILOVER || p->token <= cut) continue;
         if (p->epoch < to->epoch) continue; /* A later master counts instead of its candidate. */
-        if (may_have_more(w, to, p, position) && (newest == NULL || p->token > newest->token)) newest = p;
+        if (!may_have_more(w, to, p, position)) continue;
+        if (has_master_continued(w, p)) continue; /* So does that one. */
+        if (newest == NULL || p->token > newest->token) newest = p;
     }
     return newest;
 }
