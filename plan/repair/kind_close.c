@@ -147,6 +147,13 @@ bool close_begin_or_repair(struct work *w)
     return true;
 }
 
+bool close_yields_to_commits(const struct work *w)
+{
+    if (w->update->diagnosis.row != DIAGNOSIS_BLOCKED) return false;
+    if (is_to_close(w, w->cluster->master)) return false; /* It is to take no commits. */
+    return work_select(w, ~(fsm_set)0, runs_events) == 0; /* Such a one is read-only, and could rejoin as it writes. */
+}
+
 /* Only a replaced master: any other server may have been opened by an operator who needs a master now. */
 void close_begin_replaced(struct work *w)
 {

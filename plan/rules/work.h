@@ -178,6 +178,8 @@ bool reopen_is_due(const struct work *w); /* A restarted master is to continue i
 bool reopen_begin(struct work *w); /* True when it can: proposed. */
 bool close_begin(struct work *w); /* True when there is something to close. */
 bool close_begin_or_repair(struct work *w); /* The same; in its back-off it begins what is safe meanwhile. */
+/* True when the master may be given an acker between two attempts to close another server. */
+bool close_yields_to_commits(const struct work *w);
 void close_begin_replaced(struct work *w); /* While the master is lost, and no failover begins. */
 void rejoin_begin_for_failover(struct work *w); /* The same, when a former master could be the missing acker. */
 bool follow_begin(struct work *w); /* True when it proposed. */
