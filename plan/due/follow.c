@@ -232,10 +232,7 @@ static bool was_pointed_since(const struct work *w, uint8_t server, const struct
     const struct fsm_plan *last = fsm_plan_find(w->in->state, token);
     if (last == NULL || token < move->token) return token >= move->token;
     /* A verb stores the token first, and may get no further. */
-    if (last->state != PLAN_STATE_FINISHED) {
-        if (last->kind == PLAN_FOLLOW) return false; /* It was to leave that source. */
-        return move->found[server].set || was_placed_after(w, server, move);
-    }
+    if (last->state != PLAN_STATE_FINISHED) return move->found[server].set || was_placed_after(w, server, move);
     if (last->kind == PLAN_NEUTRALISE || last->kind == PLAN_TUNE) return false;
     if (move->kind != PLAN_FAILOVER || move->found[server].set) return true;
     /* A failover may lose a replica just after it has stored its token, or list it as acker and never reach it. Such an

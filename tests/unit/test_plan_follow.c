@@ -414,6 +414,30 @@ static void test_chain_by_hand_is_left_alone(void **state)
     assert_left_alone(DB4, "from another replica");
 }
 
+/* A switchover has repointed db4 long ago. A plan follow fails, and an operator attaches db4 to that former master. */
+static void test_chain_by_hand_after_a_failed_follow_is_left_alone(void **state)
+{
+    char buffer[FSM_TEXT_SIZE * 2];
+    struct text t = TEXT_ON(buffer);
+    (void)state;
+    begin(DURABILITY_PREFER_LOSSLESS);
+    w->servers[DB4].source = DB3;
+    world_run(w, 3000);
+    struct fsm_plan *move = &w->state->plans[1], *follow = &w->state->plans[2];
+    *move = (struct fsm_plan){
+        .token = newest()->token + 1, .kind = PLAN_SWITCHOVER, .state = PLAN_STATE_FINISHED, .from = DB3, .to = DB1};
+    move->found[DB4].set = true;
+    *follow = (struct fsm_plan){
+        .token = move->token + 1, .kind = PLAN_FOLLOW, .state = PLAN_STATE_FAILED, .from = DB4, .to = DB1};
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) {
+        w->view->managers[m].servers[DB4].facts.token = follow->token;
+        w->view->managers[m].servers[DB4].facts.has_resumed = true;
+    }
+    plan_report_stopped(w->state, 0, w->view, DB4, &t);
+    *move = *follow = (struct fsm_plan){0};
+    assert_non_null(strstr(buffer, "from another replica"));
+}
+
 /* No verb acts on it, but the managers read it well. */
 static void test_missing_fence_row_is_not_blamed_on_the_network(void **state)
 {
@@ -441,6 +465,7 @@ int main(void)
         T(test_token_of_a_plan_that_did_its_work), T(test_backlog_is_applied_first),
         T(test_who_was_away_follows_the_new_master), T(test_the_next_master_dies_too), T(test_receiver_that_gave_up),
         T(test_receiver_that_was_refused), T(test_chain_by_hand_is_left_alone),
+        T(test_chain_by_hand_after_a_failed_follow_is_left_alone),
         T(test_no_failover_is_advised_while_the_master_answers),
         T(test_missing_fence_row_is_not_blamed_on_the_network),
     };
