@@ -103,13 +103,16 @@ static void explain_by_ring(const struct work *w, struct gtid_set *rest, const c
 }
 
 /* A server that does not follow a master may have its transactions from the replica that wrote them, so it is no second
- * witness of those. Unless a position says where the master began, they may also be from before its reign. */
+ * witness of those. Unless a position says where the master began, they may also be from before its reign.
+ * A member in its declared place behind the backup counts: nothing else shows that the master has cured a write on the
+ * backup, and all servers of the chain would seem errant. */
 static void explain_by_witness(const struct work *w, struct gtid_set *rest, uint8_t witness, bool has_position)
 {
     const struct fsm_cluster *c = w->cluster;
     struct gtid_set has, author;
     fsm_set masters = 0;
-    bool is_second_hand = has_position;
+    bool is_in_place = c->servers[witness].state == SERVER_MEMBER && evidence_feed(c, facts_of(w, witness)) != NULL;
+    bool is_second_hand = has_position && !is_in_place;
     if (gtid_set_parse(&has, choose_received(w, witness)) != 0) return;
     for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
         if (!may_write(r)) continue;

@@ -293,6 +293,22 @@ static void replica_is_no_witness_for_what_its_source_wrote(void **arg)
     assert_false(is_errant_on_two(UUID(9) ":1", 1)); /* The master has it from outside. */
 }
 
+/* The master has cured a write on the backup. No channel from it shows that: a source sends no GTID that is there. */
+static void cured_write_on_the_backup_of_a_chain_holds_up_no_failover(void **arg)
+{
+    (void)arg;
+    struct fsm_cluster *c = begin(true);
+    c->replicas_from_backup = true;
+    run(10000);
+    assert_true(w->servers[2].source == 1 && w->servers[3].source == 1);
+    for (unsigned i = 0; i < ARRAY_LEN(more); i++) more[i].written = UUID(2) ":8";
+    run(1000);
+    kill_master(true);
+    run(3000);
+    assert_int_equal(c->master, 1);
+    assert_true(position_contains(FLAVOUR_MYSQL, first_plan(PLAN_FAILOVER)->target, UUID(2) ":8"));
+}
+
 static void write_that_only_an_errant_acker_has_is_not_given_up(void **arg)
 {
     (void)arg;
@@ -828,6 +844,7 @@ int main(void)
         cmocka_unit_test_teardown(last_moment_write_stays_out_of_the_target, end),
         cmocka_unit_test_teardown(last_write_of_the_master_counts_under_any_uuid, end),
         cmocka_unit_test_teardown(replica_is_no_witness_for_what_its_source_wrote, end),
+        cmocka_unit_test_teardown(cured_write_on_the_backup_of_a_chain_holds_up_no_failover, end),
         cmocka_unit_test_teardown(write_that_only_an_errant_acker_has_is_not_given_up, end),
         cmocka_unit_test_teardown(errant_server_is_trusted_only_without_a_master, end),
         cmocka_unit_test_teardown(no_promotion_by_hand_is_advised_beside_a_master_that_refuses_logins, end),
