@@ -99,14 +99,23 @@ void check_kept(struct check_site *cs, unsigned server)
     cs->applied[server] = applied;
 }
 
-/* A client's write that 'server' shows and 'master' has not, not even waiting for its acknowledgement; NULL: none. */
+/* True for a client's write that 'master' has not, not even waiting for its acknowledgement. */
+static bool lacks(const struct mysqld *master, const struct mysqld_trx *trx)
+{
+    return trx->kind == MYSQLD_TRX_WRITE && !mysqld_has_write(master, trx->id) && !mysqld_holds(master, trx);
+}
+
+/* Such a write that 'server' shows, or will execute from its relay log; NULL: none. */
 static const struct mysqld_trx *errant_of(const struct mysqld *server, const struct mysqld *master)
 {
     for (uint64_t i = mysqld_trx_n(server); i-- > 0;) {
         bool is_visible = false;
         const struct mysqld_trx *trx = mysqld_trx(server, i, &is_visible);
-        if (is_visible && trx->kind == MYSQLD_TRX_WRITE && !mysqld_has_write(master, trx->id) &&
-            !mysqld_holds(master, trx)) return trx;
+        if (is_visible && lacks(master, trx)) return trx;
+    }
+    const struct mysqld_trx *pending = NULL;
+    for (uint64_t i = 0; (pending = mysqld_pending_trx(server, i)) != NULL; i++) {
+        if (lacks(master, pending)) return pending;
     }
     return NULL;
 }

@@ -558,6 +558,12 @@ bool mysqld_holds(const struct mysqld *m, const struct mysqld_trx *trx)
     return false;
 }
 
+const struct mysqld_trx *mysqld_pending_trx(const struct mysqld *m, uint64_t i)
+{
+    const struct relay *r = &m->channels[DEFAULT].relay;
+    return r->head + i < r->n ? &r->e[r->head + i].t : NULL;
+}
+
 bool mysqld_promises_unsynced(const struct mysqld *m)
 {
     return !m->read_only && m->source_flag && m->now.sync_binlog != 1;

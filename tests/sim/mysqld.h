@@ -245,6 +245,8 @@ uint64_t mysqld_started_s(const struct mysqld *m);
 int64_t mysqld_started_at_us(const struct mysqld *m);
 /* Its binlog or its relay log has the transaction, visible or not. */
 bool mysqld_holds(const struct mysqld *m, const struct mysqld_trx *trx);
+/* The i-th transaction that it has received and not executed; NULL: there are no more. */
+const struct mysqld_trx *mysqld_pending_trx(const struct mysqld *m, uint64_t i);
 /* True when the position, as text of the server's flavour, contains the transaction. */
 bool mysqld_is_within(const struct mysqld *m, const char *position, const struct mysqld_trx *trx);
 /* Stored in regent.fence; identity is "" before it is enrolled. */
