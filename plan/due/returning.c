@@ -355,7 +355,7 @@ static bool has_received_more_of_ring(const struct work *w, const struct returni
 
 /* MariaDB: its earlier source has passed on what it, or another replica, has written. The master accepts a replica that
  * is ahead with gtid_ignore_duplicates, or in a domain that it lacks. A former primary site may still get them back. */
-static bool has_writes_of_replica(const struct work *w, const struct returning *r)
+static bool is_ahead_by_other_server(const struct work *w, const struct returning *r)
 {
     const struct fsm_cluster *c = w->cluster;
     const struct view_facts *m = facts_of(w, c->master);
@@ -420,7 +420,7 @@ static void judge_channel(const struct work *w, struct returning *r)
     } else if (has_received_more_of_ring(w, r)) {
         MARK(rejoin_received_more_of_ring);
         hinder(r, RETURNING_SETTING, AHEAD_IN_RING, "");
-    } else if (has_writes_of_replica(w, r)) {
+    } else if (is_ahead_by_other_server(w, r)) {
         MARK(rejoin_has_writes_of_replica);
         hinder(r, RETURNING_SETTING, "it has transactions of another server of its cluster that the master lacks; if "
                                      "they never come, save its data directory and rebuild it", "");
@@ -592,19 +592,13 @@ uint8_t returning_find_awaiting(const struct work *w)
     return next != FSM_SERVER_NONE && ackers_are_too_few(idle, next, 0) ? next : FSM_SERVER_NONE;
 }
 
-/* MariaDB: choose_is_errant() needs a proven reign. Without one, only the replica's own positions tell. */
-static bool was_written_to(const struct work *w, uint8_t server)
-{
-    const struct view_facts *f = facts_of(w, server);
-    if (server == w->cluster->master || !traits_of(w->cluster)->has_gtid_domains) return false;
-    bool has_own = position_has_own(w->cluster->flavour, f->binlog, f->executed, f);
-    if (has_own) MARK(rejoin_source_was_written_to);
-    return has_own;
-}
-
 bool returning_is_source_errant(const struct work *w, uint8_t source)
 {
-    return choose_is_errant(w, facts_of(w, source)->binlog) || was_written_to(w, source);
+    const struct view_facts *f = facts_of(w, source);
+    if (choose_is_errant(w, f->binlog)) return true;
+    if (source == w->cluster->master || !traits_of(w->cluster)->has_gtid_domains) return false;
+    /* It would also pass on what it wrote in a domain of its own, or before it had reached the present reign. */
+    return position_has_own(w->cluster->flavour, f->binlog, f->executed, f);
 }
 
 /* returning_judge() compares with an open master. Without one, the source is checked here. */

@@ -41,37 +41,78 @@ const char *choose_settings_problem(const struct work *w, const struct view_fact
     return traits_of(w->cluster)->gtid_problem;
 }
 
-/* A switchover proves its reign before the first write, so 'since' ends with a transaction of the old master. Returns
- * the id of that server; 0: the reign was proven later. */
-static uint32_t find_predecessor(const struct fsm_cluster *c, const struct fsm_reign *reign)
+/* Before the first write of a reign, 'since' ends with a transaction of the old master. Returns the id of that server;
+ * 0: 'since' is later. */
+static uint32_t find_predecessor(const struct fsm_cluster *c, const char *since)
 {
-    if (position_is_own(c->flavour, reign->since, "", c->servers[reign->master].server_id)) return 0;
+    if (position_is_own(c->flavour, since, "", c->servers[c->master].server_id)) return 0;
     if (fsm_is_opening(c)) return 0; /* Another site may have written since. */
     for (uint8_t i = 0; i < c->servers_n; i++) {
-        if (position_is_own(c->flavour, reign->since, "", c->servers[i].server_id)) return c->servers[i].server_id;
+        if (position_is_own(c->flavour, since, "", c->servers[i].server_id)) return c->servers[i].server_id;
     }
     return 0;
 }
 
-bool choose_is_errant(const struct work *w, const char *position)
+/* True when 'position' ends behind 'since' with a transaction that no master of a listed reign wrote. */
+static bool is_foreign_since(const struct work *w, const char *position, const char *since)
 {
     const struct fsm_cluster *c = w->cluster;
-    const struct fsm_reign *reign = fsm_reign_current(c);
     struct position_authors authors = {0};
-    if (!traits_of(c)->has_gtid_domains) return errant_hinders(w, position);
-    if (reign == NULL || !reign->lossless) return false;
-    if (fsm_site_stays_closed(c)) return false; /* The primary site may continue a domain of this one. */
     for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
         /* The candidate of a switchover writes nothing before it is opened. */
         if (r->is_prepared && position_is_own(c->flavour, position, "", c->servers[r->master].server_id))
             MARK(choose_write_on_candidate);
         if (!r->is_prepared) authors.id[authors.n++] = c->servers[r->master].server_id;
     }
-    authors.predecessor = find_predecessor(c, reign);
+    authors.predecessor = find_predecessor(c, since);
     /* Where the master itself has such transactions, as by a channel, they are not errant. */
     const char *masters = evidence_last_facts(w->in->view, c->master)->binlog;
-    if (position_is_foreign(c->flavour, masters, reign->since, &authors)) authors.predecessor = 0;
-    return position_is_foreign(c->flavour, position, reign->since, &authors);
+    if (position_is_foreign(c->flavour, masters, since, &authors)) authors.predecessor = 0;
+    return position_is_foreign(c->flavour, position, since, &authors);
+}
+
+/* A position behind which 'server' has written only as a replica; "": none is known. */
+static const char *find_replica_since(const struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_facts *f = evidence_last_facts(w->in->view, server);
+    bool has_followed = filter_has_reign(f, c->epoch);
+    const char *since = has_followed ? f->executed : "";
+    FOR_EACH_PLAN(w, p) {
+        if (!fsm_plan_is_promotion(p)) continue;
+        bool was_master = p->from == server || p->to == server;
+        if (was_master && !has_followed) return ""; /* It may be the tail of its reign (plan/rules/overrun.h). */
+        if (p->epoch == c->epoch && p->to == c->master && p->target[0] != '\0') since = p->target;
+    }
+    return since;
+}
+
+/* The author tells, so it does not matter through how many servers the transaction has come. */
+static bool has_write_of_replica(const struct work *w, const char *position)
+{
+    const struct fsm_cluster *c = w->cluster;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        uint32_t id = c->servers[i].server_id;
+        if (i == c->master || !position_is_own(c->flavour, position, "", id)) continue;
+        const char *since = find_replica_since(w, i), *masters = evidence_last_facts(w->in->view, c->master)->binlog;
+        if (!position_is_ahead(c->flavour, position, since, id)) continue;
+        if (position_is_ahead(c->flavour, masters, since, id)) continue; /* The master has them too. */
+        if (!is_foreign_since(w, position, since)) continue; /* A listed master, or a domain of its own. */
+        MARK(choose_write_of_replica);
+        return true;
+    }
+    return false;
+}
+
+bool choose_is_errant(const struct work *w, const char *position)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_reign *reign = fsm_reign_current(c);
+    if (!traits_of(c)->has_gtid_domains) return errant_hinders(w, position);
+    if (reign == NULL) return false;
+    if (fsm_site_stays_closed(c)) return false; /* The primary site may continue a domain of this one. */
+    if (reign->lossless && is_foreign_since(w, position, reign->since)) return true;
+    return has_write_of_replica(w, position); /* A proof may be missing, or younger than the write. */
 }
 
 static const struct view_channel *first_channel(const struct view_facts *f)

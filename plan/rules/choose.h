@@ -75,8 +75,8 @@ fsm_set choose_reached(const struct work *w);
 bool choose_master_proves(const struct work *w, const struct fsm_reign *reign);
 
 /* True when 'position' ends with a transaction that no master of a listed reign wrote, and that is younger than the
- * proof of the current one: it was written on a replica by hand. A domain has one number for both, so it may hide an
- * acknowledged one. On MySQL: errant_hinders(). */
+ * proof of the current one, or that a server of the cluster wrote as a replica: it was written by hand. A domain has
+ * one number for both, so it may hide an acknowledged one. On MySQL: errant_hinders(). */
 bool choose_is_errant(const struct work *w, const char *position);
 
 /* The ackers of all listed reigns (A8). */

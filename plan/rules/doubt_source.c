@@ -83,8 +83,11 @@ const char *doubt_source_problem(const struct work *w, uint8_t server)
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct view_channel *ch = i != w->cluster->master ? evidence_channel_from(w->cluster, f, i) : NULL;
         if (ch == NULL) continue;
-        /* Its own position shows errant transactions, except those in another domain of MariaDB. */
-        bool may_be_hidden = traits_of(w->cluster)->has_gtid_domains && !choose_is_errant(w, f->executed);
+        /* Its own position shows errant transactions, except those in another domain of MariaDB. Without a proof it
+         * may do so only while their author is read. */
+        const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+        bool is_shown = reign != NULL && reign->lossless && choose_is_errant(w, f->executed);
+        bool may_be_hidden = traits_of(w->cluster)->has_gtid_domains && !is_shown;
         bool is_receiving = doubt_is_read_lately(w, server) && ch->io != VIEW_IO_NO;
         const char *fault = find_fault(w, i, is_receiving, may_be_hidden);
         if (fault != NULL) return fault;

@@ -450,7 +450,7 @@ bool overrun_hides_master(const struct work *w, uint8_t server)
     return false;
 }
 
-/* choose_is_errant() sees that only while the reign is proven. */
+/* Without a proof choose_is_errant() sees that only once the old master has followed. */
 bool overrun_hides_present_reign(const struct work *w, uint8_t server)
 {
     FOR_EACH_PLAN(w, p) {

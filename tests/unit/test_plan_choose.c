@@ -98,6 +98,34 @@ static void each_trouble_forbids_a_promotion(void **state)
     assert_null(choose_problem(&w, DB3));
 }
 
+static void a_write_of_a_replica_shows_without_a_proof(void **state)
+{
+    (void)state;
+    reign->lossless = false;
+    reign->since[0] = '\0';
+    cluster->epoch = reign->epoch = 2;
+    HANDMADE_FACTS(h, DB2, TEXT_COPY(f->reigns, "2,1"); TEXT_COPY(f->executed, "0-11-1200"));
+    assert_true(choose_is_errant(&w, "0-12-1201")); /* The master's number is greater, and hides it. */
+    assert_false(choose_is_errant(&w, "0-12-1199")); /* It may have been master before the enrolment. */
+    assert_false(choose_is_errant(&w, "0-99-1201")); /* No server of the cluster. */
+    assert_false(choose_is_errant(&w, "0-11-1201,5-12-7")); /* A domain of its own. */
+
+    struct fsm_plan *p = handmade_plan(h, PLAN_STATE_FINISHED, STEP_DONE);
+    p->kind = PLAN_FAILOVER;
+    p->epoch = 2;
+    p->from = DB3;
+    p->to = DB1;
+    TEXT_COPY(p->target, "0-13-1000");
+    HANDMADE_FACTS(h, DB2, f->reigns[0] = '\0'); /* The target needs no reading of the author. */
+    assert_true(choose_is_errant(&w, "0-12-1001"));
+    assert_false(choose_is_errant(&w, "0-12-999"));
+    HANDMADE_FACTS(h, DB3, TEXT_COPY(f->reigns, "1"));
+    assert_false(choose_is_errant(&w, "0-13-1001")); /* The tail of its reign. */
+    HANDMADE_FACTS(h, DB3, TEXT_COPY(f->reigns, "2,1"));
+    assert_true(choose_is_errant(&w, "0-13-1001"));
+    assert_false(choose_is_errant(&w, "0-13-1000"));
+}
+
 static void what_was_received_is_the_channels_word_while_there_is_one(void **state)
 {
     (void)state;
@@ -576,6 +604,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(each_trouble_forbids_a_promotion),
+        TEST(a_write_of_a_replica_shows_without_a_proof),
         TEST(what_was_received_is_the_channels_word_while_there_is_one),
         TEST(promoted_is_who_has_a_reign_past_the_current_one),
         TEST(nobody_is_promoted_over_an_open_successor),
