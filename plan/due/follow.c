@@ -38,6 +38,7 @@
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
 #include "plan/rules/overrun.h"
+#include "plan/rules/ring.h"
 #include "plan/rules/stopped.h"
 
 enum {
@@ -386,6 +387,7 @@ static const char *refusal(const struct work *w, uint8_t server)
         return "it has transactions of the old master that the new one lacks: it follows once they are undone on that "
                "server; else save its data directory, then rebuild it";
     }
+    if (ring_replica_has_lost_tail(w, server)) return RING_LOST_TAIL;
     const char *by_hand = advise_start(f);
     /* A former master may lack the binary logs that the present one has. */
     bool has_wrong_source = ch->sql_errno == 0 && is_fed_by_former_source(w, server);

@@ -93,6 +93,7 @@ static bool can_send(const struct work *f, uint8_t server)
     const struct view_facts *facts = &evidence_self(f->in->view, server)->facts;
     const struct view_channel *feed = evidence_feed(f->cluster, facts);
     if (!facts->log_replica_updates) return false;
+    if (ring_replica_has_lost_tail(f, server)) return false; /* R2: it would pass that on. */
     return server == f->cluster->master || (feed != NULL && feed->io == VIEW_IO_YES && feed->applier);
 }
 

@@ -90,10 +90,23 @@ static void set_aside_beyond_site(struct work *w, uint8_t server)
                 "is not promoted", work_name(w, server));
 }
 
+/* R2: once it has replicated past the tail, no position shows it any more. */
+static bool set_aside_with_lost_tail(struct work *w, uint8_t server)
+{
+    if (!work_may_touch(w, server) || !work_reads(w, server) || !ring_replica_has_lost_tail(w, server)) return false;
+    MARK(ahead_by_lost_tail_of_ring);
+    struct text reason = work_set_state(w, server, SERVER_QUARANTINED);
+    WORK_SAY(w, &reason, ahead_of_master);
+    WORK_WHY(w, "%s has transactions that another cluster has lost: it no longer acknowledges commits, and is not "
+                "promoted", work_name(w, server));
+    return true;
+}
+
 bool ahead_set_aside(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
+        if (set_aside_with_lost_tail(w, i)) return true;
         if (s->state != SERVER_MEMBER || !ahead_of_master(w, i)) continue;
         if (is_beyond_site(w, choose_received(w, i), &open_master(w)->facts)) {
             set_aside_beyond_site(w, i);

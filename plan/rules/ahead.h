@@ -2,7 +2,8 @@
  *
  * RESET MASTER on the living master, or a restored one, makes its transactions count from 1 again. A replica that
  * stands at a greater number skips them, acknowledges them all the same, and would lack them as master. So it is
- * neither acker nor candidate until it is rebuilt. So is one that has more of a former primary site than its master. */
+ * neither acker nor candidate until it is rebuilt. So is one that has more of a former primary site than its master,
+ * or transactions that another cluster of its ring has lost. */
 #ifndef REGENT_PLAN_RULES_AHEAD_H
 #define REGENT_PLAN_RULES_AHEAD_H
 

@@ -13,6 +13,7 @@
 #include "plan/evidence.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/filter.h"
+#include "plan/rules/ring.h"
 
 static bool has_replaced(const struct fsm_plan *p)
 {
@@ -502,6 +503,7 @@ const char *overrun_problem(const struct work *w, uint8_t server)
         problem = "Regent cannot read whether it has skipped transactions: grant the probe account SELECT ON regent.*";
     }
     if (find_head_beyond_fork(w, server) != FSM_SERVER_NONE) return "it has transactions that were lost: rebuild it";
+    if (ring_replica_has_lost_tail(w, server)) return RING_LOST_TAIL;
     if (overrun_hides_present_reign(w, server)) return "it has transactions of an old master that its successor lacks";
     if (find_old_author(w, server) != FSM_SERVER_NONE) return problem;
     if (!may_have_old_ones(w, facts_of(w, server))) return NULL;

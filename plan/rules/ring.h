@@ -61,6 +61,10 @@ void ring_add_only_here(const struct work *w, struct text *t);
 /* True when w's master has transactions that a failover of 'from' has lost, so that it can never follow that
  * cluster again. 't' gets that, and what to do. */
 bool ring_has_lost_tail(const struct work *w, const struct work *from, struct text *t);
+/* True when that replica has transactions which a failover of another cluster has lost, and w's master has none of
+ * them. Their numbers are used again, so its position seems to be a part of the master's. */
+bool ring_replica_has_lost_tail(const struct work *w, uint8_t server);
+#define RING_LOST_TAIL "it has transactions that another cluster has lost: save its data directory, then rebuild it"
 /* Proposes that act on 'cluster', and returns it to be filled. */
 struct fsm_cmd_ring *ring_propose(struct work *w, enum fsm_ring_act act, const struct fsm_cluster *cluster);
 /* The whole name of a channel's link. */

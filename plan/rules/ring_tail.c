@@ -8,6 +8,8 @@
 #include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/evidence.h"
+#include "plan/rules/choose.h"
+#include "plan/rules/filter.h"
 #include "plan/rules/overrun.h"
 #include "plan/rules/ring.h"
 
@@ -144,6 +146,60 @@ bool ring_has_lost_tail(const struct work *w, const struct work *from, struct te
         text_addf(t, "%s has transactions of %s that the master of %s lacks, and would skip new ones with the "
                      "same numbers: rebuild it from that cluster. ", w->cluster->name, c->servers[i].name, c->name);
         ring_add_only_here(w, t);
+        return true;
+    }
+    return false;
+}
+
+/* --- a replica that has more than its own master --- */
+
+static bool has_tail_of(const struct work *w, const struct work *from, const char *has)
+{
+    for (uint8_t i = 0; i < from->cluster->servers_n; i++) {
+        if (is_beyond_failover(w, from, i, has)) return true;
+    }
+    return overrun_find_reuse(from, has, has) != FSM_SERVER_NONE;
+}
+
+/* What w's master had when the replica already had its position; false: that is not known. */
+static bool find_position_of_master(const struct work *w, uint8_t server, char has[FSM_GTID_SIZE])
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    const struct view_observation *m = evidence_asked_last(c, w->in->view, c->master);
+    const struct view_facts *last = find_master(w);
+    if (m != NULL && evidence_is_after(m, o->facts.unmoved_ms > o->age_ms ? o->facts.unmoved_ms : o->age_ms)) {
+        ring_received(c, &m->facts, has);
+        return !evidence_is_foreign(c, c->master, &m->facts);
+    }
+    /* Only one that has missed the promotion has got nothing since. A head writes no row that would show that. */
+    if (o->facts.reigns_denied || fsm_site_stays_closed(c) || filter_has_reign(&o->facts, c->epoch)) return false;
+    if (last != NULL && filter_has_reign(last, c->epoch)) {
+        ring_received(c, last, has);
+        return true;
+    }
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_FAILOVER || p->epoch != c->epoch || p->to != c->master) continue;
+        return text_copy(has, FSM_GTID_SIZE, p->target);
+    }
+    return false;
+}
+
+bool ring_replica_has_lost_tail(const struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    ring_set sources = ring_upstream(w->in->state, w->in->cluster);
+    char has[FSM_GTID_SIZE], masters[FSM_GTID_SIZE];
+    if (c->master == FSM_SERVER_NONE || server == c->master || !facts_of(w, server)->set) return false;
+    RING_EACH(i, sources) {
+        const struct plan_input in = {.state = w->in->state, .cluster = i, .view = w->in->others[i]};
+        const struct work from = {.in = &in, .cluster = &in.state->clusters[i]};
+        if (i == w->in->cluster || fsm_site_is_in_set(from.cluster)) continue; /* Sites are compared with the fork. */
+        ring_executed(c, facts_of(w, server), has);
+        (void)position_add(c->flavour, has, choose_received(w, server));
+        if (!has_tail_of(w, &from, has) || !find_position_of_master(w, server, masters)) continue;
+        if (has_tail_of(w, &from, masters)) continue; /* The whole cluster is cut off then, and still needs replicas. */
+        MARK(ring_replica_has_lost_tail);
         return true;
     }
     return false;
