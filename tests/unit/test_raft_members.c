@@ -42,21 +42,40 @@ static struct member *by_id(struct fixture *f, uint64_t id)
     return &f->members[id - 1];
 }
 
+/* True when the committed configuration of 'leader' has that change. */
+static bool has_happened(struct member *leader, uint64_t id, enum raft_node_change kind)
+{
+    struct raft_node_peer peers[RAFT_NODE_MEMBERS_MAX];
+    bool is_settled;
+    unsigned n = raft_node_peers(leader->node, peers, &is_settled);
+    if (!is_settled) return false;
+    for (unsigned i = 0; i < n; i++) {
+        if (peers[i].id != id) continue;
+        if (kind == RAFT_NODE_TO_STANDBY) return peers[i].role == RAFT_NODE_STANDBY;
+        if (kind == RAFT_NODE_TO_VOTER) return peers[i].role == RAFT_NODE_VOTER;
+        return kind == RAFT_NODE_ADD;
+    }
+    return kind == RAFT_NODE_REMOVE;
+}
+
 /* Makes the change at whoever leads; again after one whose outcome is unknown and that did not happen. */
 static void change(struct fixture *f, uint64_t id, enum raft_node_change kind)
 {
     int64_t deadline = now_ms() + WAIT_MS;
     struct raft_node_peer what = {.id = id};
+    bool is_unknown = false;
     (void)TEXT_COPY(what.address, by_id(f, id)->config.address);
     for (;;) {
         struct told t = {0};
         struct member *leader = fixture_elect(f);
+        if (is_unknown && has_happened(leader, id, kind)) return;
         int rc = raft_node_change(leader->node, &what, kind, on_told, &t);
         if (rc == 0) {
             WAIT_UNTIL(f, t.told);
             rc = t.status;
         }
         if (rc == 0) return;
+        is_unknown = is_unknown || rc == -EIO;
         if (now_ms() > deadline) fail_msg("change %d of %" PRIu64 ": %s", (int)kind, id, strerror(-rc));
         fixture_turn_for(f, 20);
     }
