@@ -87,6 +87,20 @@ static const char *find_replica_since(const struct work *w, uint8_t server)
     return since;
 }
 
+/* True when 'server' shows no write behind 'since', and passes nothing on. A transaction with its id has then come
+ * through the master: mysqlbinlog keeps the id, and so does a master that took over by hand and has handed back. */
+static bool has_written_nothing(const struct work *w, uint8_t server, const char *since)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (!work_reads(w, server)) return false;
+    if (position_is_own(c->flavour, facts_of(w, server)->binlog, since, c->servers[server].server_id)) return false;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        /* It may have been read before the write, or have lost it since. */
+        if (evidence_channel_from(c, evidence_last_facts(w->in->view, i), server) != NULL) return false;
+    }
+    return true;
+}
+
 /* The author tells, so it does not matter through how many servers the transaction has come. */
 static bool has_write_of_replica(const struct work *w, const char *position)
 {
@@ -98,6 +112,7 @@ static bool has_write_of_replica(const struct work *w, const char *position)
         if (!position_is_ahead(c->flavour, position, since, id)) continue;
         if (position_is_ahead(c->flavour, masters, since, id)) continue; /* The master has them too. */
         if (!is_foreign_since(w, position, since)) continue; /* A listed master, or a domain of its own. */
+        if (has_written_nothing(w, i, since)) continue;
         MARK(choose_write_of_replica);
         return true;
     }

@@ -105,6 +105,8 @@ static void a_write_of_a_replica_shows_without_a_proof(void **state)
     reign->since[0] = '\0';
     cluster->epoch = reign->epoch = 2;
     HANDMADE_FACTS(h, DB2, TEXT_COPY(f->reigns, "2,1"); TEXT_COPY(f->executed, "0-11-1200"));
+    handmade_fails(h, DB2, VIEW_REFUSED);
+    handmade_fails(h, DB3, VIEW_REFUSED);
     assert_true(choose_is_errant(&w, "0-12-1201")); /* The master's number is greater, and hides it. */
     assert_false(choose_is_errant(&w, "0-12-1199")); /* It may have been master before the enrolment. */
     assert_false(choose_is_errant(&w, "0-99-1201")); /* No server of the cluster. */
@@ -124,6 +126,30 @@ static void a_write_of_a_replica_shows_without_a_proof(void **state)
     HANDMADE_FACTS(h, DB3, TEXT_COPY(f->reigns, "2,1"));
     assert_true(choose_is_errant(&w, "0-13-1001"));
     assert_false(choose_is_errant(&w, "0-13-1000"));
+}
+
+/* mysqlbinlog keeps the server_id. So does a master that took over by hand, and has handed back. */
+static void what_came_through_the_master_is_no_write_of_a_replica(void **state)
+{
+    (void)state;
+    reign->lossless = false;
+    cluster->epoch = reign->epoch = 2;
+    struct fsm_plan *p = handmade_plan(h, PLAN_STATE_FINISHED, STEP_DONE);
+    p->from = DB3;
+    p->to = DB1;
+    TEXT_COPY(p->target, "0-13-1000");
+    for (uint8_t i = DB1; i <= DB4; i++) HANDMADE_FACTS(h, i, TEXT_COPY(f->reigns, "2,1"));
+    HANDMADE_FACTS(h, DB2, TEXT_COPY(f->executed, "0-13-1240"); TEXT_COPY(f->binlog, "0-13-1240"));
+    has_received(DB2, "0-13-1240");
+    handmade_fails(h, DB1, VIEW_REFUSED);
+    assert_null(choose_problem(&w, DB2));
+    assert_int_equal(choose_candidate(&w, FSM_SERVER_NONE, choose_reached(&w)), DB2);
+
+    HANDMADE_FACTS(h, DB3, TEXT_COPY(f->binlog, "0-13-1240"));
+    assert_non_null(choose_problem(&w, DB2));
+    HANDMADE_FACTS(h, DB3, TEXT_COPY(f->binlog, "0-11-1234")); /* It was read before the write, or rebuilt since. */
+    HANDMADE_FACTS(h, DB2, f->channels[0].source_server_id = 13; f->channels[0].source_port = 3313);
+    assert_non_null(choose_problem(&w, DB2));
 }
 
 static void what_was_received_is_the_channels_word_while_there_is_one(void **state)
@@ -605,6 +631,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(each_trouble_forbids_a_promotion),
         TEST(a_write_of_a_replica_shows_without_a_proof),
+        TEST(what_came_through_the_master_is_no_write_of_a_replica),
         TEST(what_was_received_is_the_channels_word_while_there_is_one),
         TEST(promoted_is_who_has_a_reign_past_the_current_one),
         TEST(nobody_is_promoted_over_an_open_successor),
