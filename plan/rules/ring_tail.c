@@ -153,6 +153,29 @@ bool ring_has_lost_tail(const struct work *w, const struct work *from, struct te
 
 /* --- a replica that has more than its own master --- */
 
+static bool has_rejoined_since(const struct work *w, uint8_t server, uint64_t token)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind == PLAN_REJOIN && p->from == server && p->state == PLAN_STATE_FINISHED && p->token > token)
+            return true;
+    }
+    return false;
+}
+
+/* Any other replica has only what its master has had, whatever its position looks like. */
+static bool may_have_more_than_master(const struct work *w, uint8_t server)
+{
+    FOR_EACH_PLAN(w, p) {
+        const struct fsm_finding *found = &p->found[server];
+        if (p->kind != PLAN_FAILOVER && p->kind != PLAN_ADOPT) continue; /* A switchover leaves nothing behind. */
+        if (has_rejoined_since(w, server, p->token)) continue; /* That has compared it with the master. */
+        if (p->step != STEP_REPOINT && p->step != STEP_DONE) return true; /* Its candidate may have fetched more. */
+        if (p->from == server || !found->set) return true;
+        if (!position_contains(w->cluster->flavour, p->target, found->received)) return true;
+    }
+    return false;
+}
+
 static bool has_tail_of(const struct work *w, const struct work *from, const char *has)
 {
     for (uint8_t i = 0; i < from->cluster->servers_n; i++) {
@@ -191,12 +214,13 @@ bool ring_replica_has_lost_tail(const struct work *w, uint8_t server)
     ring_set sources = ring_upstream(w->in->state, w->in->cluster);
     char has[FSM_GTID_SIZE], masters[FSM_GTID_SIZE];
     if (c->master == FSM_SERVER_NONE || server == c->master || !facts_of(w, server)->set) return false;
+    if (ring_is_empty(sources) || !may_have_more_than_master(w, server)) return false;
+    ring_executed(c, facts_of(w, server), has);
+    (void)position_add(c->flavour, has, choose_received(w, server));
     RING_EACH(i, sources) {
         const struct plan_input in = {.state = w->in->state, .cluster = i, .view = w->in->others[i]};
         const struct work from = {.in = &in, .cluster = &in.state->clusters[i]};
         if (i == w->in->cluster || fsm_site_is_in_set(from.cluster)) continue; /* Sites are compared with the fork. */
-        ring_executed(c, facts_of(w, server), has);
-        (void)position_add(c->flavour, has, choose_received(w, server));
         if (!has_tail_of(w, &from, has) || !find_position_of_master(w, server, masters)) continue;
         if (has_tail_of(w, &from, masters)) continue; /* The whole cluster is cut off then, and still needs replicas. */
         MARK(ring_replica_has_lost_tail);
