@@ -208,6 +208,15 @@ static bool find_position_of_master(const struct work *w, uint8_t server, char h
     return false;
 }
 
+/* A replica that executes nothing, or lacks the row of the reign, may still have received more since the master was
+ * read. */
+static bool is_relay_log_comparable(const struct work *w, uint8_t server)
+{
+    const struct view_observation *o = evidence_self(w->in->view, server);
+    const struct view_observation *m = evidence_asked_last(w->cluster, w->in->view, w->cluster->master);
+    return evidence_feed(w->cluster, &o->facts) == NULL || (m != NULL && evidence_is_after(m, o->age_ms));
+}
+
 bool ring_replica_has_lost_tail(const struct work *w, uint8_t server)
 {
     const struct fsm_cluster *c = w->cluster;
@@ -216,7 +225,7 @@ bool ring_replica_has_lost_tail(const struct work *w, uint8_t server)
     if (c->master == FSM_SERVER_NONE || server == c->master || !facts_of(w, server)->set) return false;
     if (ring_is_empty(sources) || !may_have_more_than_master(w, server)) return false;
     ring_executed(c, facts_of(w, server), has);
-    (void)position_add(c->flavour, has, choose_received(w, server));
+    if (is_relay_log_comparable(w, server)) (void)position_add(c->flavour, has, choose_received(w, server));
     RING_EACH(i, sources) {
         const struct plan_input in = {.state = w->in->state, .cluster = i, .view = w->in->others[i]};
         const struct work from = {.in = &in, .cluster = &in.state->clusters[i]};

@@ -103,11 +103,28 @@ static void only_a_replica_that_missed_a_failover_has_more_than_its_master(void 
     assert_true(ring_replica_has_lost_tail(&w, DB4));
 }
 
+static void a_relay_log_is_not_compared_with_an_earlier_reading_of_its_source(void **state)
+{
+    (void)state;
+    add_own_failover();
+    has(DB1, "0-11-1234,1-21-90", "");
+    has(DB3, "0-14-900,1-21-80", "0-11-1234,1-21-95"); /* It is delayed. */
+    HANDMADE_FACTS(h, DB3, f->unmoved_ms = 60000; TEXT_COPY(f->reigns, "1"));
+    assert_true(ring_replica_has_lost_tail(&w, DB3));
+    read_ms_ago(DB1, 400);
+    assert_false(ring_replica_has_lost_tail(&w, DB3));
+    handmade_fails(h, DB1, VIEW_REFUSED);
+    assert_false(ring_replica_has_lost_tail(&w, DB3));
+    HANDMADE_FACTS(h, DB3, f->channels[0].source_server_id = 14; f->channels[0].source_port = 3314);
+    assert_true(ring_replica_has_lost_tail(&w, DB3));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(only_a_replica_that_missed_a_failover_has_more_than_its_master),
+        TEST(a_relay_log_is_not_compared_with_an_earlier_reading_of_its_source),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
