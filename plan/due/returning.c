@@ -285,6 +285,13 @@ static bool has_undone_of_ring(const struct work *w, const struct returning *r)
     return false;
 }
 
+/* MariaDB: another server has used those numbers, so it seems to be merely behind the master. */
+static bool has_lost_tail_of_ring(const struct work *w, const struct returning *r)
+{
+    if (position_contains(w->cluster->flavour, r->end->target, r->base)) return false; /* Its successor had them. */
+    return ring_would_keep_lost_tail(w, r->server, r->base);
+}
+
 static bool is_head_ahead(const struct work *w, const struct returning *r)
 {
     char masters[FSM_GTID_SIZE];
@@ -319,6 +326,9 @@ static void judge_data(const struct work *w, struct returning *r)
         hinder(r, RETURNING_REBUILD, "it has transactions that were lost with its successor", "");
     } else if (has_undone_of_ring(w, r)) {
         hinder(r, RETURNING_REBUILD, "it has transactions that another cluster has undone since", "");
+    } else if (has_lost_tail_of_ring(w, r)) {
+        MARK(rejoin_has_lost_tail_of_ring);
+        hinder(r, RETURNING_REBUILD, "it has transactions that another cluster has lost", "");
     } else if (is_ahead_in_ring(w, f->binlog) || is_head_ahead(w, r)) {
         hinder(r, RETURNING_SETTING, AHEAD_IN_RING, "");
     } else if (!position_contains(flavour, r->base, position) && !MUTANT(rejoin_ahead)) {

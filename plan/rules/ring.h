@@ -64,6 +64,8 @@ bool ring_has_lost_tail(const struct work *w, const struct work *from, struct te
 /* True when that replica has transactions which a failover of another cluster has lost, and w's master has none of
  * them. Their numbers are used again, so its position seems to be a part of the master's. */
 bool ring_replica_has_lost_tail(const struct work *w, uint8_t server);
+/* The same of a former master, which 'has' that position once its own tail is undone. */
+bool ring_would_keep_lost_tail(const struct work *w, uint8_t server, const char *has);
 #define RING_LOST_TAIL "it has transactions that another cluster has lost: save its data directory, then rebuild it"
 /* Proposes that act on 'cluster', and returns it to be filled. */
 struct fsm_cmd_ring *ring_propose(struct work *w, enum fsm_ring_act act, const struct fsm_cluster *cluster);

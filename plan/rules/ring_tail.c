@@ -217,15 +217,11 @@ static bool is_relay_log_comparable(const struct work *w, uint8_t server)
     return evidence_feed(w->cluster, &o->facts) == NULL || (m != NULL && evidence_is_after(m, o->age_ms));
 }
 
-bool ring_replica_has_lost_tail(const struct work *w, uint8_t server)
+bool ring_would_keep_lost_tail(const struct work *w, uint8_t server, const char *has)
 {
-    const struct fsm_cluster *c = w->cluster;
     ring_set sources = ring_upstream(w->in->state, w->in->cluster);
-    char has[FSM_GTID_SIZE], masters[FSM_GTID_SIZE];
-    if (c->master == FSM_SERVER_NONE || server == c->master || !facts_of(w, server)->set) return false;
-    if (ring_is_empty(sources) || !may_have_more_than_master(w, server)) return false;
-    ring_executed(c, facts_of(w, server), has);
-    if (is_relay_log_comparable(w, server)) (void)position_add(c->flavour, has, choose_received(w, server));
+    char masters[FSM_GTID_SIZE];
+    if (w->cluster->master == FSM_SERVER_NONE) return false;
     RING_EACH(i, sources) {
         const struct plan_input in = {.state = w->in->state, .cluster = i, .view = w->in->others[i]};
         const struct work from = {.in = &in, .cluster = &in.state->clusters[i]};
@@ -236,4 +232,16 @@ bool ring_replica_has_lost_tail(const struct work *w, uint8_t server)
         return true;
     }
     return false;
+}
+
+bool ring_replica_has_lost_tail(const struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    char has[FSM_GTID_SIZE];
+    if (c->master == FSM_SERVER_NONE || server == c->master || !facts_of(w, server)->set) return false;
+    if (ring_is_empty(ring_upstream(w->in->state, w->in->cluster))) return false;
+    if (!may_have_more_than_master(w, server)) return false;
+    ring_executed(c, facts_of(w, server), has);
+    if (is_relay_log_comparable(w, server)) (void)position_add(c->flavour, has, choose_received(w, server));
+    return ring_would_keep_lost_tail(w, server, has);
 }
