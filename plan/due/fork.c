@@ -9,6 +9,8 @@
 #include "plan/doubt.h"
 #include "plan/due/repair.h"
 #include "plan/due/returning.h"
+#include "plan/restarted.h"
+#include "plan/rules/ackers.h"
 #include "plan/rules/head.h"
 #include "plan/rules/ring.h"
 #include "plan/standby.h"
@@ -287,10 +289,21 @@ static bool is_ready(const struct work *w, uint8_t server)
     return false;
 }
 
+bool fork_head_comes_first(const struct work *w)
+{
+    const struct work *idle = &(struct work){.in = w->in, .cluster = w->cluster}; /* As after the running plan. */
+    if (w->update->diagnosis.row != DIAGNOSIS_RESTARTED) return false;
+    if (restarted_obstacle(idle) == NULL) return true;
+    if (ackers_are_too_few(idle, w->cluster->master, 0)) return false; /* It may need the latecomer as its acker. */
+    return returning_find_awaiting(w) == FSM_SERVER_NONE;              /* So may its successor. */
+}
+
 void fork_begin_latecomer(struct work *w)
 {
     const struct fsm_cluster *c = w->cluster;
     if (c->last_forked == 0 || c->epoch == 0 || c->paused || fsm_is_forked(c) || !work_reads(w, c->master)) return;
+    /* The plan for the head waits that long after each check. */
+    if (work_is_settling(w, work_decided_ms(w)) && fork_head_comes_first(w)) return;
     for (uint8_t i = 0; i < c->servers_n && !w->update->propose; i++) {
         if (is_ready(w, i)) begin(w, i);
     }

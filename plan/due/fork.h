@@ -37,6 +37,8 @@ bool fork_move_back(struct work *w);
 bool fork_begin(struct work *w);
 /* Begins that of a server which has missed it. */
 void fork_begin_latecomer(struct work *w);
+/* True when the head is closed after a restart, and no such server is needed to open or replace it. */
+bool fork_head_comes_first(const struct work *w);
 
 /* --- fork_source.c --- */
 

@@ -366,12 +366,22 @@ static void catch_up(struct work *w)
     }
 }
 
-/* True when it has ended the plan. A head that is only closed may wait for this very latecomer, as its acker. */
+/* A head that is only closed may gain an acker by this check, so one that makes progress continues. */
+static bool yields_to_head(struct work *w)
+{
+    if (w->update->diagnosis.row != DIAGNOSIS_RESTARTED) return repair_yields(w);
+    if (work_step_ms(w) < DRAIN_MS || !fork_head_comes_first(w)) return false;
+    MARK(discard_yields_to_head);
+    give_up(w, "the master is read-only after a restart, and Regent brings that back first");
+    return true;
+}
+
+/* True when it has ended the plan. */
 static bool ends_early(struct work *w)
 {
     if (fork_of(w)->stage == FORK_DIVERGED) give_up(w, fork_of(w)->why);
     else if (fork_of(w)->stage == fsm_fork_stage_none) give_up(w, "it needs no check any more");
-    else if (is_latecomer(w) && w->update->diagnosis.row != DIAGNOSIS_RESTARTED) return repair_yields(w);
+    else if (is_latecomer(w)) return yields_to_head(w);
     return w->update->propose;
 }
 
