@@ -21,12 +21,31 @@ static bool is_missing(const struct work *w, uint8_t server)
     return server == w->cluster->master || evidence_feed(w->cluster, facts_of(w, server)) != NULL;
 }
 
+/* The newest ended plan that was to create a row; NULL: none. */
+static const struct fsm_plan *find_last_attempt(const struct work *w)
+{
+    const struct fsm_plan *newest = NULL;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_FOLLOW || p->state == PLAN_STATE_RUNNING) continue;
+        if (text_equal(p->verdict, FENCE_LOST_VERDICT) && (newest == NULL || p->token > newest->token)) newest = p;
+    }
+    return newest;
+}
+
+/* The n-th server to look at. The one whose attempt has just failed comes last, or no other would get its row. */
+static uint8_t in_turn(const struct work *w, const struct fsm_plan *last, uint8_t n)
+{
+    unsigned first = last != NULL && last->state != PLAN_STATE_FINISHED ? last->from + 1u : 0;
+    return (uint8_t)((first + n) % w->cluster->servers_n);
+}
+
 /* Finds the replica for the plan FOLLOW: one that lacks its row or, when only the master lacks one, any replica that
  * the leader reads. */
-static uint8_t find_follower(const struct work *w)
+static uint8_t find_follower(const struct work *w, const struct fsm_plan *last)
 {
     uint8_t any = FSM_SERVER_NONE;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+    for (uint8_t n = 0; n < w->cluster->servers_n; n++) {
+        uint8_t i = in_turn(w, last, n);
         bool can_follow = work_may_touch(w, i) && evidence_reached(w->cluster, w->in->view, i);
         if (i == w->cluster->master || !can_follow) continue;
         if (is_missing(w, i)) return i;
@@ -46,12 +65,17 @@ static void propose(struct work *w, uint8_t server)
 
 bool fence_begin(struct work *w)
 {
-    uint8_t server = find_follower(w);
+    const struct fsm_plan *last = find_last_attempt(w);
+    uint8_t server = find_follower(w, last);
     if (server == FSM_SERVER_NONE) return false;
     /* Waiting commits may need this very replica as their acker. */
     bool is_awaited = w->update->diagnosis.row == DIAGNOSIS_BLOCKED && !is_missing(w, w->cluster->master);
     if (w->update->diagnosis.row != DIAGNOSIS_OK && !is_awaited) return false;
-    if (work_backs_off(w, PLAN_FOLLOW)) return !is_awaited;
+    /* Other plans use this pause. They take no server without its row for a member: work_reads(). */
+    if (last != NULL && last->state != PLAN_STATE_FINISHED && work_since_ms(w, last) < WORK_BACKOFF_MS) {
+        MARK(fence_lets_others_repair);
+        return false;
+    }
     MARK(fence_lost);
     propose(w, server);
     return true;
@@ -72,7 +96,9 @@ void fence_begin_for_failover(struct work *w)
 {
     int64_t ended_ms = work_since_ms(w, work_newest_ended(w, PLAN_FOLLOW));
     if (ended_ms >= 0 && ended_ms < WORK_BACKOFF_MS) return;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+    const struct fsm_plan *last = find_last_attempt(w);
+    for (uint8_t n = 0; n < w->cluster->servers_n; n++) {
+        uint8_t i = in_turn(w, last, n);
         if (i == w->cluster->master || !is_missing(w, i) || would_prove(w, i)) continue;
         if (fsm_set_has(fsm_given_up_ackers(w->cluster, NULL, 0), i)) continue; /* No plan FOLLOW may change it. */
         MARK(fence_lost_without_master);

@@ -220,6 +220,46 @@ static void a_fence_is_not_lost_by_an_old_look(void **state)
     assert_non_null(begins(fence_begin, DIAGNOSIS_OK));
 }
 
+static struct fsm_plan *fail_repair(uint8_t server, int64_t ago_ms)
+{
+    struct fsm_plan *last = handmade_plan(h, PLAN_STATE_FAILED, STEP_REPOINT);
+    last->kind = PLAN_FOLLOW;
+    last->from = server;
+    last->ended.us = HANDMADE_TIME + 100000000 - ago_ms * 1000;
+    TEXT_COPY(last->verdict, FENCE_LOST_VERDICT);
+    return last;
+}
+
+static bool begin_for_failover(struct work *w)
+{
+    fence_begin_for_failover(w);
+    return w->update->propose;
+}
+
+static void servers_without_a_fence_take_turns(void **state)
+{
+    (void)state;
+    cluster->reigns[0].lossless = false; /* No proof rests on either. */
+    HANDMADE_FACTS(h, DB2, f->identity[0] = '\0');
+    HANDMADE_FACTS(h, DB3, f->identity[0] = '\0');
+    (void)fail_repair(DB2, 6000);
+    assert_int_equal(begins(fence_begin, DIAGNOSIS_OK)->from, DB3);
+    assert_int_equal(begins(begin_for_failover, DIAGNOSIS_RESTARTED)->from, DB3);
+    (void)fail_repair(DB3, 6000);
+    assert_int_equal(begins(fence_begin, DIAGNOSIS_OK)->from, DB2);
+    assert_int_equal(begins(begin_for_failover, DIAGNOSIS_RESTARTED)->from, DB2);
+}
+
+static void a_fence_waits_only_after_a_failure_of_its_kind(void **state)
+{
+    (void)state;
+    HANDMADE_FACTS(h, DB2, f->identity[0] = '\0');
+    struct fsm_plan *last = fail_repair(DB3, 1000);
+    assert_null(begins(fence_begin, DIAGNOSIS_OK));
+    TEXT_COPY(last->verdict, "replica-restarted");
+    assert_non_null(begins(fence_begin, DIAGNOSIS_OK));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -233,6 +273,8 @@ int main(void)
         TEST(other_reigns_come_first),
         TEST(a_lost_fence_is_made_again),
         TEST(a_fence_is_not_lost_by_an_old_look),
+        TEST(servers_without_a_fence_take_turns),
+        TEST(a_fence_waits_only_after_a_failure_of_its_kind),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
