@@ -113,16 +113,19 @@ bool fence_precedes_failover(const struct work *w)
     return facts_of(w, w->plan->from)->identity[0] == '\0' && !would_prove(w, w->plan->from);
 }
 
+uint8_t fence_find_missing(const struct work *w)
+{
+    if (is_missing(w, w->plan->to)) return w->plan->to;
+    return is_missing(w, w->plan->from) ? w->plan->from : FSM_SERVER_NONE;
+}
+
 bool fence_restore(struct work *w)
 {
-    const uint8_t servers[] = {w->plan->to, w->plan->from};
-    for (unsigned i = 0; i < ARRAY_LEN(servers); i++) {
-        if (!is_missing(w, servers[i])) continue;
-        struct verb *v = work_ask(w, servers[i], VERB_ENROL);
-        if (v != NULL) v->is_master = servers[i] == w->plan->to;
-        WORK_WHY(w, "creating the table regent.fence again on %s (%s)", work_name(w, servers[i]),
-                 work_error(w, servers[i], VERB_ENROL));
-        return true;
-    }
-    return false;
+    uint8_t server = fence_find_missing(w);
+    if (server == FSM_SERVER_NONE) return false;
+    struct verb *v = work_ask(w, server, VERB_ENROL);
+    if (v != NULL) v->is_master = server == w->plan->to;
+    WORK_WHY(w, "creating the table regent.fence again on %s (%s)", work_name(w, server),
+             work_error(w, server, VERB_ENROL));
+    return true;
 }

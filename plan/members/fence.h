@@ -15,6 +15,9 @@ void fence_begin_for_failover(struct work *w);
 /* In a plan FOLLOW: true while it continues although the master must be replaced. */
 bool fence_precedes_failover(const struct work *w);
 
+/* In a plan FOLLOW: the server whose row it has to create next; FSM_SERVER_NONE: none. */
+uint8_t fence_find_missing(const struct work *w);
+
 /* In a plan FOLLOW: creates the missing row on the master and on the server that follows. True while it does. */
 bool fence_restore(struct work *w);
 

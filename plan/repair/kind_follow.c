@@ -37,10 +37,15 @@ static bool give_up(struct work *w)
         WORK_FAIL(w, replica_lost, name);
         return true;
     }
+    uint8_t missing = fence_find_missing(w);
     bool has_failed = o != NULL && o->state != VERB_STATE_RUNNING;
+    if (missing != FSM_SERVER_NONE) has_failed = work_has_failed(w, missing, VERB_ENROL);
     if (work_step_ms(w) < (has_failed ? REFUSED_MS : FOLLOW_MS)) return false;
     MARK(follow_given_up);
-    WORK_FAIL(w, does_not_follow, name, master, repair_error(w, server, VERB_FOLLOW));
+    char error[FSM_TEXT_SIZE];
+    if (missing == FSM_SERVER_NONE) (void)TEXT_COPY(error, repair_error(w, server, VERB_FOLLOW));
+    else TEXT_FORMAT(error, "no regent.fence on %s: %s", work_name(w, missing), repair_error(w, missing, VERB_ENROL));
+    WORK_FAIL(w, does_not_follow, name, master, error);
     return true;
 }
 

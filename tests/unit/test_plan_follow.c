@@ -449,6 +449,17 @@ static void test_missing_fence_row_is_not_blamed_on_the_network(void **state)
     assert_left_alone(DB4, "regent.fence");
 }
 
+static void test_failure_says_why_the_fence_row_is_missing(void **state)
+{
+    (void)state;
+    begin(DURABILITY_LOSSLESS);
+    w->refuses_enrolment = true;
+    w->servers[DB3].identity[0] = '\0';
+    world_run(w, 4500);
+    assert_int_equal(newest()->state, PLAN_STATE_FAILED);
+    assert_non_null(strstr(newest()->reason, "no regent.fence on db3: access denied"));
+}
+
 int main(void)
 {
 #define T(test) cmocka_unit_test_teardown(test, teardown)
@@ -468,6 +479,7 @@ int main(void)
         T(test_chain_by_hand_after_a_failed_follow_is_left_alone),
         T(test_no_failover_is_advised_while_the_master_answers),
         T(test_missing_fence_row_is_not_blamed_on_the_network),
+        T(test_failure_says_why_the_fence_row_is_missing),
     };
     return cmocka_run_group_tests_name("plan_follow", tests, NULL, NULL);
 }
