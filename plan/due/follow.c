@@ -652,6 +652,8 @@ static enum replica_stop describe_last(const struct work *w, uint8_t server, str
         return REPLICA_STOP_OTHER;
     } else if (w->cluster->plan != 0) {
         text_add(t, "Regent is starting its replication");
+    } else if (is_sole_reign(w) && evidence_is_serving(w->cluster, facts_of(w, w->cluster->master))) {
+        text_add(t, "Regent makes it follow again when no more urgent repair is due");
     } else if (is_sole_reign(w)) {
         text_addf(t, "Regent makes it follow again once %s is reachable and writable",
                   work_name(w, w->cluster->master));

@@ -449,6 +449,20 @@ static void test_missing_fence_row_is_not_blamed_on_the_network(void **state)
     assert_left_alone(DB4, "regent.fence");
 }
 
+static void test_open_master_is_not_blamed_for_a_wait(void **state)
+{
+    char buffer[FSM_TEXT_SIZE * 2];
+    struct text t = TEXT_ON(buffer);
+    (void)state;
+    begin(DURABILITY_LOSSLESS);
+    world_cluster(w)->paused = true;
+    restart(DB3);
+    world_run(w, 3000);
+    world_cluster(w)->paused = false;
+    assert_int_equal(plan_report_stopped(w->state, 0, w->view, DB3, &t), REPLICA_STOP_IS_REPAIRED);
+    assert_string_equal(buffer, "Regent makes it follow again when no more urgent repair is due");
+}
+
 static void test_failure_says_why_the_fence_row_is_missing(void **state)
 {
     (void)state;
@@ -479,6 +493,7 @@ int main(void)
         T(test_chain_by_hand_after_a_failed_follow_is_left_alone),
         T(test_no_failover_is_advised_while_the_master_answers),
         T(test_missing_fence_row_is_not_blamed_on_the_network),
+        T(test_open_master_is_not_blamed_for_a_wait),
         T(test_failure_says_why_the_fence_row_is_missing),
     };
     return cmocka_run_group_tests_name("plan_follow", tests, NULL, NULL);
