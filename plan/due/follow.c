@@ -735,6 +735,15 @@ static bool is_safe_to_start(const struct work *w, uint8_t server)
     return (reign->ackers & ~(choose_reached(w) & ackers_intact(w))) == 0;
 }
 
+/* True when it still lacks the row in regent.fence that the last plan failed to create. */
+static bool has_refused_fence(const struct work *w, uint8_t server)
+{
+    const struct fsm_plan *last = ended_before(w, server, UINT64_MAX);
+    if (last == NULL || last->state == PLAN_STATE_FINISHED || last->epoch != w->cluster->epoch) return false;
+    if (w->cluster->paused || !work_reads(w, w->cluster->master)) return false; /* No attempt follows. */
+    return text_equal(last->verdict, FENCE_LOST_VERDICT) && repair_lacks_fence(w, server);
+}
+
 enum replica_stop plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view,
                                       uint8_t server, struct text *t)
 {
@@ -756,6 +765,7 @@ enum replica_stop plan_report_stopped(const struct fsm_state *state, uint8_t clu
         text_add(t, advice);
         return REPLICA_STOP_OTHER;
     }
+    if (has_refused_fence(&w, server)) return describe_last(&w, server, t);
     if (!is_amiss(&w, server, &o->facts)) {
         describe_without_backup(&w, server, t);
         return REPLICA_STOP_OTHER;

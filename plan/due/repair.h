@@ -79,6 +79,8 @@ const struct fsm_reign *follow_reign_of_acker(const struct work *w, uint8_t serv
 /* As follow_has_master(), whatever the other servers are. */
 bool follow_is_master_open(const struct work *w);
 
+#define FENCE_LOST_VERDICT "fence-lost"
+
 /* True for a registered server that has lost its row in regent.fence (plan/members/fence.c). */
 bool repair_lacks_fence(const struct work *w, uint8_t server);
 /* True for such a replica whose source is another server of the cluster: no failover could repoint it. A

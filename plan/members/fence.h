@@ -4,8 +4,6 @@
 
 #include "plan/rules/work.h"
 
-#define FENCE_LOST_VERDICT "fence-lost"
-
 /* Begins a plan FOLLOW for a server whose fence row is missing: proposes, and returns true. */
 bool fence_begin(struct work *w);
 

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "plan/due/repair.h"
 #include "plan/members/fence.h"
 #include "plan/rules/work.h"
 #include "tests/unit/handmade.h"

@@ -472,6 +472,10 @@ static void test_failure_says_why_the_fence_row_is_missing(void **state)
     world_run(w, 4500);
     assert_int_equal(newest()->state, PLAN_STATE_FAILED);
     assert_non_null(strstr(newest()->reason, "no regent.fence on db3: access denied"));
+    char buffer[FSM_TEXT_SIZE * 2];
+    struct text t = TEXT_ON(buffer);
+    plan_report_stopped(w->state, 0, w->view, DB3, &t);
+    assert_non_null(strstr(buffer, "no regent.fence on db3: access denied"));
 }
 
 int main(void)
