@@ -136,7 +136,9 @@ static const char *find_wait(const struct work *w, uint8_t server)
     if (is_needed(w, server)) return "commits still wait for its acknowledgement";
     if (is_acker(w, server) && (s->leaving & FSM_LEAVE_GONE) == 0) return "it is made unable to acknowledge first";
     if (has_followers(w, server)) return "another server still replicates from it, and must follow the master first";
-    if (o == NULL || s->identity[0] == '\0' || !text_equal(o->facts.identity, s->identity)) return NULL;
+    if (o == NULL || s->identity[0] == '\0') return NULL;
+    /* A member acknowledges without its row in regent.fence, too. */
+    if (!text_equal(o->facts.identity, s->identity) && !repair_lacks_fence(w, server)) return NULL;
     if (!o->facts.read_only) return "it is writable, and is made read-only first";
     if (!proof_may_acknowledge(w, &o->facts, w->cluster->master)) return NULL;
     return ADVICE_END_ACKS(&o->facts, "its semi-sync flag is on; if that stays so: ", " IO_THREAD");

@@ -81,6 +81,26 @@ static void server_that_answers_is_not_gone(void **state)
     assert_stays(DB3, 0, "cluster resume");
 }
 
+static void server_without_its_fence_row_stays_while_it_may_acknowledge(void **state)
+{
+    char why[1024];
+    struct text t = TEXT_ON(why);
+    (void)state;
+    begin(3, DURABILITY_LOSSLESS);
+    w->refuses_enrolment = true;
+    w->servers[DB3].identity[0] = '\0';
+    w->servers[DB3].replica_flag = true;
+    world_run(w, 2000);
+    world_cluster(w)->servers[DB3].leaving = FSM_LEAVE_ASKED;
+    world_run(w, 20000);
+    assert_int_equal(world_cluster(w)->servers_n, 3);
+    servers_report_leaving(w->state, 0, w->view, DB3, &t);
+    assert_non_null(strstr(why, "its semi-sync flag is on"));
+    w->servers[DB3].replica_flag = false;
+    world_run(w, 10000);
+    assert_int_equal(world_cluster(w)->servers_n, 2);
+}
+
 static void request_waits_for_a_late_probe_but_not_for_a_lost_server(void **state)
 {
     struct plan_input in;
@@ -107,6 +127,7 @@ int main(void)
         cmocka_unit_test_teardown(protection_is_given_up_only_on_request, teardown),
         cmocka_unit_test_teardown(async_cluster_needs_no_backup, teardown),
         cmocka_unit_test_teardown(server_that_answers_is_not_gone, teardown),
+        cmocka_unit_test_teardown(server_without_its_fence_row_stays_while_it_may_acknowledge, teardown),
         cmocka_unit_test_teardown(request_waits_for_a_late_probe_but_not_for_a_lost_server, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
