@@ -22,6 +22,7 @@
 #include "model/passing.h"
 #include "model/position.h"
 #include "model/words.h"
+#include "plan/due/repair.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/rules/ackers.h"
@@ -138,23 +139,39 @@ static void propose(struct work *w, uint8_t acker, const char *cause)
              work_name(w, b->to));
 }
 
+/* 'last' is the newest plan of one server. If that failed, the pause counts from the failure of any server: otherwise
+ * two that keep failing would fill each other's pause, and no other plan would begin. */
+static bool is_pausing(const struct work *w, const struct fsm_plan *last)
+{
+    if (last == NULL) return false;
+    if (last->state == PLAN_STATE_FINISHED) return work_since_ms(w, last) < AGAIN_MS;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_FOLLOW || p->state == PLAN_STATE_RUNNING || p->state == PLAN_STATE_FINISHED) continue;
+        if (work_since_ms(w, p) < WORK_BACKOFF_MS) return true;
+    }
+    return false;
+}
+
 bool stall_begin(struct work *w)
 {
     const struct fsm_reign *reign = fsm_reign_current(w->cluster);
-    const struct fsm_plan *last = work_newest_ended(w, PLAN_FOLLOW);
+    uint8_t next = FSM_SERVER_NONE;
+    uint64_t oldest = UINT64_MAX;
     if (reign == NULL || !follow_has_master(w)) return false;
     /* No event wakes us when the same commits still wait. */
     if (facts_of(w, reign->master)->wait_sessions > 0) work_look_again(w);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        const char *cause = find_cause(w, reign, i);
-        if (cause == NULL) continue;
-        bool is_again = last != NULL && last->from == i && work_since_ms(w, last) < AGAIN_MS;
-        if (is_again || work_backs_off(w, PLAN_FOLLOW)) return false;
-        MARK(stall_attaches);
-        propose(w, i, cause);
-        return true;
+        if (find_cause(w, reign, i) == NULL) continue;
+        const struct fsm_plan *last = follow_find_last(w, i);
+        uint64_t token = last != NULL ? last->token : 0;
+        if (token >= oldest || is_pausing(w, last)) continue; /* They take turns, since one may keep failing. */
+        next = i;
+        oldest = token;
     }
-    return false;
+    if (next == FSM_SERVER_NONE) return false;
+    MARK(stall_attaches);
+    propose(w, next, find_cause(w, reign, next));
+    return true;
 }
 
 /* --- the plan ----------------------------------------------------------------------------------------------------- */

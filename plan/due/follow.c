@@ -482,6 +482,11 @@ static const struct fsm_plan *ended_before(const struct work *w, uint8_t server,
     return newest;
 }
 
+const struct fsm_plan *follow_find_last(const struct work *w, uint8_t server)
+{
+    return ended_before(w, server, UINT64_MAX);
+}
+
 static bool backs_off(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *last = ended_before(w, server, UINT64_MAX), *p = last;

@@ -261,6 +261,28 @@ static void a_fence_waits_only_after_a_failure_of_its_kind(void **state)
     assert_non_null(begins(fence_begin, DIAGNOSIS_OK));
 }
 
+/* Two that keep failing must leave time for other plans. */
+static void servers_that_fail_to_attach_take_turns_and_pause_together(void **state)
+{
+    (void)state;
+    HANDMADE_FACTS(h, DB1, f->source_clients = 3);
+    HANDMADE_FACTS(h, DB3, f->replica_on = true);
+    HANDMADE_FACTS(h, DB4, f->replica_on = true);
+    (void)fail_repair(DB3, 1500);
+    assert_non_null(begins(stall_begin, DIAGNOSIS_OK));
+    assert_int_equal(update.command.u.plan_begin.from, DB4);
+    struct fsm_plan *older = &h->state.plans[1];
+    *older = *fail_repair(DB3, 20000);
+    older->token--;
+    (void)fail_repair(DB4, 1500);
+    assert_null(begins(stall_begin, DIAGNOSIS_OK));
+    (void)fail_repair(DB4, 5500);
+    assert_int_equal(begins(stall_begin, DIAGNOSIS_OK)->from, DB3);
+    older->from = DB4;
+    (void)fail_repair(DB3, 5500);
+    assert_int_equal(begins(stall_begin, DIAGNOSIS_OK)->from, DB4);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -276,6 +298,7 @@ int main(void)
         TEST(a_fence_is_not_lost_by_an_old_look),
         TEST(servers_without_a_fence_take_turns),
         TEST(a_fence_waits_only_after_a_failure_of_its_kind),
+        TEST(servers_that_fail_to_attach_take_turns_and_pause_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
