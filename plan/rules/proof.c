@@ -376,6 +376,17 @@ static const char *trouble(const struct work *w, const struct fsm_reign *reign, 
     return ADVICE_END_ACKS(f, "it may acknowledge, but is not a semi-sync replica: ", " IO_THREAD");
 }
 
+/* As reading(). A replica that has lost its row in regent.fence proves nothing, but it can still acknowledge. */
+static const struct view_observation *reading_for_trouble(const struct work *w, const struct fsm_reign *reign,
+                                                          uint8_t m, uint8_t server)
+{
+    const struct view_observation *o = &w->in->view->managers[m].servers[server];
+    bool is_listed = server == reign->master || fsm_set_has(reign->ackers, server);
+    bool lacks_row = o->facts.identity[0] == '\0' && o->facts.server_id == w->cluster->servers[server].server_id;
+    if (is_listed || !lacks_row) return reading(w, m, server);
+    return evidence_heard(w->in->view, m) && evidence_ok(w->cluster, o) ? o : NULL;
+}
+
 /* A problem of 'server' that enough managers see, the one with the newest reading among them; NULL: there is none. */
 static const char *agreed_trouble(const struct work *w, const struct fsm_reign *reign, uint8_t server)
 {
@@ -384,7 +395,7 @@ static const char *agreed_trouble(const struct work *w, const struct fsm_reign *
     /* One manager is enough: that lasts until the restart. */
     if (server == reign->master && binlog_has_failed(w->in->view, server)) return BINLOG_FAILED;
     for (uint8_t m = 0; m < managers_n; m++) {
-        const struct view_observation *o = reading(w, m, server);
+        const struct view_observation *o = reading_for_trouble(w, reign, m, server);
         if (o == NULL) continue;
         n += trouble(w, reign, server, &o->facts) != NULL;
         if (newest == NULL || evidence_asked_ms(o) < evidence_asked_ms(newest)) newest = o;

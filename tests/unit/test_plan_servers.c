@@ -101,6 +101,21 @@ static void server_without_its_fence_row_stays_while_it_may_acknowledge(void **s
     assert_int_equal(world_cluster(w)->servers_n, 2);
 }
 
+/* While the acker is away, the master counts no more clients than expected. */
+static void server_without_its_fence_row_ends_the_proof_if_it_may_acknowledge(void **state)
+{
+    (void)state;
+    begin(3, DURABILITY_LOSSLESS);
+    assert_true(fsm_reign_current(world_cluster(w))->lossless);
+    w->refuses_enrolment = true;
+    w->servers[DB2].alive = false;
+    w->servers[DB2].down_at = w->now;
+    w->servers[DB3].identity[0] = '\0';
+    w->servers[DB3].replica_flag = true;
+    world_run(w, 20000);
+    assert_false(fsm_reign_current(world_cluster(w))->lossless);
+}
+
 static void request_waits_for_a_late_probe_but_not_for_a_lost_server(void **state)
 {
     struct plan_input in;
@@ -128,6 +143,7 @@ int main(void)
         cmocka_unit_test_teardown(async_cluster_needs_no_backup, teardown),
         cmocka_unit_test_teardown(server_that_answers_is_not_gone, teardown),
         cmocka_unit_test_teardown(server_without_its_fence_row_stays_while_it_may_acknowledge, teardown),
+        cmocka_unit_test_teardown(server_without_its_fence_row_ends_the_proof_if_it_may_acknowledge, teardown),
         cmocka_unit_test_teardown(request_waits_for_a_late_probe_but_not_for_a_lost_server, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
