@@ -97,7 +97,8 @@ static bool distrusts_test_write(void)
     struct revoke r = {.is_closed = true, .done = FSM_BIT(DB2), .ackers = FSM_BIT(DB2)};
     TEXT_COPY(r.found[DB1].received, "0-11-101");
     TEXT_COPY(r.found[DB2].received, "0-12-101");
-    return revoke_find_overtaken(&(struct work){.in = &input, .cluster = cluster, .plan = &next}, &r) == FSM_BIT(DB2);
+    const struct work failover = {.in = &input, .cluster = cluster, .plan = &next};
+    return revoke_find_overtaken(&failover, &r) == FSM_BIT(DB2);
 }
 
 static void fail_at_test_write(const char *target)
