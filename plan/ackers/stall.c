@@ -35,6 +35,7 @@ enum {
     DEADLOCK_MS = 8000, /* By then another acker, or a plan DEGRADE, would have helped. */
     GIVE_UP_MS = 5000,  /* Of the plan. */
     AGAIN_MS = 1000,    /* Between two that succeeded. */
+    YIELD_MS = 1000,    /* Of a step of another plan: one that works is over by then, and ending it costs a pause. */
     UNHEARD_MS = 1000,  /* MySQL's thread that reads acknowledgements looks for new ackers only so often. */
 };
 
@@ -172,6 +173,27 @@ bool stall_begin(struct work *w)
     MARK(stall_attaches);
     propose(w, next, find_cause(w, reign, next));
     return true;
+}
+
+/* Once in a stall: an acker that keeps failing must not end each repair of a replica that could take its place. */
+static bool has_had_its_attempt(const struct work *w, uint8_t acker)
+{
+    const struct fsm_plan *last = follow_find_last(w, acker);
+    if (last == NULL || last->state == PLAN_STATE_FINISHED) return false;
+    return work_since_ms(w, last) < facts_of(w, w->cluster->master)->stalled_ms;
+}
+
+bool stall_comes_first(const struct work *w)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    if (w->update->diagnosis.row != DIAGNOSIS_BLOCKED || work_step_ms(w) < YIELD_MS) return false;
+    if (w->cluster->paused || !follow_has_master(w)) return false; /* No plan would begin. */
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (i == w->plan->from || has_had_its_attempt(w, i)) continue;
+        const char *cause = find_cause(w, reign, i);
+        if ((cause != NULL && cause != surplus && cause != stranger) || follow_is_due_as_acker(w, i)) return true;
+    }
+    return false;
 }
 
 /* --- the plan ----------------------------------------------------------------------------------------------------- */

@@ -615,6 +615,11 @@ bool follow_has_master(const struct work *w)
     return follow_is_master_open(w) && is_sole_reign(w);
 }
 
+bool follow_is_due_as_acker(const struct work *w, uint8_t server)
+{
+    return follow_is_to_acknowledge(w, server) && is_due(w, server);
+}
+
 bool follow_begin(struct work *w)
 {
     uint8_t best = FSM_SERVER_NONE;

@@ -78,6 +78,8 @@ bool detach_leaves_connection(const struct work *w, uint8_t server);
 const struct fsm_reign *follow_reign_of_acker(const struct work *w, uint8_t server);
 /* The newest ended plan FOLLOW of 'server'; NULL: none. */
 const struct fsm_plan *follow_find_last(const struct work *w, uint8_t server);
+/* True when 'server' is due for a plan FOLLOW, and too few ackers are attached without it. */
+bool follow_is_due_as_acker(const struct work *w, uint8_t server);
 /* As follow_has_master(), whatever the other servers are. */
 bool follow_is_master_open(const struct work *w);
 

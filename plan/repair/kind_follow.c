@@ -75,9 +75,9 @@ static void follow(struct work *w)
     uint8_t server = w->plan->from;
     if (end_step(w)) return;
     if (give_up(w)) return;
-    if (fence_restore(w)) return;
     /* An attached acker may leave, or semi-sync be switched off, at this time as at any other (A6, A7). */
     if (follow_is_master_open(w) && proof_withdraw(w)) return;
+    if (fence_restore(w)) return;
     if (!follow_is_master_open(w)) {
         MARK(follow_waits_for_master);
         WORK_WHY(w, "%s must be reachable and writable before %s follows it", work_name(w, w->cluster->master),
@@ -94,18 +94,20 @@ static void follow(struct work *w)
     WORK_WHY(w, "making %s receive from %s again", work_name(w, server), work_name(w, w->plan->to));
 }
 
-/* Ends this plan when commits wait for ATTACH or DEGRADE: that comes before a replica that is to follow. */
-static bool yield_to_degrade(struct work *w)
+/* Ends this plan when commits wait for another one: that comes before a plain replica that is to follow. */
+static bool yield_to_commits(struct work *w)
 {
-    if (w->plan->acker != FSM_SERVER_NONE || (!degrade_is_due(w) && !attach_is_urgent(w))) return false;
-    MARK(follow_yields);
+    if (w->plan->acker != FSM_SERVER_NONE) return false;
+    if (degrade_is_due(w) || attach_is_urgent(w)) MARK(follow_yields);
+    else if (stall_comes_first(w)) MARK(follow_yields_to_acker);
+    else return false;
     WORK_FAIL(w, commits_first, work_name(w, w->cluster->master));
     return true;
 }
 
 static void step(struct work *w)
 {
-    if (!yield_to_degrade(w) && !stall_step(w)) follow(w);
+    if (!yield_to_commits(w) && !stall_step(w)) follow(w);
 }
 
 const struct plan_kind plan_kind_follow = {.step = step, .servers = plan_kind_from};

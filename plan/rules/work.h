@@ -192,6 +192,8 @@ bool follow_tries_again(const struct work *w, uint8_t server);
 /* True when 'server' is an acker of the current reign, and without it too few are attached. */
 bool follow_is_to_acknowledge(const struct work *w, uint8_t server);
 bool stall_begin(struct work *w); /* True when an acker that is there is to be attached again: proposed. */
+/* True when the running plan is to end, since commits wait for a plan FOLLOW of an acker. */
+bool stall_comes_first(const struct work *w);
 /* In a plan FOLLOW, once an acker follows: true while waiting commits still have to be released. */
 bool stall_step(struct work *w);
 

@@ -283,6 +283,31 @@ static void servers_that_fail_to_attach_take_turns_and_pause_together(void **sta
     assert_int_equal(begins(stall_begin, DIAGNOSIS_OK)->from, DB4);
 }
 
+/* Whether a plan FOLLOW of db3 that has run for so long is to end. */
+static bool yields(int64_t step_ms)
+{
+    struct plan_input in = {.state = &h->state, .view = &h->view, .outcomes = h->outcomes, .led_ms = 60000,
+                            .try_ms = step_ms, .may_act = true, .wall = {HANDMADE_TIME + 100000000}};
+    struct fsm_plan running = {.token = 200, .kind = PLAN_FOLLOW, .step = STEP_REPOINT, .from = DB3};
+    update.diagnosis = (struct diagnosis){.row = DIAGNOSIS_BLOCKED};
+    return stall_comes_first(&(struct work){.in = &in, .cluster = cluster, .update = &update, .plan = &running});
+}
+
+/* Else an acker that keeps failing would end each repair of the replica that could take its place. */
+static void a_plan_gives_way_to_an_acker_once_in_a_stall(void **state)
+{
+    (void)state;
+    assert_false(yields(1500));
+    HANDMADE_FACTS(h, DB1, (f->wait_sessions = 1, f->stalled_ms = 8000));
+    HANDMADE_FACTS(h, DB2, f->replica_on = false);
+    assert_false(yields(500));
+    assert_true(yields(1500));
+    (void)fail_repair(DB2, 6000);
+    assert_false(yields(1500));
+    (void)fail_repair(DB2, 9000);
+    assert_true(yields(1500));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -299,6 +324,7 @@ int main(void)
         TEST(servers_without_a_fence_take_turns),
         TEST(a_fence_waits_only_after_a_failure_of_its_kind),
         TEST(servers_that_fail_to_attach_take_turns_and_pause_together),
+        TEST(a_plan_gives_way_to_an_acker_once_in_a_stall),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
