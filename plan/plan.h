@@ -121,6 +121,10 @@ enum replica_stop {
 enum replica_stop plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view,
                                       uint8_t server, struct text *t);
 
+/* The plan that failed to create the row in regent.fence which 'server' still lacks; NULL: none. */
+const struct fsm_plan *plan_find_refused_fence(const struct fsm_state *state, uint8_t cluster, const struct view *view,
+                                               uint8_t server);
+
 /* When the server still applies what it received from an earlier master, and can follow the present one only after
  * that: appends how far it is, and returns true. */
 bool plan_report_backlog(const struct fsm_cluster *cluster, const struct view *view, uint8_t server, struct text *t);

@@ -754,6 +754,16 @@ static bool has_refused_fence(const struct work *w, uint8_t server)
     return text_equal(last->verdict, FENCE_LOST_VERDICT) && repair_lacks_fence(w, server);
 }
 
+const struct fsm_plan *plan_find_refused_fence(const struct fsm_state *state, uint8_t cluster, const struct view *view,
+                                               uint8_t server)
+{
+    const struct plan_input in = {.state = state, .cluster = cluster, .view = view};
+    const struct work w = {.in = &in, .cluster = &state->clusters[cluster]};
+    const struct fsm_plan *last = follow_find_last(&w, server);
+    if (last == NULL || !has_refused_fence(&w, server)) return NULL;
+    return phrase_has(last->reason, PHRASE_does_not_follow) ? last : NULL; /* Else it gave way to another plan. */
+}
+
 enum replica_stop plan_report_stopped(const struct fsm_state *state, uint8_t cluster, const struct view *view,
                                       uint8_t server, struct text *t)
 {

@@ -319,6 +319,21 @@ static void rebuilding(void)
                                               .state = PLAN_STATE_RUNNING, .tries_n = 1, .server_id = 14};
 }
 
+/* The copy cannot be compared without that row, so the job waits. */
+static void rebuilt_and_refuses_fence_row(void)
+{
+    struct fsm_plan *plan = handmade_plan(h, PLAN_STATE_FAILED, STEP_REPOINT);
+    *plan = (struct fsm_plan){.token = 117, .kind = PLAN_FOLLOW, .state = PLAN_STATE_FAILED, .step = STEP_REPOINT,
+                              .from = DB4, .to = DB1, .acker = FSM_SERVER_NONE, .holder = FSM_SERVER_NONE, .epoch = 1,
+                              .verdict = "fence-lost", .started = {HANDMADE_TIME}, .ended = {HANDMADE_TIME}};
+    struct text reason = TEXT_ON(plan->reason);
+    PHRASE_ADD(&reason, h->state.version, does_not_follow, "db4", "db1", "no regent.fence on db4: Access denied");
+    add_agent_of_db4(true);
+    shop->servers[DB4].job = (struct fsm_job){.id = 90, .token = 91, .kind = JOB_REBUILD, .step = JOB_STEP_FOLLOW,
+                                              .state = PLAN_STATE_RUNNING, .tries_n = 1, .server_id = 14};
+    HANDMADE_FACTS(h, DB4, f->identity[0] = '\0');
+}
+
 static void disk_full(void)
 {
     HANDMADE_FACTS(h, DB1, (f->commits.space_n = f->commits.pending_n = 1));
@@ -592,6 +607,7 @@ static void situations(void **unused)
         ROW(manager_down), ROW(no_quorum), ROW(no_quorum_and_master_down), ROW(certificate),
         ROW(stalled), ROW(stalled_and_full), ROW(brake), ROW(disk_full), ROW(disk_low_and_lag), ROW(options_differ),
         ROW(quarantined), ROW(quarantined_with_agent), ROW(quarantined_and_master_down), ROW(rebuilding),
+        ROW(rebuilt_and_refuses_fence_row),
         ROW(paused_and_quarantined_is_writable), ROW(old_master_is_writable), ROW(not_compared),
         ROW(reign_rows_denied), ROW(connecting_after_a_switchover),
         ROW(stopped), ROW(stopped_and_master_down), ROW(stopped_on_error), ROW(stopped_under_an_upgraded_master),

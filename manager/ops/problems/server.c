@@ -252,6 +252,20 @@ static void find_maintenance(const struct report_cluster *c, uint8_t server, str
     problem_offer_on_subject(p, "maintenance off", c->cluster);
 }
 
+/* Without that row a copy is not compared, so its rebuild cannot end. */
+static bool find_refused_fence(const struct report_cluster *c, uint8_t server, struct problem *p)
+{
+    if (c->view == NULL) return false;
+    uint8_t cluster = fsm_cluster_index(c->state, c->cluster);
+    const struct fsm_plan *plan = plan_find_refused_fence(c->state, cluster, c->view, server);
+    if (plan == NULL) return false;
+    problem_is(p, PROBLEM_ATTENTION, "The rebuild of %s waits, since Regent cannot create its table regent.fence.",
+               p->subject);
+    problem_doing(p, "Regent keeps trying, and deletes no old data meanwhile.");
+    problem_next(p, "Correct what the last attempt reported: %s.", PHRASE_SHOWN(plan->reason));
+    return true;
+}
+
 /* A rebuild cures whatever else is wrong with the server. */
 static void find_rebuild(const struct report_cluster *c, uint8_t server, struct problem *p)
 {
@@ -259,6 +273,7 @@ static void find_rebuild(const struct report_cluster *c, uint8_t server, struct 
     if (job->kind != JOB_REBUILD || !fsm_job_runs(job) || p->code == PROBLEM_MAINTENANCE) return;
     bool has_new_data = job->step > JOB_STEP_SWAP && c->cluster->servers[server].state == SERVER_MEMBER;
     if (has_new_data && p->code == PROBLEM_STOPPED) return; /* The rebuild waits for that to end. */
+    if (has_new_data && job->step == JOB_STEP_FOLLOW && find_refused_fence(c, server, p)) return;
     if (observed_has_agent(c, server)) {
         problem_is(p, PROBLEM_REBUILDING, "%s is being rebuilt.", p->subject);
         problem_doing(p, "Its agent replaces its data. Then it replicates again.");
