@@ -758,6 +758,19 @@ static bool awaits_operators_failover(const struct check_site *cs, const struct 
     return false;
 }
 
+/* A person has switched semi-sync on on a rebuilt server, so it is not registered. Status must say what to undo. */
+static bool awaits_end_of_acks(const struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
+{
+    struct word word;
+    if (c->servers[server].job.step != JOB_STEP_FOLLOW || !cs->site->world->has_had_mistake) return false;
+    if (!ask(cs, &word)) return false;
+    uint8_t cluster = fsm_cluster_index(word.report.state, word.cluster);
+    const struct fsm_plan *refusal = plan_find_refused_fence(word.report.state, cluster, word.report.view, server);
+    if (refusal == NULL || !strstr(PHRASE_SHOWN(refusal->reason), "acknowledge by itself")) return false;
+    MARK(sim_job_awaits_end_of_acks);
+    return true;
+}
+
 static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint8_t server)
 {
     const struct fsm_server *s = &c->servers[server];
@@ -765,7 +778,8 @@ static void check_place(struct check_site *cs, const struct fsm_cluster *c, uint
     if (how == NULL && is_replaced_and_open(cs, c, server)) how = "was replaced, and is still writable";
     /* The last acker waits for a successor, and a donor for its receiver. */
     bool is_due = fsm_job_runs(&s->job) && s->job.kind != JOB_DONATE && !fsm_is_last_acker(c, server) &&
-                  has_open_master(cs, c) && cs->site->world->is_all_healed && !awaits_operators_failover(cs, c);
+                  has_open_master(cs, c) && cs->site->world->is_all_healed && !awaits_operators_failover(cs, c) &&
+                  !awaits_end_of_acks(cs, c, server);
     if (lasts(cs, &cs->job_since_us[server], is_due && cs->job_token[server] == s->job.token, PLACE_US))
         world_break(cs->site->world, WORLD_LIVENESS, "L2: the %s of %s stays at step %s",
                     fsm_job_kind_name(s->job.kind), name_of(cs, server), fsm_job_step_name(s->job.step));
