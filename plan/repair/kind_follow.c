@@ -39,7 +39,11 @@ static bool give_up(struct work *w)
     }
     uint8_t missing = fence_find_missing(w);
     bool has_failed = o != NULL && o->state != VERB_STATE_RUNNING;
-    if (missing != FSM_SERVER_NONE) has_failed = work_has_failed(w, missing, VERB_ENROL);
+    if (missing != FSM_SERVER_NONE) {
+        o = work_outcome(w, missing, VERB_ENROL);
+        /* A refused login ends a verb as UNKNOWN. */
+        has_failed = o != NULL && (o->state == VERB_STATE_FAILED || o->state == VERB_STATE_UNKNOWN);
+    }
     if (work_step_ms(w) < (has_failed ? REFUSED_MS : FOLLOW_MS)) return false;
     MARK(follow_given_up);
     char error[FSM_TEXT_SIZE];

@@ -83,7 +83,7 @@ struct world {
     int64_t step_at, try_at, committed_us, led_at;
     enum view_proxies proxies; /* As the last manager reports them for the first server. */
     bool fails_to_settle;
-    bool refuses_enrolment;
+    enum verb_state enrolment_ends; /* IDLE: it succeeds. */
     uint64_t counted, opening;
     int64_t counted_at, opening_at, wall_jump_ms;
     uint64_t token;
@@ -593,8 +593,8 @@ static inline void world_verb_run(struct world *w, struct world_verb *wv)
         world_end(w, wv, VERB_STATE_FAILED, "a greater token is stored");
     } else if (wv->verb.kind != VERB_ENROL && !text_equal(s->identity, wv->verb.identity)) {
         world_end(w, wv, VERB_STATE_FAILED, "another identity");
-    } else if (wv->verb.kind == VERB_ENROL && w->refuses_enrolment) {
-        world_end(w, wv, VERB_STATE_FAILED, "access denied");
+    } else if (wv->verb.kind == VERB_ENROL && w->enrolment_ends != VERB_STATE_IDLE) {
+        world_end(w, wv, w->enrolment_ends, "access denied");
     } else {
         s->token = wv->verb.token;
         if (wv->verb.epoch > s->epoch) s->epoch = wv->verb.epoch;

@@ -467,7 +467,7 @@ static void test_failure_says_why_the_fence_row_is_missing(void **state)
 {
     (void)state;
     begin(DURABILITY_LOSSLESS);
-    w->refuses_enrolment = true;
+    w->enrolment_ends = VERB_STATE_FAILED;
     w->servers[DB3].identity[0] = '\0';
     world_run(w, 4500);
     assert_int_equal(newest()->state, PLAN_STATE_FAILED);
@@ -476,6 +476,18 @@ static void test_failure_says_why_the_fence_row_is_missing(void **state)
     struct text t = TEXT_ON(buffer);
     plan_report_stopped(w->state, 0, w->view, DB3, &t);
     assert_non_null(strstr(buffer, "no regent.fence on db3: access denied"));
+}
+
+/* The executor does not tell a refused login from a session that has ended. */
+static void test_refused_login_ends_the_plan_for_a_fence_row_early(void **state)
+{
+    (void)state;
+    begin(DURABILITY_LOSSLESS);
+    w->enrolment_ends = VERB_STATE_UNKNOWN;
+    w->servers[DB3].identity[0] = '\0';
+    world_run(w, 4500);
+    assert_int_equal(newest()->state, PLAN_STATE_FAILED);
+    assert_non_null(strstr(newest()->reason, "no regent.fence on db3: access denied"));
 }
 
 int main(void)
@@ -499,6 +511,7 @@ int main(void)
         T(test_missing_fence_row_is_not_blamed_on_the_network),
         T(test_open_master_is_not_blamed_for_a_wait),
         T(test_failure_says_why_the_fence_row_is_missing),
+        T(test_refused_login_ends_the_plan_for_a_fence_row_early),
     };
     return cmocka_run_group_tests_name("plan_follow", tests, NULL, NULL);
 }

@@ -87,7 +87,7 @@ static void server_without_its_fence_row_stays_while_it_may_acknowledge(void **s
     struct text t = TEXT_ON(why);
     (void)state;
     begin(3, DURABILITY_LOSSLESS);
-    w->refuses_enrolment = true;
+    w->enrolment_ends = VERB_STATE_FAILED;
     w->servers[DB3].identity[0] = '\0';
     w->servers[DB3].replica_flag = true;
     world_run(w, 2000);
@@ -107,7 +107,7 @@ static void server_without_its_fence_row_ends_the_proof_if_it_may_acknowledge(vo
     (void)state;
     begin(3, DURABILITY_LOSSLESS);
     assert_true(fsm_reign_current(world_cluster(w))->lossless);
-    w->refuses_enrolment = true;
+    w->enrolment_ends = VERB_STATE_FAILED;
     w->servers[DB2].alive = false;
     w->servers[DB2].down_at = w->now;
     w->servers[DB3].identity[0] = '\0';
