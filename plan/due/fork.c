@@ -298,12 +298,22 @@ bool fork_head_comes_first(const struct work *w)
     return returning_find_awaiting(w) == FSM_SERVER_NONE;              /* So may its successor. */
 }
 
+bool fork_proof_comes_first(const struct work *w)
+{
+    if (w->update->diagnosis.row != DIAGNOSIS_BLOCKED || !follow_has_master(w)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!work_reads(w, i) || !follow_is_to_acknowledge(w, i)) continue;
+        if (ackers_restart_ends_proof(w, i, facts_of(w, i))) return true;
+    }
+    return false;
+}
+
 void fork_begin_latecomer(struct work *w)
 {
     const struct fsm_cluster *c = w->cluster;
     if (c->last_forked == 0 || c->epoch == 0 || c->paused || fsm_is_forked(c) || !work_reads(w, c->master)) return;
-    /* The plan for the head waits that long after each check. */
-    if (work_is_settling(w, work_decided_ms(w)) && fork_head_comes_first(w)) return;
+    /* The plan for the head, and the withdrawal of a proof, wait that long after each check. */
+    if (work_is_settling(w, work_decided_ms(w)) && (fork_head_comes_first(w) || fork_proof_comes_first(w))) return;
     for (uint8_t i = 0; i < c->servers_n && !w->update->propose; i++) {
         if (is_ready(w, i)) begin(w, i);
     }

@@ -39,6 +39,8 @@ bool fork_begin(struct work *w);
 void fork_begin_latecomer(struct work *w);
 /* True when the head is closed after a restart, and no such server is needed to open or replace it. */
 bool fork_head_comes_first(const struct work *w);
+/* True when commits wait for a restarted acker. It follows once the proof is withdrawn, which no check allows. */
+bool fork_proof_comes_first(const struct work *w);
 
 /* --- fork_source.c --- */
 

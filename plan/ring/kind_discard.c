@@ -28,6 +28,7 @@ enum {
     BOOT_MS = 10000, /* The servers of a site do not come back at the same moment. */
     DRAIN_MS = 2000,
     RETRY_MS = 2000,
+    LINK_AGAIN_MS = 250, /* Doubled, it grows beyond the time in which a check is found hopeless. */
     ATTEMPTS_MAX = 3,
 };
 
@@ -151,16 +152,21 @@ static bool has_stuck_tail(const struct work *w)
     return work_has_failed(w, w->plan->from, VERB_UNLINK) && fork_has_stuck_tail(w);
 }
 
-/* The whole site would receive nothing while one server executes its relay log, which it does without a plan too. */
-static bool holds_up_channel(const struct work *w)
+static bool is_link_due(const struct work *w)
 {
     const struct fsm_channel *channel = fsm_site_channel(w->cluster);
     struct link_choice choice;
-    if (!is_latecomer(w) || channel == NULL || work_step_ms(w) < DRAIN_MS) return false;
-    if (work_outcome(w, w->plan->from, VERB_SALVAGE) == NULL) return false;
-    if (facts_of(w, w->plan->from)->backlog.age_ms < DRAIN_MS) return false;
+    if (channel == NULL) return false;
     link_choose(w, channel, &choice);
     return choice.verdict != NULL;
+}
+
+/* The whole site would receive nothing while one server executes its relay log, which it does without a plan too. */
+static bool holds_up_channel(const struct work *w)
+{
+    if (!is_latecomer(w) || work_step_ms(w) < DRAIN_MS) return false;
+    if (work_outcome(w, w->plan->from, VERB_SALVAGE) == NULL) return false;
+    return facts_of(w, w->plan->from)->backlog.age_ms >= DRAIN_MS && is_link_due(w);
 }
 
 static void shut(struct work *w)
@@ -376,12 +382,39 @@ static bool yields_to_head(struct work *w)
     return true;
 }
 
+/* A first attempt may just be long, as an undo is. Ending the plan would waste it. */
+static bool is_stuck(const struct work *w)
+{
+    const struct verb_outcome *o = work_outcome(w, w->plan->from, w->in->outcomes[w->plan->from].kind);
+    if (work_step_ms(w) < DRAIN_MS) return false;
+    if (o == NULL) return true;
+    if (o->state == VERB_STATE_DONE || is_hopeless(w, o)) return false; /* The step ends by itself. */
+    return o->state != VERB_STATE_RUNNING || o->attempts > 1;
+}
+
+/* Clients, or the whole site, would wait for one replica whose check does not get on. */
+static bool yields_to_repair(struct work *w)
+{
+    if (!is_stuck(w)) return false;
+    if (stall_comes_first(w) || fork_proof_comes_first(w)) {
+        MARK(discard_yields_to_acker);
+        give_up(w, "commits on the master wait, and Regent releases them first");
+        return true;
+    }
+    if (!follow_has_master(w) || !is_link_due(w)) return false;
+    /* A channel that keeps failing must not end each check. */
+    if (repair_pauses(w, PLAN_LINK, w->cluster->master, LINK_AGAIN_MS, false)) return false;
+    MARK(discard_yields_to_link);
+    give_up(w, "the site's channel has to be connected, and Regent does that first");
+    return true;
+}
+
 /* True when it has ended the plan. */
 static bool ends_early(struct work *w)
 {
     if (fork_of(w)->stage == FORK_DIVERGED) give_up(w, fork_of(w)->why);
     else if (fork_of(w)->stage == fsm_fork_stage_none) give_up(w, "it needs no check any more");
-    else if (is_latecomer(w)) return yields_to_head(w);
+    else if (is_latecomer(w)) return yields_to_head(w) || yields_to_repair(w);
     return w->update->propose;
 }
 
