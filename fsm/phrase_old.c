@@ -87,6 +87,9 @@ static const char *const second_wordings[PHRASES_N] = {
     [PHRASE_candidate_restarted] = "the candidate {master} was restarted at step {step}, so it must be promoted again",
     [PHRASE_none_attaches] =
         "no acker attaches to {master}, so another candidate is tried: check the network to it ({acker}: {error})",
+    [PHRASE_skipped_own] =
+        "another cluster has brought back transactions that it wrote as master, and it has skipped them for their "
+        "server_id",
     [PHRASE_candidate_gone] = "the candidate {master} is gone at step open: bring it back",
     [PHRASE_does_not_open] = "{master} does not open: {error}",
     [PHRASE_candidate_lost] = "the candidate {master} is lost at step {step}: bring it back",

@@ -246,8 +246,8 @@ PHRASE(data_differs, OF_QUARANTINE, "its data differs from the master's")
 PHRASE(may_lack_rows, OF_QUARANTINE, "it may have lost rows")
 PHRASE(leaves_data_out, OF_QUARANTINE, "leaves out data that the master has ({settings})", cluster, server, settings)
 PHRASE(binlog_failed, OF_QUARANTINE, "its binary log was turned off after an error, and lacks transactions")
-PHRASE(skipped_own, OF_QUARANTINE, "another cluster has brought back transactions that it wrote as master, and it has "
-       "skipped them for their server_id")
+PHRASE(skipped_own, OF_QUARANTINE, "lost transactions that it wrote as master have come back from another server, and "
+       "it has skipped them for their server_id")
 PHRASE(lacks_own_writes, OF_QUARANTINE, "its data is from before a time in which it was master, and a replica skips "
        "transactions with its own server_id")
 PHRASE(abandoned, OF_QUARANTINE, "it has the data from before the restore")

@@ -25,6 +25,7 @@ static bool lacks_own(const struct work *w, uint8_t server, const char *received
     char retired[FSM_GTID_SIZE];
     if (position_contains(w->cluster->flavour, received, sent)) return false;
     if (position_has_own(w->cluster->flavour, sent, received, facts_of(w, server))) return true;
+    if (w->cluster->channels_n == 0) return false; /* The state has no UUIDs then, so all would look retired. */
     return ring_rest(state, ring_around(state, w->in->cluster), sent, retired) &&
            !position_contains(w->cluster->flavour, received, retired);
 }
@@ -66,7 +67,7 @@ static bool is_suspect(const struct work *w, uint8_t server)
 bool skipped_set_aside(struct work *w)
 {
     const struct fsm_cluster *c = w->cluster;
-    if (!traits_of(c)->has_gtid_sets || c->channels_n == 0 || fsm_site_is_in_set(c)) return false;
+    if (!traits_of(c)->has_gtid_sets || fsm_site_is_in_set(c)) return false;
     for (uint8_t i = 0; i < c->servers_n; i++) {
         if (!is_suspect(w, i)) continue;
         bool has_backup = c->backup < c->servers_n && c->backup != i;
