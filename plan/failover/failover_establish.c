@@ -2,13 +2,15 @@
  *
  * Failure modes: the acker does not attach (another acker is listed and tried, then none, unless the cluster is
  * lossless); the candidate was restarted (it must be promoted again); no acker ever reaches it (another candidate is
- * tried); its only ackers lag (the old master continues, if it is back). */
+ * tried); its only ackers lag (the old master continues, if it is back); an acker has a part of the old master's tail
+ * (it is replaced, or the next plan takes that part into its target). */
 #include "fsm/channel.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/position.h"
 #include "plan/due/returning.h"
+#include "plan/errant.h"
 #include "plan/evidence.h"
 #include "plan/failover/failover.h"
 #include "plan/rules/ackers.h"
@@ -194,6 +196,39 @@ bool failover_is_applying(const struct work *w, uint8_t server)
            !position_contains(w->cluster->flavour, o->facts.executed, ch->received);
 }
 
+/* MySQL takes a replica that has a part of the old master's tail (A6). True for an acker that may have one: step REVOKE
+ * has missed it, and it was not asked to follow yet. */
+static bool was_missed(const struct work *w, uint8_t acker)
+{
+    const struct fsm_plan *p = w->plan;
+    if (acker >= w->cluster->servers_n || traits_of(w->cluster)->refuses_replica_ahead) return false;
+    if (p->from == p->to || p->fence == FENCE_NOT_NEEDED) return false; /* There is no tail. */
+    if (p->step != STEP_ESTABLISH || p->found[acker].set || work_outcome(w, acker, VERB_FOLLOW) != NULL) return false;
+    return evidence_channel_from(w->cluster, facts_of(w, acker), p->from) != NULL;
+}
+
+/* While such an acker receives, no probe shows how much it will have. So it is stopped first. */
+static enum verb_kind attaching_verb(const struct work *w, uint8_t acker)
+{
+    if (!was_missed(w, acker) || work_is_done(w, acker, VERB_REVOKE)) return VERB_FOLLOW;
+    const struct verb_outcome *o = work_outcome(w, acker, VERB_REVOKE);
+    if (o != NULL && o->state == VERB_STATE_RUNNING) return VERB_REVOKE;
+    return facts_of(w, acker)->channels[0].io != VIEW_IO_NO ? VERB_REVOKE : VERB_FOLLOW;
+}
+
+static bool has_tail(const struct work *w, uint8_t acker)
+{
+    if (!was_missed(w, acker) || attaching_verb(w, acker) != VERB_FOLLOW) return false;
+    bool is_read = work_is_done(w, acker, VERB_REVOKE);
+    return errant_hinders(w, is_read ? work_reading(w, acker, VERB_REVOKE)->received : choose_received(w, acker));
+}
+
+static const char *attaching_error(const struct work *w, uint8_t acker)
+{
+    if (has_tail(w, acker)) return "it has transactions that the new master lacks";
+    return work_error(w, acker, attaching_verb(w, acker));
+}
+
 /* How long 'acker' has had to attach. A slow PROMOTE in the same step does not count. */
 static int64_t attaching_ms(const struct work *w, uint8_t acker)
 {
@@ -208,7 +243,7 @@ bool failover_replace_acker(struct work *w)
 {
     uint8_t acker = awaited_acker(w);
     if (failover_acks(w) == 0) return false;
-    bool is_hopeless = failover_is_refused(w, acker, VERB_FOLLOW);
+    bool is_hopeless = failover_is_refused(w, acker, VERB_FOLLOW) || has_tail(w, acker);
     int64_t far_ms = acker < w->cluster->servers_n ? evidence_self(w->in->view, acker)->far_ms : 0;
     int64_t limit_ms = FAILOVER_ACKER_MS + ACKER_TRIPS_N * far_ms;
     bool is_late = attaching_ms(w, acker) >= limit_ms || work_is_lost(w, acker, ACKER_LOST_MS) || is_hopeless;
@@ -224,7 +259,7 @@ bool failover_replace_acker(struct work *w)
     if (next == FSM_SERVER_NONE) MARK(acker_replaced_by_none);
     else MARK(acker_replaced);
     if (next != FSM_SERVER_NONE) step->started_s[next] = facts_of(w, next)->started_s;
-    TEXT_FORMAT(step->evidence, "%s did not attach: %s\n", work_name(w, acker), work_error(w, acker, VERB_FOLLOW));
+    TEXT_FORMAT(step->evidence, "%s did not attach: %s\n", work_name(w, acker), attaching_error(w, acker));
     WORK_WHY(w, "%s does not attach to %s; %s is tried", work_name(w, acker), work_name(w, w->plan->to),
              work_name(w, next));
     return true;
@@ -259,11 +294,21 @@ struct verb *failover_ask_follow(struct work *w, uint8_t server, bool is_acker)
     return v;
 }
 
+/* True when no client can write without this acker. */
+static bool is_needed(const struct work *w, uint8_t acker)
+{
+    return needs_acker(w) && next_acker(w, acker) == FSM_SERVER_NONE;
+}
+
 /* Asks the acker to follow. An acker that followed and was restarted since has stopped receiving: it is asked again
  * after a REVOKE, because a verb that is done is not repeated. */
 static void ask_acker(struct work *w, uint8_t acker)
 {
     if (failover_acks(w) == 0) return;
+    if (attaching_verb(w, acker) == VERB_REVOKE) {
+        (void)work_ask(w, acker, VERB_REVOKE);
+        return;
+    }
     const struct verb_outcome *o = work_outcome(w, acker, VERB_FOLLOW), *r = work_outcome(w, acker, VERB_REVOKE);
     bool is_over = work_is_done(w, acker, VERB_FOLLOW) && work_is_read_after(w, acker, o->age_ms) &&
                    facts_of(w, acker)->started_s != work_reading(w, acker, VERB_FOLLOW)->started_s;
@@ -275,8 +320,7 @@ static void ask_acker(struct work *w, uint8_t acker)
     struct verb *follow = failover_ask_follow(w, acker, true);
     if (follow == NULL) return;
     if (has_written_target(w, acker)) work_target(follow, w->plan->target);
-    /* Without this acker no client can write, so a report that locks it has to give way. */
-    follow->ends_locks = needs_acker(w) && next_acker(w, acker) == FSM_SERVER_NONE;
+    follow->ends_locks = is_needed(w, acker); /* A report that locks it has to give way. */
 }
 
 /* --- ESTABLISH --- */
@@ -462,7 +506,7 @@ static bool fail_unfollowed(struct work *w)
     MARK(candidate_unfollowed);
     if (w->plan->by_operator) MARK(operator_candidate_unfollowed);
     uint8_t acker = awaited_acker(w);
-    WORK_FAIL(w, none_attaches, work_name(w, w->plan->to), work_name(w, acker), work_error(w, acker, VERB_FOLLOW));
+    WORK_FAIL(w, none_attaches, work_name(w, w->plan->to), work_name(w, acker), attaching_error(w, acker));
     return true;
 }
 
@@ -510,6 +554,36 @@ static bool fail_lagging_ackers(struct work *w)
     return true;
 }
 
+/* True when a further plan could replace this one. It would read a missed acker in time, and keep its tail. */
+static bool may_begin_anew(const struct work *w)
+{
+    const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
+    if (w->plan->by_operator || !reopen_may_begin(w)) return false; /* None would begin. */
+    if (w->plan->fence != FENCE_F1_ACKS_REVOKED || !would_have_proof(w)) return false; /* It may find no proof. */
+    if (last != NULL && last->epoch > w->cluster->epoch) return false; /* L1: each one may miss that acker. */
+    return work_outcome(w, w->plan->to, VERB_REIGN_ROW) == NULL; /* The old master would lack that row. */
+}
+
+/* An acker with a tail is quarantined just after the opening, and needs a rebuild. So it follows as a last resort. */
+static bool is_held_back(const struct work *w, uint8_t acker)
+{
+    if (!has_tail(w, acker) || (is_needed(w, acker) && !may_begin_anew(w))) return false;
+    MARK(acker_has_tail);
+    return true;
+}
+
+static bool fail_acker_with_tail(struct work *w)
+{
+    if (work_step_ms(w) < FAILOVER_LOST_MS) return false; /* This leader has hardly tried (L3). */
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(fsm_plan_ackers(w->plan), i) || !is_held_back(w, i) || !is_needed(w, i)) continue;
+        MARK(acker_with_tail_ends_plan);
+        WORK_FAIL(w, none_attaches, work_name(w, w->plan->to), work_name(w, i), attaching_error(w, i));
+        return true;
+    }
+    return false;
+}
+
 /* Also says why its acker does not attach: an operator needs the cause to repair it. */
 static void wait_for_acker(struct work *w, enum verb_kind kind)
 {
@@ -521,7 +595,7 @@ static void wait_for_acker(struct work *w, enum verb_kind kind)
                     "commits are then unprotected", work_name(w, to), work_name(w, acker));
         return;
     }
-    const struct verb_outcome *o = work_outcome(w, acker, VERB_FOLLOW);
+    const struct verb_outcome *o = work_outcome(w, acker, attaching_verb(w, acker));
     if (o == NULL) return;
     if (o->error[0] == '\0') {
         if (work_step_ms(w) >= FAILOVER_ACKER_MS && o->state != VERB_STATE_DONE && failover_is_busy(w, acker)) {
@@ -580,10 +654,10 @@ void failover_establish(struct work *w)
         if (MUTANT(act_uncommitted)) failover_ask_open(w);
         return;
     }
-    if (failover_fail_restarted(w) || fail_lagging_ackers(w) || fail_unfollowed(w)) return;
+    if (failover_fail_restarted(w) || fail_lagging_ackers(w) || fail_unfollowed(w) || fail_acker_with_tail(w)) return;
     revoke_replaced(w);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (fsm_set_has(fsm_plan_ackers(w->plan), i)) ask_acker(w, i);
+        if (fsm_set_has(fsm_plan_ackers(w->plan), i) && !is_held_back(w, i)) ask_acker(w, i);
     }
     if (awaits_follow(w)) return;
     enum verb_kind kind = failover_ask_reign_row(w);
