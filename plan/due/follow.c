@@ -241,16 +241,24 @@ static bool was_pointed_since(const struct work *w, uint8_t server, const struct
     return last != move && last->kind != PLAN_DETACH;
 }
 
+/* A switchover changes the master when step OPEN is committed, also if it fails then. */
+static bool has_moved_master(const struct fsm_plan *p)
+{
+    if (p->state == PLAN_STATE_RUNNING || !fsm_plan_moves_master(p)) return false;
+    return p->state == PLAN_STATE_FINISHED || (p->kind == PLAN_SWITCHOVER && p->step_at[STEP_OPEN].us != 0);
+}
+
 /* True when its source was replaced as master by a plan that did not reach it, and is a member again. */
 static bool follows_returned_master(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     FOR_EACH_PLAN(w, p) {
-        if (p->state != PLAN_STATE_FINISHED) continue;
-        if (!fsm_plan_moves_master(p) || p->from >= w->cluster->servers_n || p->from == w->cluster->master) continue;
+        if (!has_moved_master(p) || p->from >= w->cluster->servers_n || p->from == w->cluster->master) continue;
         bool is_member = w->cluster->servers[p->from].state == SERVER_MEMBER;
         if (!is_member || evidence_channel_from(w->cluster, f, p->from) != only_channel(f)) continue;
-        if (!was_pointed_since(w, server, p)) return true;
+        if (was_pointed_since(w, server, p)) continue;
+        if (p->state != PLAN_STATE_FINISHED) MARK(follow_after_failed_switchover);
+        return true;
     }
     return false;
 }
