@@ -316,10 +316,10 @@ struct fsm_cmd_channels { /* The content of a channel file. */
  * 'name' is to go. Since version 3, BOUND: channel 'name' has got at most 'position'. OPEN, SILENT: the lost cluster
  * takes writes; it no longer does. EVENTS: it has these 'foreign_events'. FORK: it, or its server 'name', is to be
  * checked against 'due'. DIVERGE: it has failed that check. FETCH: the candidate of its failover may read cluster
- * 'name'; without a name, that link is dropped. */
+ * 'name'; without a name, that link is dropped. LIFT: its fork moves to fsm_fork_find_continuation(). */
 #define FSM_RING_ACTS(X)                                                                                              \
     X(MOVE, move) X(IDENTIFY, identify) X(REMOVE, remove) X(BOUND, bound) X(OPEN, open) X(SILENT, silent)             \
-    X(EVENTS, events) X(FORK, fork) X(DIVERGE, diverge) X(FETCH, fetch)
+    X(EVENTS, events) X(FORK, fork) X(DIVERGE, diverge) X(FETCH, fetch) X(LIFT, lift)
 #define FSM_ENUM_ITEM_fsm_ring_act(id, text) RING_ACT_##id,
 FSM_ENUM(fsm_ring_act, FSM_RING_ACTS);
 

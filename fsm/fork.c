@@ -179,6 +179,44 @@ void fsm_fork_note_adopted(struct fsm_apply *a, const struct fsm_cluster *primar
     fsm_fork_note(a, primary, plan->target);
 }
 
+/* --- a failover that did not finish --- */
+
+/* True when the failover that has set the fork began in a reign which only 'next' has ended: no other master opened. */
+static bool follows_fork(const struct fsm_state *state, const struct fsm_plan *next, const struct fsm_fork *fork)
+{
+    const struct fsm_plan *plans = fsm_plans_of(state, next->cluster);
+
+    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
+        if (p->token == 0 || p->cluster != next->cluster || p->kind != PLAN_FAILOVER) continue;
+        if (p->token > fork->since || !text_equal(p->target, fork->at)) continue;
+        for (const struct fsm_reign *r = next->ended_reigns; r < next->ended_reigns + next->ended_reigns_n; r++) {
+            if (!r->loss_accepted && r->epoch < p->epoch) return true;
+        }
+    }
+    return false;
+}
+
+const struct fsm_plan *fsm_fork_find_continuation(const struct fsm_state *state, const struct fsm_cluster *cluster)
+{
+    const struct fsm_fork *fork = &cluster->fork;
+
+    /* With another cause its data may be wrong, or half undone. */
+    if (fork->stage != FORK_DIVERGED || !text_equal(fork->why, FSM_KEEPS_OWN_WRITES)) return NULL;
+    if (cluster->plan != 0) return NULL; /* The check that has saved the tail must not undo it after all. */
+    if (fsm_job_runs(&cluster->servers[cluster->master].job)) return NULL; /* Its rebuild has begun. */
+    const struct fsm_cluster *primary = fsm_site_primary(state, cluster);
+    if (primary == NULL || !fsm_fork_is_settled(state, cluster)) return NULL;
+    uint8_t place = fsm_cluster_index(state, primary);
+    const struct fsm_plan *plans = fsm_plans_of(state, place);
+    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
+        if (p->cluster != place || p->kind != PLAN_FAILOVER || p->token <= fork->since) continue;
+        if (p->from != p->to || p->to != primary->master || p->step_at[STEP_REPOINT].us == 0) continue;
+        if (p->token < cluster->last_forked) continue; /* A later master may lack some of its target. */
+        if (follows_fork(state, p, fork)) return p;
+    }
+    return NULL;
+}
+
 /* --- commands --- */
 
 /* The state cannot compare positions, so the leader says who is concerned, and when a fork moves back. */
@@ -203,6 +241,18 @@ enum fsm_code fsm_fork_apply(struct fsm_apply *a, struct fsm_cluster *cluster)
     } else {
         diverge(a, cluster, server, c->evidence);
     }
+    return FSM_OK;
+}
+
+/* It is a new fork: the site is checked again, and what was saved for the old one is not undone. */
+enum fsm_code fsm_fork_lift(struct fsm_apply *a, struct fsm_cluster *cluster)
+{
+    const struct fsm_plan *next = fsm_fork_find_continuation(a->state, cluster);
+
+    if (next == NULL) return FSM_REFUSE(a, FSM_STALE, "%s cannot be checked again", cluster->name);
+    cluster->fork = (struct fsm_fork){.was_primary = cluster->fork.was_primary};
+    mark_site(a, cluster, next->target);
+    FSM_TEXT_SET(cluster->last_fork, next->target); /* Else the fork would move back. */
     return FSM_OK;
 }
 

@@ -27,6 +27,14 @@ static inline const struct fsm_fork *fsm_fork_of(const struct fsm_cluster *clust
 /* False while the primary of its set may still move the fork. */
 bool fsm_fork_is_settled(const struct fsm_state *state, const struct fsm_cluster *cluster);
 
+/* Why a site has diverged although nothing is wrong with its data. It is stored, and recognised by its text. */
+#define FSM_KEEPS_OWN_WRITES                                                                                          \
+    "a failover of the primary site began without writes of this site; they are not undone, since they may come "    \
+    "again and would then be skipped"
+/* For such a site: the plan by which the old master has continued, since that failover did not finish. NULL: there is
+ * none, or the fork must stay. */
+const struct fsm_plan *fsm_fork_find_continuation(const struct fsm_state *state, const struct fsm_cluster *cluster);
+
 /* --- for the other files of fsm/ --- */
 
 /* After fsm_site_set_primary() in a site failover. The position comes when the new primary has caught up. */
@@ -43,6 +51,8 @@ void fsm_fork_outdate_copies(struct fsm_apply *a, struct fsm_cluster *cluster);
 struct fsm_fork *fsm_fork_change(struct fsm_cluster *cluster, uint8_t server);
 /* RING_ACT_FORK and RING_ACT_DIVERGE. */
 enum fsm_code fsm_fork_apply(struct fsm_apply *a, struct fsm_cluster *cluster);
+/* RING_ACT_LIFT. */
+enum fsm_code fsm_fork_lift(struct fsm_apply *a, struct fsm_cluster *cluster);
 /* FSM_OK, or the refusal of the plan that is to begin. */
 enum fsm_code fsm_fork_check_plan(struct fsm_apply *a, const struct fsm_cluster *cluster);
 

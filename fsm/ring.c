@@ -145,6 +145,7 @@ enum fsm_code fsm_apply_ring(struct fsm_apply *a)
     if (cluster == NULL) return FSM_NOT_FOUND;
     if (c->act == RING_ACT_MOVE) return move(a, cluster);
     if (c->act == RING_ACT_FORK || c->act == RING_ACT_DIVERGE) return fsm_fork_apply(a, cluster);
+    if (c->act == RING_ACT_LIFT) return fsm_fork_lift(a, cluster);
     if (c->act == RING_ACT_BOUND) return bound(a, cluster);
     if (c->act == RING_ACT_FETCH) return note_fetch(a, cluster);
     if (c->act == RING_ACT_OPEN || c->act == RING_ACT_SILENT) return note_open(a, cluster, c->act == RING_ACT_OPEN);

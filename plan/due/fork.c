@@ -212,6 +212,26 @@ bool fork_move_back(struct work *w)
     return move_back(w, w->cluster->master);
 }
 
+/* True when it proposed. */
+static bool lift(struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_plan *next = fsm_fork_find_continuation(w->in->state, c);
+    if (next == NULL) return false;
+    /* The check has dropped the link of this head, so that tail is all that it has. */
+    const struct fsm_salvage *saved = fsm_salvage_of_discard(w->in->state, c, c->master);
+    if (saved == NULL) return false;
+    /* MariaDB: the candidate has used the same numbers. A head that has more from the old master has none of those. */
+    uint32_t old_id = w->in->state->clusters[next->cluster].servers[next->to].server_id;
+    if (traits_of(c)->has_gtid_domains && !position_is_ahead(c->flavour, saved->tail.until, c->fork.at, old_id)) {
+        return false;
+    }
+    MARK(fork_is_lifted);
+    (void)propose(w, RING_ACT_LIFT, c, c->master);
+    WORK_WHY(w, "%s is to be checked again, since the old master of the primary site has continued", c->name);
+    return true;
+}
+
 /* --- beginning --- */
 
 static bool awaits_check(const struct fsm_fork *fork)
@@ -247,7 +267,8 @@ static bool executes_last_copy(const struct work *w)
 bool fork_begin(struct work *w)
 {
     const struct fsm_cluster *c = w->cluster;
-    if (!awaits_check(&c->fork) || c->epoch == 0 || c->paused || fsm_is_in_place(c)) return false;
+    if (c->epoch == 0 || c->paused || fsm_is_in_place(c)) return false;
+    if (!awaits_check(&c->fork)) return lift(w);
     bool is_undoing = c->fork.stage == FORK_UNDOING;
     if (!is_undoing && (!has_head(w) || !fsm_fork_is_settled(w->in->state, c))) return false;
     if (!is_undoing && executes_last_copy(w)) return false;

@@ -33,7 +33,7 @@ void fork_propose_diverged(struct work *w, uint8_t server, const char *why);
 /* Moves a fork back when a later failover has lost transactions from before it. True when it proposed. */
 bool fork_move_back(struct work *w);
 
-/* Begins the check of w's cluster. True while no other plan but CLOSE may begin. */
+/* Begins the check of w's cluster, or lifts its fork for another one. True while no other plan but CLOSE may begin. */
 bool fork_begin(struct work *w);
 /* Begins that of a server which has missed it. */
 void fork_begin_latecomer(struct work *w);

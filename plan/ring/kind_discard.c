@@ -232,8 +232,7 @@ static void save(struct work *w, const char *kept)
         else if (is_latecomer(w) && returning_is_tail_back(w, master, kept))
             give_up_for_good(w, RETURNING_TAIL_IS_BACK);
         else if (is_for_fork(w) && fork_may_get_own_back(w, master, kept))
-            give_up_for_good(w, "a failover of the primary site began without writes of this site; they are not "
-                                "undone, since they may come again and would then be skipped");
+            give_up_for_good(w, FSM_KEEPS_OWN_WRITES);
         else (void)work_advance(w, STEP_CATCH_UP);
     } else if (work_is_done(w, master, VERB_FETCH_TAIL)) {
         const char *problem = saving_propose(w, saved, work_outcome(w, master, VERB_FETCH_TAIL));

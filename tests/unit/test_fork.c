@@ -176,6 +176,55 @@ static void the_earliest_fork_counts_for_each_server(void **state)
     assert_int_equal(shop->fork.stage, FORK_DIVERGED);
 }
 
+/* A failover of east that has ended, in a free slot. */
+static struct fsm_plan *add_failover(struct fixture *x, uint8_t to, const char *target)
+{
+    uint8_t place = fsm_cluster_index(x->state, east);
+    struct fsm_plan *p = &x->state->plans[fsm_plans_of(x->state, place) - x->state->plans];
+    while (p->token != 0) p++;
+    *p = (struct fsm_plan){.kind = PLAN_FAILOVER, .cluster = place, .from = DB1, .to = to, .epoch = ++east->epoch_used};
+    p->token = fsm_token_at(x->state, next_commit(x).index);
+    FSM_TEXT_SET(p->target, target);
+    return p;
+}
+
+static void a_fork_is_lifted_only_when_no_other_master_has_opened(void **state)
+{
+    struct fixture *x = make_set(state);
+    struct fsm_plan *failed = add_failover(x, DB2, "0-21-50");
+    struct fsm_apply a = next_commit(x);
+    fsm_fork_note(&a, east, failed->target);
+    shop->fork = (struct fsm_fork){.stage = FORK_DIVERGED, .since = shop->last_forked, .at = "0-21-50",
+                                   .why = FSM_KEEPS_OWN_WRITES};
+    struct fsm_plan *next = add_failover(x, DB1, "0-1-100");
+    next->ended_reigns[next->ended_reigns_n++] = east->reigns[0];
+    assert_null(fsm_fork_find_continuation(x->state, shop)); /* It has not opened. */
+    next->step_at[STEP_REPOINT].us = 1;
+    assert_ptr_equal(fsm_fork_find_continuation(x->state, shop), next);
+
+    next->ended_reigns[0].epoch = failed->epoch; /* The candidate has opened. */
+    assert_null(fsm_fork_find_continuation(x->state, shop));
+    next->ended_reigns[0] = east->reigns[0];
+    FSM_TEXT_SET(shop->fork.at, "0-21-40"); /* An earlier failover has set the fork. */
+    assert_null(fsm_fork_find_continuation(x->state, shop));
+    FSM_TEXT_SET(shop->fork.at, failed->target);
+    shop->last_forked = next->token + 1; /* Another one has followed. */
+    assert_null(fsm_fork_find_continuation(x->state, shop));
+    shop->last_forked = shop->fork.since;
+    FSM_TEXT_SET(shop->fork.why, "a row is not as it was logged");
+    assert_null(fsm_fork_find_continuation(x->state, shop));
+    FSM_TEXT_SET(shop->fork.why, FSM_KEEPS_OWN_WRITES);
+
+    a = next_commit(x);
+    assert_int_equal(fsm_fork_lift(&a, shop), FSM_OK);
+    assert_int_equal(shop->fork.stage, FORK_UNCHECKED);
+    assert_string_equal(shop->fork.at, "0-1-100");
+    assert_true(shop->fork.since > next->token); /* What was saved before is not undone. */
+    struct work w = work_of(x);
+    assert_false(fork_move_back(&w));
+    assert_int_equal(fsm_fork_lift(&a, shop), FSM_STALE);
+}
+
 static void a_former_master_keeps_nothing_beyond_the_fork(void **state)
 {
     struct fixture *x = *state;
@@ -326,6 +375,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         FSM_TEST(positions_are_judged_with_their_server_ids),
         FSM_TEST(the_earliest_fork_counts_for_each_server),
+        FSM_TEST(a_fork_is_lifted_only_when_no_other_master_has_opened),
         FSM_TEST(a_former_master_keeps_nothing_beyond_the_fork),
         FSM_TEST(a_forked_site_gets_no_source_and_no_new_head_during_its_undo),
         FSM_TEST(a_server_that_misses_the_undo_is_compared_in_full),
