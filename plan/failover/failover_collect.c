@@ -43,10 +43,24 @@ static bool has_row_of_candidate(const struct work *w, const struct fsm_channel 
     return false;
 }
 
+/* What other sites wrote before this one became primary is its history too, and a lagging candidate may lack it. */
+static bool has_more_of_former_site(const struct work *w, const struct fsm_channel *channel)
+{
+    const struct fsm_cluster *reader = fsm_cluster_find(w->in->state, channel->spec.to);
+    char handed_over[FSM_GTID_SIZE];
+    if (reader == NULL || !fsm_site_is_same_set(reader, w->cluster)) return false;
+    (void)TEXT_COPY(handed_over, w->cluster->site.due);
+    if (!position_intersect(w->cluster->flavour, handed_over, channel->received)) return false;
+    if (position_contains(w->cluster->flavour, w->plan->target, handed_over)) return false;
+    MARK(collect_lacks_writes_of_former_site);
+    return true;
+}
+
 static bool has_more(const struct work *w, const struct fsm_channel *channel)
 {
     char own[FSM_GTID_SIZE];
     if (w->plan->from == w->plan->to) return has_row_of_candidate(w, channel); /* It has all that it sent itself. */
+    if (has_more_of_former_site(w, channel)) return true;
     if (!ring_part(w->in->state, ring_one(w->in->cluster), channel->received, own)) return false;
     return !position_contains(w->cluster->flavour, w->plan->target, own);
 }

@@ -100,6 +100,8 @@ bool ring_want(const struct fsm_state *state, uint8_t sink, const char *has, cha
     char unwanted[FSM_GTID_SIZE], wanted[FSM_GTID_SIZE];
     if (!ring_part(state, strangers, offered, unwanted) || !ring_rest(state, strangers, offered, wanted)) return false;
     (void)text_copy(offered, FSM_GTID_SIZE, wanted);
-    if (traits_of_flavour(flavour)->has_gtid_domains) return drop_reached(has, offered);
-    return position_contains(flavour, has, unwanted);
+    if (!traits_of_flavour(flavour)->has_gtid_domains) return position_contains(flavour, has, unwanted);
+    /* A primary site builds on what the former ones wrote: without that the rest would leave a hole. */
+    if (!position_intersect(flavour, unwanted, state->clusters[sink].site.due)) return false;
+    return position_add(flavour, offered, unwanted) && drop_reached(has, offered);
 }
