@@ -27,26 +27,29 @@ static void add_backup(const struct donor *d, struct text *t)
               d->name, d->host, d->port);
 }
 
+/* After a plain --initialize root could do nothing: its password is expired, and super_read_only of the option file
+ * forbids to change it. So root begins without a password, can log in only on that host, and gets one at once. */
 static void add_clone(const struct donor *d, const struct view_facts *f, struct text *t)
 {
     const char *source = words_for(f, WORD_SOURCE);
-    text_addf(t, "2. Run mysqld --no-defaults --initialize --user=mysql --datadir=DIR (add your"
+    text_addf(t, "2. Run mysqld --no-defaults --initialize-insecure --user=mysql --datadir=DIR (add your"
                  " lower_case_table_names and innodb_page_size). Start it with its option file, its old"
                  " mysqld-auto.cnf if it had one, and event_scheduler=OFF.\n"
                  "3. On %s, once: INSTALL PLUGIN clone SONAME 'mysql_clone.so'. ADMIN is an account of yours there"
-                 " with BACKUP_ADMIN. As root on the new server:\n"
-                 "   SET GLOBAL super_read_only=0; INSTALL PLUGIN clone SONAME 'mysql_clone.so';\n"
+                 " with BACKUP_ADMIN. On the new server, as root, which has no password until you run this:\n"
+                 "   SET GLOBAL super_read_only=0; ALTER USER USER() IDENTIFIED BY 'SECRET';"
+                 " INSTALL PLUGIN clone SONAME 'mysql_clone.so';\n"
                  "   SET GLOBAL clone_valid_donor_list='%s:%u'; CLONE INSTANCE FROM 'ADMIN'@'%s':%u IDENTIFIED BY"
                  " 'SECRET';\n",
               d->name, d->host, d->port, d->host, d->port);
     text_addf(t, "4. Start it again (error 3707 asks for that). USER is the shared replication account in the"
-                 " credentials file. As root there:\n"
+                 " credentials file. As root there, now with the password that root has on %s:\n"
                  "   SET GLOBAL super_read_only=0; SET sql_log_bin=0; DROP TABLE IF EXISTS regent.fence; SET GLOBAL"
                  " super_read_only=1;\n"
                  "   %s TO %s_HOST='%s', %s_PORT=%u, %s_USER='USER', %s_PASSWORD='PASSWORD', %s_SSL=1,"
                  " %s_AUTO_POSITION=1, %s_HEARTBEAT_PERIOD=0.25, %s_CONNECT_RETRY=1, %s_RETRY_COUNT=86400; START %s;\n",
-              words_for(f, WORD_CHANGE_SOURCE), source, d->host, source, d->port, source, source, source, source,
-              source, source, source, words_for(f, WORD_REPLICA));
+              d->name, words_for(f, WORD_CHANGE_SOURCE), source, d->host, source, d->port, source, source, source,
+              source, source, source, source, words_for(f, WORD_REPLICA));
 }
 
 void plan_report_rebuild(const struct fsm_cluster *cluster, const struct view *view, const char *server, struct text *t)

@@ -1,4 +1,5 @@
 """What only the operator of MySQL servers meets: its traps in `regent cluster check`, its option file, a rebuild."""
+import getpass
 import json
 import re
 import shutil
@@ -107,8 +108,9 @@ def test_documented_file_and_printed_rebuild(scene):
     lines = re.findall(r"^   (.*;)$", steps.replace("'PASSWORD'", repr(cluster.secrets["replication_password"])), re.M)
     replica.stop()
     shutil.rmtree(replica.data)
-    replica.start("--initialize-insecure")
-    assert replica.process.wait(300) == 0
+    options = re.search(r"Run mysqld (.*) --user=mysql --datadir=DIR", steps)[1].split()
+    subprocess.run([mysql.program(), *options, f"--user={getpass.getuser()}", f"--datadir={replica.data}",
+                    "--innodb-use-native-aio=0"], timeout=300, check=True)
     replica.start()
     replica.wait_ready()
     master.type(re.search(r"once: (.*)\. ADMIN", steps)[1])
