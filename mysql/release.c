@@ -44,7 +44,10 @@ static const char *why_kept(const struct release *release, enum word word, const
     bool waits_more = (word == WORD_SOURCE_ENABLED && text_equal(was, "ON")) ||
                       (word == WORD_WAIT_COUNT && awaits_acks && !text_equal(was, "1"));
     bool is_needed = word == WORD_REPLICA_ENABLED && release_keeps_acker(release);
+    /* OFF may be from its time as master, or have come with a copy of another server. */
+    bool lets_admins_write = word == WORD_READ_ONLY && text_equal(was, "OFF");
 
+    if (lets_admins_write) return "it is a replica, and administrators could write there";
     if (waits_more) return "that could block commits when no semi-sync replica is attached";
     return is_needed && text_equal(was, "OFF") ? "the master still waits for its acknowledgements" : NULL;
 }

@@ -3,7 +3,8 @@
  *
  * Each statement is guarded as those of a verb are (S3), by the token of the removal. Storing it keeps late statements
  * of the managers out; a cluster that is added again stores a greater one, which keeps these out.
- * No commit may come to wait: semi-sync is never switched on, and an acker stays one while its master waits for it. */
+ * No commit may come to wait: semi-sync is never switched on, and an acker stays one while its master waits for it.
+ * No replica is opened: super_read_only is never switched off. */
 #ifndef REGENT_MYSQL_RELEASE_H
 #define REGENT_MYSQL_RELEASE_H
 

@@ -69,7 +69,7 @@ static void write_by_hand(const struct release *release, struct text *sql)
 {
     text_addf(sql, "SET @sql = (SELECT CONCAT('SET ', GROUP_CONCAT('GLOBAL ', name, ' = ', was ORDER BY name)) FROM"
                    " regent.former WHERE CONCAT(name, was) REGEXP '^[[:alnum:]_]+$' AND CONCAT(name, '=', was) NOT"
-                   " REGEXP '(source_enabled|master_enabled|read_only)=ON|count=(?!1$)%s');\n"
+                   " REGEXP '(source|master)_enabled=ON|read_only=|count=(?!1$)%s');\n"
                    "PREPARE former FROM @sql;\nEXECUTE former;\n",
               release_keeps_acker(release) ? "|(replica|slave)_enabled" : "");
 }

@@ -52,6 +52,24 @@ def test_epochs_continue_after_the_next_add(scene, keeps_fence):
 
 
 @pytest.mark.only_in_full
+@pytest.mark.mysql_in_full
+def test_replicas_keep_super_read_only(scene):
+    """The first master has saved OFF, and so has each copy of it. One of them is restored by hand."""
+    stage = Stage(scene, servers_n=3)
+    stage.set_up()
+    old, new, third = stage.cluster.servers
+    stage.group.regent("switchover", "shop", "--yes", seconds=60)
+    stage.wait_whole(new, old, 60)
+    third.force("UPDATE regent.former SET was = 'OFF' WHERE name = 'super_read_only'",
+                "UPDATE regent.fence SET identity = 'another'", logged=False)
+    _, out, _ = stage.group.regent("cluster", "remove", "shop")
+    third.type(*(line for line in out.split("Run on db3:\n")[1].splitlines() if line.startswith("    ") and
+                 "former" in line))
+    assert [s.value("@@super_read_only") for s in (old, new, third)] == [1, 0, 1]
+    assert "db1: super_read_only is not set back to OFF, on purpose" in out
+
+
+@pytest.mark.only_in_full
 def test_former_acker_is_no_acker_after_the_next_add(scene):
     """It still has its semi-sync flag, and another backup is declared: Regent makes it a plain replica."""
     stage = Stage(scene, servers_n=3)
