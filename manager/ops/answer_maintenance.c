@@ -97,14 +97,19 @@ static void say_released(const struct fsm_cluster *cluster, bool was_set, struct
     fsm_brake_describe(cluster, other, t);
 }
 
-static void say_ended(const struct fsm_cluster *cluster, const char *name, bool was_on, struct text *t)
+/* It must not say that a server is back: Regent has not looked at it yet. 'server' is NULL for the cluster. */
+static void say_ended(const struct fsm_cluster *cluster, const char *server, bool was_on, struct text *t)
 {
-    text_addf(t, "%s %s in maintenance", name, was_on ? "is no longer" : "was not");
-    if (fsm_window_runs(&cluster->window)) text_addf(t, "; the cluster %s still is", cluster->name);
+    const char *name = server != NULL ? server : cluster->name;
+    if (was_on) text_addf(t, "the maintenance of %s has ended", name);
+    else text_addf(t, "%s was not in maintenance", name);
+    if (fsm_window_runs(&cluster->window)) text_addf(t, "; the cluster %s still is in maintenance", cluster->name);
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
-        if (fsm_window_runs(&cluster->servers[i].window)) text_addf(t, "; %s still is", cluster->servers[i].name);
-        if (cluster->servers[i].stopped == fsm_thread_none) continue;
-        text_addf(t, "; %s was stopped by hand, and stays so", cluster->servers[i].name);
+        const struct fsm_server *s = &cluster->servers[i];
+        if (s->window.phase == WINDOW_RETURNING && server != NULL && text_equal(s->name, server))
+            text_addf(t, "; Regent checks %s before it takes it back", s->name);
+        if (fsm_window_runs(&s->window)) text_addf(t, "; %s still is in maintenance", s->name);
+        if (s->stopped != fsm_thread_none) text_addf(t, "; %s was stopped by hand, and stays so", s->name);
     }
 }
 
@@ -117,8 +122,7 @@ void answer_maintenance_applied(const struct answer_world *w, const struct clien
     struct text t = TEXT_ON(a->text);
     const char *server = named.server[0] != '\0' ? named.server : NULL;
     if (r->op == CLIENT_ACK) say_released(cluster, result->value != 0, &t);
-    if (r->op == CLIENT_MAINTENANCE_OFF)
-        say_ended(cluster, server != NULL ? server : cluster->name, result->value != 0, &t);
+    if (r->op == CLIENT_MAINTENANCE_OFF) say_ended(cluster, server, result->value != 0, &t);
     json_t *json = json_pack("{s:s, s:I, s:b, s:s, s:s?}", "result", fsm_code_name(FSM_OK), "index",
                              (json_int_t)result->index, "repeated", (int)result->repeated, "cluster", cluster->name,
                              "server", server);

@@ -192,6 +192,8 @@ static void maintenance_names_its_steps(void **state)
     assert_step(request(CLIENT_MAINTENANCE_OFF, "db4"), "nothing changes");
     assert_int_equal(real(request(CLIENT_MAINTENANCE_ON, "db4")), CLIENT_OK);
     assert_step(request(CLIENT_MAINTENANCE_OFF, "db4"), "db4 follows db1");
+    assert_int_equal(real(request(CLIENT_MAINTENANCE_OFF, "db4")), CLIENT_OK);
+    assert_string_equal(answer.text, "the maintenance of db4 has ended; Regent checks db4 before it takes it back");
 }
 
 static void master_that_cannot_hand_over_is_refused(void **state)
