@@ -307,6 +307,7 @@ void repair_all(struct run *run)
         endpoint.port = r->endpoint.port;
         endpoint.init_sql = settings;
         x.replica = r;
+        r->is_repair_tried = true;
         session_open(&x.control, &endpoint, run->flavour);
         repair_server(&x);
         session_drop(&x.control);

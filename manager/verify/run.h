@@ -55,6 +55,7 @@ struct server {
     bool differed;
     const char *differed_in; /* "": several tables. */
     bool has_seen_old, has_gap;
+    bool is_repair_tried; /* If differences are left, a note says why. */
     unsigned differences_n;
     struct difference *differences; /* [RUN_DIFFERENCES_MAX] */
 };

@@ -75,8 +75,8 @@ static json_t *server_entry(const struct run *run, const struct server *s)
     bool is_all_left_out = run->tables_n == 0 && run->left_out_n > 0;
     bool is_out = s->is_out || is_all_left_out || run->failure[0] != '\0';
     const char *state = rest_n > 0 ? "differs" : s->differences_n > 0 ? "repaired" : is_out ? "left_out" : "same";
-    return json_pack("{s:s, s:s, s:i, s:i}", "name", s->name, "state", state, "found", (int)s->differences_n,
-                     "repaired", (int)(s->differences_n - rest_n));
+    return json_pack("{s:s, s:s, s:i, s:i, s:b}", "name", s->name, "state", state, "found", (int)s->differences_n,
+                     "repaired", (int)(s->differences_n - rest_n), "repair_tried", s->is_repair_tried);
 }
 
 /* The longest list loses its last entries. */

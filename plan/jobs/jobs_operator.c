@@ -50,6 +50,8 @@ static bool has_become_acker(const struct work *w, uint8_t server)
     return fsm_set_has(fsm_reign_awaited(c, fsm_reign_current(c)), server);
 }
 
+static const char lacks_agent[] = "it has no agent: start regent-agent on its host; see regent agent list";
+
 static const char *judge_begin(const struct work *w, uint8_t server, bool anyway, struct fsm_cmd_job *job)
 {
     const struct host_view *host = w->in->hosts[server];
@@ -57,7 +59,7 @@ static const char *judge_begin(const struct work *w, uint8_t server, bool anyway
     bool is_master = server == w->cluster->master && !site_copy_is_for(w, server);
     if (job->kind == JOB_REBUILD && is_master) return problem; /* No agent would help. */
     if (host != NULL && jobs_agent_problem(w, server) != NULL) return jobs_agent_problem(w, server);
-    if (jobs_agent(w, server) == NULL) return "it has no agent: start regent-agent on its host; see regent agent list";
+    if (jobs_agent(w, server) == NULL) return lacks_agent;
     if (uses_store(w, job) && !host->report.can_use_store) return "its agent is too old for a store: upgrade it";
     if (problem != NULL || fsm_job_is_in_the_way(&w->cluster->servers[server].job)) return problem;
     if (job->kind != JOB_PAUSE && host->report.package_problem[0] != '\0') return host->report.package_problem;
@@ -98,6 +100,12 @@ enum fsm_code jobs_judge(const struct plan_input *input, bool anyway, struct fsm
     text_add(&text, "by an operator");
     if (job->kind == JOB_REBUILD) text_addf(&text, "; the data comes from %s%s", job->peer, job->backup);
     if (problem == NULL) return FSM_OK;
+    /* The steps by hand copy the master. */
+    if (problem == lacks_agent && job->kind == JOB_REBUILD && server != w.cluster->master) {
+        WORK_WHY(&w, "%s: it has no agent: start regent-agent on its host, or rebuild it by hand: regent server rejoin "
+                     "%s %s --rebuild", job->server, w.cluster->name, job->server);
+        return FSM_UNSAFE;
+    }
     bool may_be_lost = problem == rebuild_lacks_master && job->backup[0] != '\0';
     WORK_WHY(&w, "%s: %s%s", job->server, problem,
              may_be_lost ? ". If all data is lost, --accept-loss takes the whole cluster back to this backup" : "");

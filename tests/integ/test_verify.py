@@ -485,6 +485,7 @@ def test_many_rows_differ(lab):
     result = lab.verify("--repair", code=1)
     assert found(result) == [("db3", "lab.t", "missing", "400", "1600"), ("db3", "lab.u", "extra", "2", "2000")]
     assert result["notes"] == ["lab.u on db3 was not repaired: too many rows differ: rebuild the server"]
+    assert [s["name"] for s in result["servers"] if s["repair_tried"]] == ["db3"]
     assert "1,000 rows differ" in result["left_out"][0]["reason"]
     assert rows_of(lab.db3, "t") == rows_of(lab.master, "t") and len(rows_of(lab.db3, "u")) == 3000
 

@@ -291,6 +291,7 @@ static void agent_between_two_connections_is_waited_for(void **state)
     for (unsigned i = DB1; i <= DB4; i++) hosts[i].age_ms = 6000;
     assert_both_refused(add, "there is no donor");
     assert_both_refused(request(CLIENT_JOB, "db4"), "it has no agent");
+    assert_has(answer.text, "by hand: regent server rejoin shop db4 --rebuild");
 
     for (unsigned i = DB1; i <= DB4; i++) hosts[i].is_connected = true, hosts[i].age_ms = 0;
     hosts[STRAY].is_connected = false;

@@ -14,6 +14,7 @@
 #include "cmd/regent/render/render_plan.c"
 #include "cmd/regent/render/render_status.c"
 #include "cmd/regent/render/render_text.c"
+#include "cmd/regent/render/render_verify.c"
 #include "tests/unit/handmade.h"
 
 /* What a renderer writes. */
@@ -329,6 +330,24 @@ static void any_json_is_survived(void **unused)
     }
 }
 
+static void a_repair_that_has_failed_is_not_advised(void **unused)
+{
+    (void)unused;
+    for (int is_tried = 0; is_tried < 2; is_tried++) {
+        struct page p = page_new(false);
+        json_t *answer = json_pack("{s:s, s:{s:s, s:s, s:[{s:s, s:s, s:b}]}}", "cluster", "shop", "verification",
+                                   "state", "differs", "master", "db1", "servers", "name", "db3", "state", "differs",
+                                   "repair_tried", is_tried);
+        page_open(&p);
+        render_verification(&p.style, answer);
+        const char *text = page_text(&p);
+        assert_int_equal(strstr(text, "regent verify shop --repair") == NULL, is_tried);
+        assert_non_null(strstr(text, "without an agent: regent server rejoin shop db3 --rebuild"));
+        free(p.text);
+        json_decref(answer);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -344,6 +363,7 @@ int main(void)
         cmocka_unit_test(colours_only_when_asked),
         cmocka_unit_test(no_escape_from_a_server),
         cmocka_unit_test(rings_end),
+        cmocka_unit_test(a_repair_that_has_failed_is_not_advised),
         cmocka_unit_test(any_json_is_survived),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

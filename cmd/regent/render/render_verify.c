@@ -92,8 +92,14 @@ static void render_advice_on_servers(const struct style *s, const char *cluster,
         if (json_integer_value(json_object_get(server, "repaired")) > 0)
             fprintf(s->out, "The old rows of %s are saved in its table regent.replaced.\n", name);
         if (!text_equal(field(server, "state"), "differs") || text_equal(field(v, "state"), "running")) continue;
-        fprintf(s->out, "If %s has the right data: regent verify %s%s%s --repair, or regent server rebuild %s %s\n",
-                field(v, "master"), cluster, table[0] != '\0' ? " --table " : "", table, cluster, name);
+        if (flag_at(server, "repair_tried")) {
+            fprintf(s->out, "%s still differs, for the reason above.\n", name);
+        } else {
+            fprintf(s->out, "If %s has the right data, repair %s: regent verify %s%s%s --repair\n", field(v, "master"),
+                    name, cluster, table[0] != '\0' ? " --table " : "", table);
+        }
+        fprintf(s->out, "To rebuild it instead: regent server rebuild %s %s; without an agent: regent server rejoin %s "
+                        "%s --rebuild\n", cluster, name, cluster, name);
     }
 }
 
