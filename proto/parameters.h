@@ -111,7 +111,7 @@ OPTION(ONE_SERIES, FLAG, one_series, "one-series", NULL,
        "all MySQL servers are of one series, such as 8.4: grant no SUPER")
 OPTION(ROTATE, FLAG, rotate, "rotate", NULL, "give the accounts of a declared cluster new passwords")
 OPTION(CONFIG, TEXT, config, "config", "PATTERN",
-       "the managers' configuration on their hosts; by default /etc/regent/regentd.yaml")
+       "the managers' configuration on their hosts, a path or a quoted glob; by default /etc/regent/regentd.yaml")
 OPTION(APPLY, FLAG, apply, "apply", NULL,
        "run the statements on the master, as an administrator whose login is asked for")
 OPTION(WRITE, TEXT, write, "write", "FILE", "write the cluster file there, unless it exists")

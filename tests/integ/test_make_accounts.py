@@ -29,6 +29,11 @@ def accounts(*arguments):
                           timeout=60, check=False, stdin=subprocess.DEVNULL)
 
 
+def test_the_name_of_a_cluster_in_place_of_its_file():
+    done = accounts("shop", "--apply")
+    assert done.returncode == 1 and "take a cluster file" in done.stderr and "regent cluster show shop" in done.stderr
+
+
 class Bare(Cluster):
     """A master and its backup without the accounts of Regent."""
 

@@ -362,6 +362,11 @@ enum client_code run_cluster_accounts(const struct cli *cli)
         return refuse(CLIENT_USAGE, "`cluster accounts` wants --sql, to print the statements, or --apply, to run them");
     }
     int rv = config_read_cluster(&job.spec, cli->args[0], &e);
+    if (rv == -ENOENT && strpbrk(cli->args[0], "/.") == NULL) {
+        rv = err_set(&e, rv, "there is no file %s: --sql and --apply take a cluster file, and only --rotate the name "
+                             "of a cluster. `regent cluster show %s` prints the file of a declared one", cli->args[0],
+                     cli->args[0]);
+    }
     if (rv == 0 && job.spec.flavour == FLAVOUR_NDB && cli->apply) {
         rv = err_set(&e, -EINVAL, "an NDB cluster has no master from which accounts replicate: run the statements of "
                                   "--sql on each SQL node");
