@@ -136,8 +136,8 @@ const char *proof_source_problem(const struct view_facts *facts);
 const char *proof_master_problem(const struct view_facts *facts, uint8_t k);
 
 /* Appends why scheduled events do not run on 'server', or would not after a failover, and what to do; nothing when all
- * is well or not known. */
-void plan_report_events(const struct fsm_cluster *cluster, const struct view *view,
+ * is well or not known. True: the operator is to alter events. */
+bool plan_report_events(const struct fsm_cluster *cluster, const struct view *view,
                         const struct plan_input *in /* may be NULL */, uint8_t server, struct text *t);
 
 #endif

@@ -139,27 +139,30 @@ uint32_t events_count_stopped_by_move(const struct work *standby)
     return master != NULL && master->scheduler && head != NULL && !head->scheduler ? master->on_n : 0;
 }
 
-void plan_report_events(const struct fsm_cluster *cluster, const struct view *view, const struct plan_input *in,
+/* A probe reads only hashes of their names. */
+#define EVENTS_ALTER "ALTER DEFINER='USER'@'HOST' EVENT DATABASE.NAME"
+
+bool plan_report_events(const struct fsm_cluster *cluster, const struct view *view, const struct plan_input *in,
                         uint8_t server, struct text *t)
 {
     const struct work w = {.in = in, .cluster = cluster};
-    if (cluster->epoch == 0 || cluster->master >= cluster->servers_n || server >= cluster->servers_n) return;
+    if (cluster->epoch == 0 || cluster->master >= cluster->servers_n || server >= cluster->servers_n) return false;
     const struct view_events *here = last_read(view, server), *master = last_read(view, cluster->master);
     const struct view_facts *f = words_speaker(cluster, view, server);
     const struct view_events *own = &evidence_self(view, server)->facts.events;
     uint32_t unmovable_n = events_count_unmovable(own);
     if (server == cluster->master && unmovable_n > 0) {
         text_addf(t, "its %u scheduled events would stop with a failover: " EVENTS_TOO_MANY, unmovable_n);
-        return;
+        return false;
     }
     if (events_are_too_many(own)) here = own; /* Its counts are right. */
-    if (here == NULL) return;
+    if (here == NULL) return false;
     uint32_t idle_n = server == cluster->master ? here->parked_n : 0;
     if (in != NULL) idle_n = events_count_idle(&w, idle_n);
     else if (cluster->channels_n > 0) idle_n = 0;
     if (idle_n > 0) {
         text_addf(t, "%u scheduled events do not run: they are %s since it was a replica (SHOW "
-                     "EVENTS). ALTER DEFINER=... EVENT ... ENABLE those that are to run, DISABLE the others",
+                     "EVENTS). " EVENTS_ALTER " ENABLE those that are to run, DISABLE the others",
                   idle_n, words_for(f, WORD_PARKED));
         if (cluster->channels_n > 0 || evidence_self(view, server)->facts.outside_n > 0)
             text_add(t, ", but leave those of other clusters as they are");
@@ -171,13 +174,12 @@ void plan_report_events(const struct fsm_cluster *cluster, const struct view *vi
                      " ON, and in its option file", here->on_n);
     }
     if (!is_to_run && here->on_n > 0) {
-        text_addf(t, "%u scheduled events are ENABLED there as on a master: ALTER DEFINER=... EVENT ... %s with %s"
-                     " (information_schema.EVENTS has their names and definers)",
+        text_addf(t, "%u scheduled events are ENABLED there as on a master: " EVENTS_ALTER " %s with %s",
                   here->on_n, words_for(f, WORD_DISABLE_ON_REPLICA),
                   ADVICE(f, "sql_log_bin = 0, ", ADVICE_BY_FLAVOUR("before its event_scheduler is switched on",
                                                                    "while event_scheduler and super_read_only are OFF"),
                          ""));
-        return;
+        return true;
     }
     uint32_t stopped_n = server == cluster->master ? events_count_stopped_by_move(&w) : 0;
     if (stopped_n > 0) {
@@ -189,4 +191,5 @@ void plan_report_events(const struct fsm_cluster *cluster, const struct view *vi
         text_addf(t, "its event_scheduler is OFF, so the %u scheduled events of the master would stop with a failover:"
                      " SET GLOBAL event_scheduler = ON, and in its option file", master->on_n);
     }
+    return idle_n > 0;
 }

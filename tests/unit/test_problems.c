@@ -263,6 +263,16 @@ static void reign_rows_denied(void)
     HANDMADE_FACTS(h, DB3, f->reigns_denied = true);
 }
 
+static void events_enabled_on_a_replica(void)
+{
+    HANDMADE_FACTS(h, DB3, (f->events = (struct view_events){.known = true, .on_n = 2}));
+}
+
+static void events_parked_on_the_master(void)
+{
+    HANDMADE_FACTS(h, DB1, (f->events = (struct view_events){.known = true, .scheduler = true, .parked_n = 2}));
+}
+
 static void connecting_after_a_switchover(void)
 {
     h->state.plans[0] = (struct fsm_plan){.token = 100, .kind = PLAN_SWITCHOVER, .state = PLAN_STATE_FINISHED,
@@ -610,6 +620,7 @@ static void situations(void **unused)
         ROW(rebuilt_and_refuses_fence_row),
         ROW(paused_and_quarantined_is_writable), ROW(old_master_is_writable), ROW(not_compared),
         ROW(reign_rows_denied), ROW(connecting_after_a_switchover),
+        ROW(events_enabled_on_a_replica), ROW(events_parked_on_the_master),
         ROW(stopped), ROW(stopped_and_master_down), ROW(stopped_on_error), ROW(stopped_under_an_upgraded_master),
         ROW(stopped_by_an_operator_after_a_halted_restart), ROW(restart_for_options_is_halted),
         ROW(semi_sync_replica_stopped_and_master_down), ROW(slow_failover_and_disk_low),

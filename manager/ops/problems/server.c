@@ -85,8 +85,8 @@ static bool add_denied_reigns(const struct report_cluster *c, uint8_t server, st
     return true;
 }
 
-/* Of a server that does its work. */
-static bool add_findings(const struct report_cluster *c, uint8_t server, struct text *text)
+/* Of a server that does its work. '*alters_events': the only finding asks for ALTER EVENT. */
+static bool add_findings(const struct report_cluster *c, uint8_t server, struct text *text, bool *alters_events)
 {
     if (server == c->cluster->master && (report_stranger(c, text) || add_undeclared_link(c, text))) return true;
     if (report_refused_manager(c, server, text) || add_refused_accounts(c, server, text)) return true;
@@ -95,7 +95,8 @@ static bool add_findings(const struct report_cluster *c, uint8_t server, struct 
     add_idle_applier(c, server, text);
     outside_add_trouble(report_facts(c->view, server), text);
     outside_add_missing(c->cluster, c->view, server, text);
-    plan_report_events(c->cluster, c->view, c->input, server, text);
+    bool is_first = text->len == 0;
+    *alters_events = plan_report_events(c->cluster, c->view, c->input, server, text) && is_first;
     return text->len > 0;
 }
 
@@ -180,8 +181,15 @@ static const char *judge(const struct report_cluster *c, uint8_t server, struct 
     if (observed_is(c, DIAGNOSIS_PROMOTED) && !is_master) return promoted_health(c->cluster, c->view, server, detail);
     health = is_master ? find_master(c, facts, p, detail) : problem_of_replica(c, server, p, detail);
     if (text_equal(health, "ok") && view_is_full(facts)) return find_full(facts, p, detail);
-    if (!text_equal(health, "ok") || !add_findings(c, server, detail)) return health;
-    return quoted("attention", p, detail);
+    bool alters_events = false;
+    if (!text_equal(health, "ok") || !add_findings(c, server, detail, &alters_events)) return health;
+    problem_quote(p, PROBLEM_ATTENTION, detail->base);
+    if (alters_events) {
+        problem_next(p, "List the events on %s: SELECT DEFINER, EVENT_SCHEMA, EVENT_NAME, STATUS FROM "
+                        "information_schema.EVENTS. Then alter each as above, with its own definer: without one it "
+                        "would run as you.", p->subject);
+    }
+    return "attention";
 }
 
 static void find_difference(const struct report_cluster *c, uint8_t server, struct problem *p)
