@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { MARKS_MAX = 512, MARKS_SOONEST_N = 4 };
+enum { MARKS_MAX = 1024, MARKS_SOONEST_N = 4 };
 
 /* Of one mark, in many seeds. */
 struct mark_sum {
