@@ -254,6 +254,17 @@ static void test_all_restart_from_snapshot_and_log(void **state)
     assert_true(f->members[0].restores >= 1);
 }
 
+/* Of the members that run. */
+static void set_election_timeouts(struct fixture *f, unsigned timeout_ms)
+{
+    for (struct member *m = f->members; m < f->members + f->n; m++) {
+        if (m->node == NULL) continue;
+        struct raft *r = &m->node->raft;
+        raft_set_election_timeout(r, timeout_ms);
+        if (raft_state(r) == RAFT_FOLLOWER) r->follower_state.randomized_election_timeout = timeout_ms;
+    }
+}
+
 static void test_leader_that_cannot_read_its_snapshot_stops(void **state)
 {
     struct fixture *f = *state;
@@ -267,6 +278,8 @@ static void test_leader_that_cannot_read_its_snapshot_stops(void **state)
     member_stop(behind);
     fixture_propose(f, 500);
     struct member *leader = fixture_elect(f);
+    /* Else a stall of this machine could make another one the leader, which sends a good snapshot. */
+    set_election_timeouts(f, 2 * WAIT_MS);
     /* Else a new snapshot could take the place of the damaged one. */
     raft_set_snapshot_threshold(&leader->node->raft, 100000);
     WAIT_UNTIL(f, !RAFT_COMPAT_SNAPSHOT_BUSY(&leader->node->raft));
@@ -278,6 +291,7 @@ static void test_leader_that_cannot_read_its_snapshot_stops(void **state)
     WAIT_UNTIL(f, leader->fatal[0] != '\0');
     assert_non_null(strstr(leader->fatal, "read a snapshot"));
     member_stop(leader);
+    set_election_timeouts(f, RAFT_NODE_ELECTION_MS);
     fixture_elect(f);
     fixture_propose(f, 5); /* The others go on. */
 }
