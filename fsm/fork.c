@@ -104,7 +104,17 @@ static void diverge(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t se
     fork->stage = FORK_DIVERGED;
     FSM_TEXT_SET(fork->why, why);
     FSM_RECORD(a, cluster, site_diverged, server == cluster->master ? cluster->name : cluster->servers[server].name);
-    fsm_say_why(a, why);
+    if (phrase_has(why, PHRASE_keeps_own_writes)) {
+        FSM_SAY(a, why);
+        FSM_SAY(a, keeps_own_writes);
+    } else {
+        fsm_say_why(a, why);
+    }
+}
+
+const char *fsm_fork_show_cause(const struct fsm_fork *fork)
+{
+    return phrase_has(fork->why, PHRASE_keeps_own_writes) ? phrase_rows[PHRASE_keeps_own_writes].wording : fork->why;
 }
 
 /* The copy outlasts its job. Only a member is compared, so its doubt stays open until then. */
@@ -201,7 +211,7 @@ const struct fsm_plan *fsm_fork_find_continuation(const struct fsm_state *state,
     const struct fsm_fork *fork = &cluster->fork;
 
     /* With another cause its data may be wrong, or half undone. */
-    if (fork->stage != FORK_DIVERGED || !text_equal(fork->why, FSM_KEEPS_OWN_WRITES)) return NULL;
+    if (fork->stage != FORK_DIVERGED || !phrase_has(fork->why, PHRASE_keeps_own_writes)) return NULL;
     if (cluster->plan != 0) return NULL; /* The check that has saved the tail must not undo it after all. */
     if (fsm_job_runs(&cluster->servers[cluster->master].job)) return NULL; /* Its rebuild has begun. */
     const struct fsm_cluster *primary = fsm_site_primary(state, cluster);

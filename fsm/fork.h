@@ -27,12 +27,11 @@ static inline const struct fsm_fork *fsm_fork_of(const struct fsm_cluster *clust
 /* False while the primary of its set may still move the fork. */
 bool fsm_fork_is_settled(const struct fsm_state *state, const struct fsm_cluster *cluster);
 
-/* Why a site has diverged although nothing is wrong with its data. It is stored, and recognised by its text. */
-#define FSM_KEEPS_OWN_WRITES                                                                                          \
-    "a failover of the primary site began without writes of this site; they are not undone, since they may come "    \
-    "again and would then be skipped"
-/* For such a site: the plan by which the old master has continued, since that failover did not finish. NULL: there is
- * none, or the fork must stay. */
+/* Why it has diverged, as a sentence. */
+const char *fsm_fork_show_cause(const struct fsm_fork *fork);
+
+/* For a site that has diverged only because it keeps its own writes: the plan by which the old master has continued,
+ * since that failover did not finish. NULL: there is none, or the fork must stay. */
 const struct fsm_plan *fsm_fork_find_continuation(const struct fsm_state *state, const struct fsm_cluster *cluster);
 
 /* --- for the other files of fsm/ --- */

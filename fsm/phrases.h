@@ -424,6 +424,8 @@ PHRASE(site_forked, "site.forked",
        primary)
 PHRASE(site_checked, "site.checked", "{subject} has no transaction that the primary site lacks", subject)
 PHRASE(site_diverged, "site.diverged", "{subject} cannot follow the primary site, and needs a rebuild", subject)
+PHRASE(keeps_own_writes, "site.diverged", "a failover of the primary site began without writes of this site; they "
+       "are not undone, since they may come again and would then be skipped")
 PHRASE(site_rebuilt, "site.rebuild",
        "all servers of {cluster} get the data of {primary}, and are then registered", cluster, primary)
 PHRASE(head_closed, "site.head_was_writable",

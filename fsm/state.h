@@ -135,7 +135,7 @@ struct fsm_fork {
     bool was_primary;        /* Its site was, and has lost that role in a site failover. */
     uint64_t since;          /* fsm_token_at() of the command that has asked for the check. */
     char at[FSM_GTID_SIZE];  /* Empty: the new primary is still catching up. */
-    char why[FSM_TEXT_SIZE]; /* DIVERGED */
+    char why[FSM_TEXT_SIZE]; /* DIVERGED. A message: fsm_fork_show_cause(). */
 };
 
 /* The threads of a replica. APPLIER also stands for both. */

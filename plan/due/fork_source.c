@@ -92,7 +92,7 @@ static bool is_purged(const struct work *w)
 const char *fork_find_rebuild_cause(const struct work *w)
 {
     if (!fsm_site_is_standby(w->cluster) || w->cluster->epoch == 0) return NULL;
-    if (w->cluster->fork.stage == FORK_DIVERGED) return w->cluster->fork.why;
+    if (w->cluster->fork.stage == FORK_DIVERGED) return fsm_fork_show_cause(&w->cluster->fork);
     if (w->cluster->servers[w->cluster->master].doubt.state == DOUBT_DIFFERS) {
         return "its data differs from that of the primary site";
     }

@@ -158,7 +158,7 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
     if (fsm_is_forked(w->cluster)) return NULL; /* It has no donor. */
     if (s->fork.stage == FORK_DIVERGED) {
         *flags |= JOB_KEEPS_OLD;
-        return s->fork.why;
+        return fsm_fork_show_cause(&s->fork);
     }
     if (server == w->cluster->master || s->identity[0] == '\0' || !follow_has_master(w)) return NULL;
     if (neutralise_spares(w, server)) return NULL;

@@ -82,6 +82,15 @@ static void give_up_for_good(struct work *w, const char *why)
     else give_up(w, why);
 }
 
+/* With a code, since the site is checked again if the old master continues: fsm_fork_find_continuation(). */
+static void keep_own_writes(struct work *w)
+{
+    char why[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(why);
+    WORK_SAY(w, &t, keeps_own_writes);
+    fork_propose_diverged(w, w->plan->from, why);
+}
+
 /* The applier of a former head would wait for ackers that have left it. */
 static bool executes_link(const struct work *w)
 {
@@ -232,7 +241,7 @@ static void save(struct work *w, const char *kept)
         else if (is_latecomer(w) && returning_is_tail_back(w, master, kept))
             give_up_for_good(w, RETURNING_TAIL_IS_BACK);
         else if (is_for_fork(w) && fork_may_get_own_back(w, master, kept))
-            give_up_for_good(w, FSM_KEEPS_OWN_WRITES);
+            keep_own_writes(w);
         else (void)work_advance(w, STEP_CATCH_UP);
     } else if (work_is_done(w, master, VERB_FETCH_TAIL)) {
         const char *problem = saving_propose(w, saved, work_outcome(w, master, VERB_FETCH_TAIL));
@@ -411,7 +420,7 @@ static bool yields_to_repair(struct work *w)
 /* True when it has ended the plan. */
 static bool ends_early(struct work *w)
 {
-    if (fork_of(w)->stage == FORK_DIVERGED) give_up(w, fork_of(w)->why);
+    if (fork_of(w)->stage == FORK_DIVERGED) give_up(w, fsm_fork_show_cause(fork_of(w)));
     else if (fork_of(w)->stage == fsm_fork_stage_none) give_up(w, "it needs no check any more");
     else if (is_latecomer(w)) return yields_to_head(w) || yields_to_repair(w);
     return w->update->propose;

@@ -194,8 +194,12 @@ static void a_fork_is_lifted_only_when_no_other_master_has_opened(void **state)
     struct fsm_plan *failed = add_failover(x, DB2, "0-21-50");
     struct fsm_apply a = next_commit(x);
     fsm_fork_note(&a, east, failed->target);
-    shop->fork = (struct fsm_fork){.stage = FORK_DIVERGED, .since = shop->last_forked, .at = "0-21-50",
-                                   .why = FSM_KEEPS_OWN_WRITES};
+    char own_writes[FSM_TEXT_SIZE];
+    struct text cause = TEXT_ON(own_writes);
+    PHRASE_ADD(&cause, x->state->version, keeps_own_writes);
+    shop->fork = (struct fsm_fork){.stage = FORK_DIVERGED, .since = shop->last_forked, .at = "0-21-50"};
+    FSM_TEXT_SET(shop->fork.why, own_writes);
+    assert_non_null(strstr(fsm_fork_show_cause(&shop->fork), "began without writes of this site"));
     struct fsm_plan *next = add_failover(x, DB1, "0-1-100");
     next->ended_reigns[next->ended_reigns_n++] = east->reigns[0];
     assert_null(fsm_fork_find_continuation(x->state, shop)); /* It has not opened. */
@@ -213,7 +217,7 @@ static void a_fork_is_lifted_only_when_no_other_master_has_opened(void **state)
     shop->last_forked = shop->fork.since;
     FSM_TEXT_SET(shop->fork.why, "a row is not as it was logged");
     assert_null(fsm_fork_find_continuation(x->state, shop));
-    FSM_TEXT_SET(shop->fork.why, FSM_KEEPS_OWN_WRITES);
+    FSM_TEXT_SET(shop->fork.why, own_writes);
 
     a = next_commit(x);
     assert_int_equal(fsm_fork_lift(&a, shop), FSM_OK);

@@ -71,7 +71,7 @@ void problem_of_latecomer(const struct report_cluster *c, uint8_t server, struct
     const struct fsm_server *s = &c->cluster->servers[server];
     const struct view_observation *o = observed_best(c->view, server);
     if (s->fork.stage == FORK_DIVERGED) {
-        problem_is(p, PROBLEM_QUARANTINED, "%s is quarantined (%s).", s->name, s->fork.why);
+        problem_is(p, PROBLEM_QUARANTINED, "%s is quarantined (%s).", s->name, fsm_fork_show_cause(&s->fork));
         problem_doing(p, "Regent neither promotes it nor sends it readers.");
         problem_advise_rebuild(c, server, p);
     } else if (o != NULL && !view_outcome_is_alive(o->outcome)) {
