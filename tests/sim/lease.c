@@ -380,9 +380,14 @@ static void idle(struct holder *h)
 {
     bool guards_later = !h->m.is_killed_when_closed && !process_runs(h) && has_closed_ports(h);
     if (guards_later) h->process = sim_incarnation(h->sim, h->node);
-    if (is_guarded(h) && !process_runs(h)) lift(h);
-    else if (has_run_out(h) || h->m.is_killed) end_mysqld(h, false);
-    else if (!mono_before(now_of(h), h->m.due_at) && (is_guarded(h) || h->m.wanted != 0)) renew(h);
+    if (is_guarded(h) && !process_runs(h)) {
+        if (has_run_out(h) || h->m.is_killed) sim_reset_accepted(h->sim, h->node);
+        lift(h);
+    } else if (has_run_out(h) || h->m.is_killed) {
+        end_mysqld(h, false);
+    } else if (!mono_before(now_of(h), h->m.due_at) && (is_guarded(h) || h->m.wanted != 0)) {
+        renew(h);
+    }
 }
 
 static void step(void *arg)

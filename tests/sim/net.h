@@ -58,6 +58,8 @@ struct sim_gate {
 struct sim_gate *sim_gate(struct sim *sim, sim_node node);
 /* True when it is set, and its time is over. */
 bool sim_is_barred(struct sim *sim, sim_node node);
+/* As `ss --kill` after the end of a process: what the connections that it had accepted have not delivered is lost. */
+void sim_reset_accepted(struct sim *sim, sim_node node);
 
 /* --- datagrams --------------------------------------------------------------------------------------------------- */
 

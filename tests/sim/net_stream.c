@@ -425,6 +425,19 @@ void net_streams_died(struct net *net, sim_node node, bool silent)
     }
 }
 
+void sim_reset_accepted(struct sim *sim, sim_node node)
+{
+    struct net *net = sim_net(sim);
+    for (struct conn *c = net->conns ? net->conns->next : NULL; c && c != net->conns; c = c->next) {
+        struct sim_stream *end = &c->ends[1];
+        if (end->node != node || end->is_known || !end->out.first) continue;
+        if (end->out.first->packet == PACKET_DATA) MARK(sim_reset_drops_answer);
+        sim_cancel(sim, &end->arrival);
+        queue_drop(&end->out);
+        put(end, PACKET_RST, NULL);
+    }
+}
+
 void net_streams_free(struct net *net)
 {
     while (net->conns && net->conns->next != net->conns) conn_free(net->conns->next);
