@@ -87,6 +87,37 @@ static bool is_in_service(const struct work *f, uint8_t server)
     return s->state == SERVER_MEMBER && !s->maintenance && (server == f->cluster->master || !fsm_server_steps_down(s));
 }
 
+/* True when no plan since that failover can have given the old master an acker again. */
+static bool is_still_fenced(const struct work *f, const struct fsm_plan *failed)
+{
+    if (failed->fence == fsm_fence_none || failed->fence == FENCE_UNFENCED) return false;
+    if (!fsm_keeps_plans_after(f->in->state, failed)) return false;
+    FOR_EACH_PLAN(f, p) {
+        if (p->token <= failed->token || p->kind == PLAN_LINK) continue;
+        if (p->kind != PLAN_FAILOVER) return false;
+        if (p->from == p->to && p->step != STEP_REVOKE) return false; /* It was to continue. */
+    }
+    return true;
+}
+
+/* R2, MariaDB: the tail of an old master has the number of an unfinished failover's test write. If a reader got it,
+ * the next failover would have to keep both, and no candidate could. No client has received OK for that tail. */
+static bool withholds_tail(const struct work *f, const struct view_facts *master)
+{
+    const struct fsm_cluster *c = f->cluster;
+    const struct fsm_reign *reign = fsm_reign_current(c);
+    if (!traits_of(c)->has_gtid_domains || fsm_site_is_in_set(c)) return false; /* G5: a standby is forked instead. */
+    if (reign == NULL || !reign->lossless) return false; /* Its commits need no acker. */
+    if (master->source_clients > 0 && master->wait_sessions == 0) return false; /* It works again. */
+    FOR_EACH_PLAN(f, p) {
+        if (p->kind != PLAN_FAILOVER || p->epoch <= c->epoch || p->from == p->to) continue;
+        if ((p->step != STEP_ESTABLISH && p->step != STEP_OPEN) || !is_still_fenced(f, p)) continue;
+        MARK(link_awaits_next_failover);
+        return true;
+    }
+    return false;
+}
+
 static bool can_send(const struct work *f, uint8_t server)
 {
     if (!is_in_service(f, server) || !work_reads(f, server)) return false;
@@ -94,7 +125,8 @@ static bool can_send(const struct work *f, uint8_t server)
     const struct view_channel *feed = evidence_feed(f->cluster, facts);
     if (!facts->log_replica_updates) return false;
     if (ring_replica_has_lost_tail(f, server)) return false; /* R2: it would pass that on. */
-    return server == f->cluster->master || (feed != NULL && feed->io == VIEW_IO_YES && feed->applier);
+    if (server == f->cluster->master) return !withholds_tail(f, facts);
+    return feed != NULL && feed->io == VIEW_IO_YES && feed->applier;
 }
 
 /* A stopped receiver is left to the repairs of its cluster. But only an operator starts an applier again, or what was
