@@ -640,13 +640,40 @@ uint8_t overrun_find_awaited(const struct work *w, uint8_t server)
     return saved->is_undone && (is_applying || overrun_is_undone(w, server, end)) ? end->from : FSM_SERVER_NONE;
 }
 
+/* MariaDB in a ring: with gtid_ignore_duplicates the former master takes a replica that has its undone tail, and sends
+ * it only the other clusters' transactions. After those, the tail cannot be undone any more. */
+static bool set_aside_beyond_tail(struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_facts *f = facts_of(w, server);
+    if (!traits_of(c)->has_gtid_domains || c->channels_n == 0 || fsm_site_is_in_set(c)) return false;
+    if (server == c->master || !work_may_touch(w, server) || !work_reads(w, server)) return false;
+    if (f->outside_n > 0 || !work_is_read_since(w, server)) return false;
+    FOR_EACH_PLAN(w, end) {
+        if (!has_replaced(end) || !is_past(w, f, end)) continue;
+        const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, end->from);
+        if (saved == NULL || !saved->is_undone || saved->id < end->token) continue;
+        if (!text_equal(saved->tail.after, end->target)) continue;
+        /* It may have the only copy of the rest. */
+        if (position_is_ahead(c->flavour, f->binlog, saved->tail.until, c->servers[end->from].server_id)) continue;
+        if (position_contains(c->flavour, saved->tail.until, f->binlog)) continue; /* It can still rejoin. */
+        MARK(overrun_goes_on_behind_tail);
+        struct text reason = work_set_state(w, server, SERVER_QUARANTINED);
+        WORK_SAY(w, &reason, ahead_of_master);
+        WORK_WHY(w, "%s has replicated past transactions that were undone on %s", work_name(w, server),
+                 work_name(w, end->from));
+        return true;
+    }
+    return false;
+}
+
 bool overrun_set_aside(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
         bool is_left = find_impatient(w, i) != NULL;
         if (!work_may_touch(w, i) && !is_left) continue;
-        if (set_aside_for_good(w, i)) return true;
+        if (set_aside_for_good(w, i) || set_aside_beyond_tail(w, i)) return true;
         const struct fsm_plan *end = fsm_rejoin_is_listed(w->cluster, i, true) ? NULL : overrun_find(w, i);
         if (end == NULL || !work_reads(w, i) || !work_is_read_since(w, i)) continue;
         if (facts_of(w, i)->channels[0].io == VIEW_IO_YES || !overrun_is_undone(w, i, end)) continue;
