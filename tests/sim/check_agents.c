@@ -44,8 +44,13 @@ bool check_agent_swaps(struct check *check, struct site *site, uint8_t server)
 {
     struct check_site *cs = &check->sites[site->index];
     const struct mysqld *m = site->servers[server];
-    /* A rebuilt site is enrolled without a server that is away. That one is no member, and gets its copy later. */
+    /* A rebuilt site is enrolled without a server that is away. That one is no member, and gets its copy later,
+     * also if its site has become primary by then. */
     bool is_whole_site = check_is_standby(cs) && (cs->epoch == 0 || cs->is_new[server]);
+    if (!is_whole_site && cs->awaits_copy[server]) {
+        MARK(sim_late_copy_in_primary_site);
+        is_whole_site = true;
+    }
     if (!cs->is_out[server] && !is_whole_site) {
         world_break(site->world, WORLD_SAFETY, "S8: the data of the member %s is replaced", name_of(site, server));
     }

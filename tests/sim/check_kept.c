@@ -180,6 +180,7 @@ void check_kept_follow(struct check_site *cs, const struct fsm_state *state, con
         bool was_out = cs->is_out[i] || cs->is_new[i]; /* Those of a site that is rebuilt wait for their copies. */
         cs->is_out[i] = i != c->master && c->servers[i].state == SERVER_QUARANTINED;
         cs->is_new[i] = i != c->master && c->servers[i].state == SERVER_NEW;
+        cs->awaits_copy[i] = cs->is_new[i] && c->servers[i].fork.stage == FORK_DIVERGED;
         if (!was_out && cs->is_out[i]) judge_skipped(cs, c, i);
         cs->has_returned[i] |= !cs->is_out[i];
         if (!was_out || cs->is_out[i] || cs->is_new[i] || i == c->master || !cs->was_master[i]) continue;

@@ -108,6 +108,7 @@ struct check_site {
     fsm_set needed_old_data;                        /* There it has the last copy of a write. */
     bool is_out[CLUSTER_SERVERS_MAX];     /* Quarantined, by a commit. */
     bool is_new[CLUSTER_SERVERS_MAX];     /* Not enrolled, by a commit. */
+    bool awaits_copy[CLUSTER_SERVERS_MAX]; /* Not enrolled since its site has got new data. */
     bool has_returned[CLUSTER_SERVERS_MAX]; /* It has been a member since its agent last replaced its data. */
     int64_t step_since_us; /* L3: the running plan stands at its step since. */
     /* L1, L2: since when commits wait, there is no open master, a server is out of its place; 0: it is not so. */
