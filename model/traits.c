@@ -23,6 +23,7 @@ static const struct traits flavours[fsm_flavour_count] = {
         .refuses_replica_ahead = true,
         .keeps_stopped_receiver = true,
         .ack_thread_deadlocks = true,
+        .kill_ends_ack_wait = true,
         .stop_waits_for_master = true,
         .has_extra_port = true,
         .product = "MariaDB",

@@ -34,6 +34,7 @@ struct traits {
     bool has_filter_statement;  /* CHANGE REPLICATION FILTER. Else filters are variables. */
     bool applier_keeps_format;  /* It logs in its own binlog_format, which cannot be set while it runs. */
     bool sigterm_ends_ack_wait; /* Commits that no replica has are answered with OK then. */
+    bool kill_ends_ack_wait;    /* So is the rest of a commit group whose leader was killed. */
     bool has_clone; /* A server fetches a copy over SQL. Else the agents stream a backup. */
 
     const char *product;

@@ -68,6 +68,13 @@ static void find_plans(const struct work *w, struct returning *r)
         if (p->kind == PLAN_SWITCHOVER || p->kind == PLAN_ADOPT) has_opened = p->ended_reigns_n > 0;
         if (has_opened && p->to != r->server && (r->end == NULL || p->token > r->end->token)) r->end = p;
     }
+    if (r->end == NULL || !traits_of(w->cluster)->kill_ends_ack_wait) return;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_CLOSE || p->from != r->server || p->token < r->end->token) continue;
+        if (p->state == PLAN_STATE_RUNNING) continue;
+        bool is_long = (p->ended.us - p->started.us) / 1000 >= WORK_GIVE_UP_MS; /* A leader has left it halfway. */
+        if (p->state != PLAN_STATE_FINISHED || is_long) r->was_half_closed = true;
+    }
 }
 
 static bool is_failed_rejoin(const struct work *w, const struct fsm_plan *p, uint8_t server)
@@ -110,6 +117,11 @@ const char *returning_doubt(const struct returning *r)
     bool has_run_on = r->facts->started_s == reign->started_s[r->server];
     if (has_run_on && proof_count_problem(r->facts, reign->k) != NULL) {
         return "its commits have waited for too few semi-sync replicas";
+    }
+    /* F2: a killed session that a stalled disk has kept releases the clients that have joined its group since. */
+    if (has_run_on && r->was_half_closed) {
+        MARK(returning_doubts_failed_close);
+        return "an attempt to end its clients was broken off";
     }
     return has_run_on && !r->facts->source_on ? "its commits have stopped waiting for a semi-sync replica" : NULL;
 }

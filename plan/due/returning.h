@@ -17,6 +17,7 @@ struct returning {
     bool has_old_channel;            /* It still has the channel from before its reign, which is dropped first. */
     bool is_to_save;                 /* That tail is not saved yet. */
     bool awaits_check;               /* It may have crashed while it was not durable (plan/doubt.h). */
+    bool was_half_closed;            /* Its clients may have been killed while it stayed writable. */
     enum returning_needs needs;
     const char *obstacle, *detail;   /* Why it needs that; the detail is a message, and may be empty. */
     const struct fsm_plan *failed;   /* The newest attempt of this reign that failed; NULL: none. */
