@@ -35,6 +35,7 @@ innodb_flush_log_at_trx_commit=2
 """ + mysql.SETTINGS.split("\n\n")[-1]
 
 # Small, and quick to notice a node that is gone. The watchdog is patient, because tests share the processors.
+# A smaller redo log is full before a checkpoint frees it, when a benchmark writes thousands of epochs (error 410).
 CONFIG = """\
 [ndbd default]
 NoOfReplicas=1
@@ -43,7 +44,7 @@ SharedGlobalMemory=32M
 RedoBuffer=4M
 DiskPageBufferMemory=4M
 NoOfFragmentLogFiles=4
-FragmentLogFileSize=4M
+FragmentLogFileSize=16M
 InitFragmentLogFiles=sparse
 AutomaticThreadConfig=0
 MaxNoOfExecutionThreads=2
