@@ -250,6 +250,8 @@ PHRASE(skipped_own, OF_QUARANTINE, "lost transactions that it wrote as master ha
        "it has skipped them for their server_id")
 PHRASE(lacks_own_writes, OF_QUARANTINE, "its data is from before a time in which it was master, and a replica skips "
        "transactions with its own server_id")
+PHRASE(missed_without_fence, OF_QUARANTINE, "it has missed a change of master while its table regent.fence was "
+       "missing, so it may have transactions that its site has lost")
 PHRASE(abandoned, OF_QUARANTINE, "it has the data from before the restore")
 
 /* Servers. */

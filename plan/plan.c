@@ -139,6 +139,7 @@ static void begin(struct work *w)
     if (is_master_open(d->row) && (doubt_set_aside(w) || overrun_keep_out(w))) return;
     if (is_master_open(d->row) && (ahead_set_aside(w) || errant_set_aside(w) || errant_release(w))) return;
     if (is_master_open(d->row) && (skipped_set_aside(w) || returning_set_aside_candidate(w))) return;
+    if (is_master_open(d->row) && fence_set_aside(w)) return;
     if (is_master_read(d->row) && !is_closed_by_failover(w) && proof_withdraw(w)) return;
     if (switchover_begin_back(w) || restarted_begin(w)) return;
     if (d->acts && !w->cluster->paused && neutralise_precedes_failover(w)) {

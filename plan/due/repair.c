@@ -161,13 +161,22 @@ bool repair_lacks_fence(const struct work *w, uint8_t server)
     return o->facts.read_only;
 }
 
-bool repair_lacks_fence_elsewhere(const struct work *w, uint8_t server)
+static bool has_missed_failover_without_fence(const struct work *w, uint8_t server)
 {
     if (server == w->cluster->master || !repair_lacks_fence(w, server)) return false;
     if (evidence_feed(w->cluster, facts_of(w, server)) != NULL) return false; /* That is for a plan FOLLOW. */
-    if (w->cluster->last_forked != 0) return false; /* G5: a new token would hide that it has missed the fork. */
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i != server && evidence_channel_from(w->cluster, facts_of(w, server), i) != NULL) return true;
     }
     return false;
+}
+
+bool repair_lacks_fence_elsewhere(const struct work *w, uint8_t server)
+{
+    return w->cluster->last_forked == 0 && has_missed_failover_without_fence(w, server);
+}
+
+bool repair_lacks_fence_after_fork(const struct work *w, uint8_t server)
+{
+    return w->cluster->last_forked != 0 && has_missed_failover_without_fence(w, server);
 }

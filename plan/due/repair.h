@@ -90,5 +90,7 @@ bool repair_lacks_fence(const struct work *w, uint8_t server);
 /* True for such a replica whose source is another server of the cluster: no failover could repoint it. A
  * plan TUNE gives it only the row, since it is still to be judged whether it may follow the master. */
 bool repair_lacks_fence_elsewhere(const struct work *w, uint8_t server);
+/* The same in a site that has had a fork. It gets no row: a new token would hide that it has missed the fork (G5). */
+bool repair_lacks_fence_after_fork(const struct work *w, uint8_t server);
 
 #endif

@@ -107,6 +107,20 @@ void fence_begin_for_failover(struct work *w)
     }
 }
 
+bool fence_set_aside(struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!repair_lacks_fence_after_fork(w, i) || !work_is_read_since(w, i)) continue;
+        MARK(fence_missing_after_fork);
+        struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
+        WORK_SAY(w, &reason, missed_without_fence);
+        WORK_WHY(w, "%s has missed a change of master without its table regent.fence: it is not promoted",
+                 work_name(w, i));
+        return true;
+    }
+    return false;
+}
+
 bool fence_precedes_failover(const struct work *w)
 {
     if (!text_equal(w->plan->verdict, FENCE_LOST_VERDICT) || work_step_ms(w) >= RESTORE_MS) return false;

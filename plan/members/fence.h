@@ -10,6 +10,9 @@ bool fence_begin(struct work *w);
 /* The same while the master must be replaced and no failover can begin: it may lack just that replica. */
 void fence_begin_for_failover(struct work *w);
 
+/* Quarantines a replica that can get no row, and so no verb. True when it proposed. */
+bool fence_set_aside(struct work *w);
+
 /* In a plan FOLLOW: true while it continues although the master must be replaced. */
 bool fence_precedes_failover(const struct work *w);
 
