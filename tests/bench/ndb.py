@@ -54,15 +54,17 @@ def apply_ms(ring):
 
 def lose_east(ring):
     """Returns catch_up_ms, position_ms, and the number of rows that north lacks."""
-    rows, donor = hold_north_back(ring)[1], ring.ends("west-north")[0]
-    donor.sql("TRUNCATE mysql.slow_log", logged=False)
+    rows, donors = hold_north_back(ring)[1], ring["west"].servers
+    for donor in donors:
+        donor.sql("TRUNCATE mysql.slow_log", logged=False)
     ring.kill("east")
     catch_up_ms = (arrival(ring, "north", rows) - ring.time_of("ring.lost")) * 1000
     lost_n = count_lost(sorted(rows - ring.rows(ring.master("north"))))
-    asked = donor.sql("SELECT query_time FROM mysql.slow_log WHERE user_host LIKE 'regent-control%' AND sql_text LIKE "
-                      "'%ndb_binlog_index%'")
+    searches = ("SELECT query_time FROM mysql.slow_log WHERE user_host LIKE 'regent-control%' AND sql_text LIKE "
+                "'%ndb_binlog_index%'")
+    asked = [row for donor in donors for row in donor.sql(searches)]
     if not asked:
-        raise Failure(f"the slow log of {donor.name} has no search for a position")
+        raise Failure("no slow log of west has a search for a position")
     return catch_up_ms, sum(row["query_time"].total_seconds() for row in asked) * 1000, lost_n
 
 
