@@ -149,8 +149,8 @@ def test_three_rows_are_named_and_repaired(lab):
     assert lab.verify("--table", "shop.writes")["tables"] == 1
     assert lab.server("db3")["health"] == "attention", "another table says nothing about that one"
     assert "regent verify shop names the rows" in lab.server("db3")["reason"], "the last result does not"
-    assert "regent verify shop --table t --repair," in lab.group.regent("verify", "shop", "--table", "t",
-                                                                        check=False)[1]
+    assert "regent verify shop --table t --repair\n" in lab.group.regent("verify", "shop", "--table", "t",
+                                                                         check=False)[1]
 
     result = lab.verify("--table", "t", "--repair")
     assert (result["state"], found(result)) == ("repaired", expected)
