@@ -408,7 +408,10 @@ static void add_evidence(const struct work *w, const struct revoke *r, struct fs
  * corrected the cause meanwhile. True while that is tried, or other servers have not reported yet. */
 static bool is_restarting_applier(struct work *w, const struct revoke *r)
 {
-    if ((r->asked & ~(r->done | r->quiet)) != 0 && work_step_ms(w) < OTHERS_MS) return true;
+    if ((r->asked & ~(r->done | r->quiet)) != 0 && work_step_ms(w) < OTHERS_MS) {
+        WORK_WHY(w, "waiting for the positions of the other replicas");
+        return true;
+    }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!fsm_set_has(r->stuck & r->ackers, i) || !revoke_has_target(w, r, i) || revoke_has_written(w, i)) continue;
         MARK(revoke_restarts_applier);
