@@ -22,6 +22,24 @@ static bool may_have_opened_before(const struct work *w, const struct fsm_reign 
     return others_n < reign->epoch - w->cluster->epoch - 1;
 }
 
+/* True when a server with the old master's tail could never open: each follower has the test write of that reign under
+ * the same number, and cannot acknowledge for it. */
+static bool has_tail_no_acker(const struct work *w, const struct revoke *r, const struct fsm_reign *reign)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_reign *own = fsm_reign_current(c);
+    if (c->durability != DURABILITY_LOSSLESS || r->done == 0) return false;
+    if (!own->lossless) return false; /* A7: clients may have received OK for the tail. */
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (!fsm_set_has(r->done, i)) continue;
+        if (!position_contains(c->flavour, r->found[i].received, reign->since)) return false;
+        if (!position_is_own(c->flavour, r->found[i].received, own->since, c->servers[reign->master].server_id))
+            return false;
+    }
+    MARK(revoke_tail_has_no_acker);
+    return true;
+}
+
 /* False when it is known that no write of a client has left that master since it was first opened. */
 static bool has_gone_on(const struct work *w, const struct revoke *r, const struct fsm_reign *reign,
                         const struct position_authors *authors)
@@ -87,7 +105,8 @@ static fsm_set find_tails(const struct work *w, const struct revoke *r, const st
         if (later->token >= reign->token) authors.id[authors.n++] = c->servers[later->master].server_id;
     }
     const char *since = position_of_reign(w, r, reign);
-    if (since == NULL || !has_gone_on(w, r, reign, &authors)) return 0;
+    if (since == NULL) return 0;
+    if (!has_gone_on(w, r, reign, &authors) && !has_tail_no_acker(w, r, reign)) return 0;
     for (uint8_t i = 0; i < c->servers_n; i++) {
         if (!fsm_set_has(among, i)) continue;
         if (has_earlier_tail(c, reign, r->found[i].received, since, &authors)) tails |= FSM_BIT(i);
