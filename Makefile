@@ -58,8 +58,10 @@ ALL_CFLAGS = -std=gnu11 $(WARN) $(CFLAGS) -fno-omit-frame-pointer -pthread
 LDFLAGS += -pie -Wl,-z,relro,-z,now
 ifeq ($(SAN),1)
 ALL_CFLAGS += -fPIE -fsanitize=address,undefined -fno-sanitize-recover=undefined -DREGENT_CHECK_INVARIANTS
-# Where it is installed, gold saves half a second on each of the many test programs.
-LDFLAGS += -fsanitize=address,undefined $(if $(shell command -v ld.gold),-fuse-ld=gold)
+# Where it is installed, gold saves half a second on each of the many test programs. With clang's
+# sanitizers it prints thousands of warnings.
+LDFLAGS += -fsanitize=address,undefined
+LDFLAGS += $(if $(findstring clang,$(CC)),,$(if $(shell command -v ld.gold),-fuse-ld=gold))
 else
 ALL_CFLAGS += $(HARDEN)
 endif

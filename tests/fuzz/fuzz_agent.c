@@ -88,8 +88,9 @@ static void seed(void)
 {
     static const struct host_report r = {
         .cluster = "shop", .server = "db3", .version = "10.11.19-MariaDB", .is_running = true, .token = 9,
-        .state = PLAN_STATE_RUNNING, .progress = {1, 2, 3},
-        .gauges = {.free_bytes = 5, .positions = {"binlog.000001", 4}, .backups_n = 1, .backups = {{"monday"}}}};
+        .state = PLAN_STATE_RUNNING, .progress = {.done_bytes = 1, .total_bytes = 2, .left_s = 3},
+        .gauges = {.free_bytes = 5, .positions = {.log = "binlog.000001", .log_pos = 4}, .backups_n = 1,
+                   .backups = {{.name = "monday"}}}};
     static const struct host_order o = {
         .flavour = FLAVOUR_MARIADB, .token = 9, .id = 7, .kind = JOB_REBUILD, .step = JOB_STEP_COPY, .peer = "db4",
         .peer_address = "db4:3306", .peer_port = 7402, .needs_account = true, .user = "repl", .password = "secret"};

@@ -59,7 +59,7 @@ static void every_operation_round_trips(void **state)
         void *data;
         size_t size;
         if (op == CLIENT_CLUSTER_SET || op == CLIENT_WHATIF_FILE) in = sample_request();
-        in.op = op;
+        in.op = (enum client_op)op;
         assert_int_equal(client_request_encode(&in, &data, &size), 0);
         assert_int_equal(client_request_decode(&out, data, size, NULL), 0);
         free(data);

@@ -302,7 +302,8 @@ static void cancelled_restart_takes_it_back(void **state)
     (void)state;
     scene.need_restart = FSM_BIT(DB2) | FSM_BIT(DB3);
     RUN_UNTIL(scene.stopped[0] != '\0');
-    (void)world_propose(w, &(struct fsm_command){.kind = CMD_ROLL, .u.roll = {"shop", ROLL_ACT_CANCEL}});
+    (void)world_propose(w, &(struct fsm_command){.kind = CMD_ROLL,
+                                                 .u.roll = {.cluster = "shop", .act = ROLL_ACT_CANCEL}});
     assert_end("321", "3", "the restart has halted");
 }
 

@@ -311,7 +311,8 @@ static void halts_and_resumes(void **state)
     assert_ends(PLAN_STATE_FAILED, "temporary", "33");
     assert_has(ASK(.anyway = true), "restarted already: db3\n");
     RUN_UNTIL(shop->servers[DB2].roll_step == ROLL_STOP);
-    command = (struct fsm_command){.kind = CMD_MAINTENANCE, .u.maintenance = {"shop", "db2", MAINTENANCE_OFF}};
+    command = (struct fsm_command){.kind = CMD_MAINTENANCE,
+                                   .u.maintenance = {.cluster = "shop", .server = "db2", .act = MAINTENANCE_OFF}};
     assert_int_equal(apply(), FSM_OK);
     assert_ends(PLAN_STATE_FAILED, "another command", "33");
     assert_int_equal(APPLY(ROLL_ACT_CANCEL), FSM_OK);
@@ -323,7 +324,8 @@ static void halts_and_resumes(void **state)
 /* As `server stop` does it. */
 static void stop_db3_by_operator(void)
 {
-    command = (struct fsm_command){.kind = CMD_MAINTENANCE, .u.maintenance = {"shop", "db3", MAINTENANCE_ON}};
+    command = (struct fsm_command){.kind = CMD_MAINTENANCE,
+                                   .u.maintenance = {.cluster = "shop", .server = "db3", .act = MAINTENANCE_ON}};
     command.u.maintenance.for_s = FSM_WINDOW_MAX_S;
     (void)TEXT_COPY(command.u.maintenance.reason, "stopped by regent server stop");
     assert_int_equal(apply(), FSM_OK);
@@ -336,7 +338,8 @@ static void stop_db3_by_operator(void)
 static void start_db3_by_operator(void)
 {
     world_restart(&w->servers[DB3]);
-    command = (struct fsm_command){.kind = CMD_MAINTENANCE, .u.maintenance = {"shop", "db3", MAINTENANCE_OFF}};
+    command = (struct fsm_command){.kind = CMD_MAINTENANCE,
+                                   .u.maintenance = {.cluster = "shop", .server = "db3", .act = MAINTENANCE_OFF}};
     assert_int_equal(apply(), FSM_OK);
     run(20000);
 }
@@ -431,7 +434,8 @@ static void survives_the_loss_of_the_master(void **state)
     struct text wait = TEXT_ON(said);
     roll_report_wait(&in, &wait);
     assert_string_equal(said, "db1: its data is being compared");
-    command = (struct fsm_command){.kind = CMD_DOUBT, .u.doubt = {"shop", "db1", DOUBT_ACT_TRUST}};
+    command = (struct fsm_command){.kind = CMD_DOUBT,
+                                   .u.doubt = {.cluster = "shop", .server = "db1", .act = DOUBT_ACT_TRUST}};
     assert_int_equal(apply(), FSM_OK);
     RUN_UNTIL(!fsm_roll_runs(shop));
     assert_int_equal(shop->roll.state, PLAN_STATE_FINISHED);

@@ -237,7 +237,9 @@ static void declaration_needs_mysql_and_version_2(void **state)
         .create = true,
         .spec = {.name = "bank", .flavour = FLAVOUR_MARIADB, .durability = DURABILITY_LOSSLESS, .acks_n = 2,
                  .probe_ms = 500, .timeout_ms = 1000, .servers_n = 3,
-                 .servers = {{"a", "a:1", ROLE_MASTER}, {"b", "b:1", ROLE_BACKUP}, {"c", "c:1", ROLE_REPLICA}}}};
+                 .servers = {{.name = "a", .address = "a:1", .role = ROLE_MASTER},
+                             {.name = "b", .address = "b:1", .role = ROLE_BACKUP},
+                             {.name = "c", .address = "c:1", .role = ROLE_REPLICA}}}};
     assert_int_equal(fsm_command_needs(&command), 2);
     assert_refused(FSM_INVALID);
     command.u.cluster_set.spec.flavour = FLAVOUR_MYSQL;

@@ -197,7 +197,8 @@ static void write_timeout_is_bounded_and_needs_version_2(void **state)
     *spec = (struct fsm_cluster_spec){
         .name = "other", .flavour = FLAVOUR_MARIADB, .durability = DURABILITY_ASYNC, .defaults_file = "/x",
         .group = "g", .probe_ms = 500, .timeout_ms = 1000, .servers_n = 2,
-        .servers = {{"a", "a:1", ROLE_MASTER}, {"b", "b:1", ROLE_BACKUP}}};
+        .servers = {{.name = "a", .address = "a:1", .role = ROLE_MASTER},
+                    {.name = "b", .address = "b:1", .role = ROLE_BACKUP}}};
     assert_int_equal(fsm_command_needs(&c), 1);
     spec->write_timeout_ms = FSM_WRITE_TIMEOUT_MIN_MS - 1;
     assert_int_equal(world_propose(w, &c), FSM_INVALID);

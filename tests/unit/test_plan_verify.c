@@ -78,7 +78,7 @@ static void a_result_counts_for_its_run_and_its_master_only(void **state)
     assert_int_equal(ASK(.act = VERIFY_ACT_END, .state = VERIFY_SAME, .id = shop->verify.id, .epoch = 9), FSM_STALE);
     assert_int_equal(ASK(.act = VERIFY_ACT_END, .state = VERIFY_RUNNING, CURRENT), FSM_INVALID);
     assert_int_equal(ASK(.act = VERIFY_ACT_FOUND, CURRENT, .report = "{}", .servers_n = 2,
-                         .servers = {{"db3", {true, true, "shop.t"}}, {"gone", {true, false, ""}}}), FSM_OK);
+                         .servers = {{"db3", {true, true, "shop.t", ""}}, {"gone", {true, false, "", ""}}}), FSM_OK);
     assert_int_equal(shop->verify.state, VERIFY_RUNNING);
     assert_int_equal(ASK(.act = VERIFY_ACT_CANCEL), FSM_OK);
     assert_int_equal(ASK(.act = VERIFY_ACT_END, .state = VERIFY_SAME, CURRENT), FSM_NOT_FOUND);

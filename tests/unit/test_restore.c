@@ -159,7 +159,8 @@ static void a_lossless_cluster_opens_only_with_an_acker(void **state)
 
 static void a_server_that_was_away_returns_only_with_a_copy(void **state)
 {
-    static struct fsm_command trust = {.kind = CMD_DOUBT, .u.doubt = {"shop", "db3", DOUBT_ACT_TRUST}};
+    static struct fsm_command trust = {.kind = CMD_DOUBT,
+                                       .u.doubt = {.cluster = "shop", .server = "db3", .act = DOUBT_ACT_TRUST}};
     (void)state;
     hosts[DB3].is_connected = false;
     assert_has(ask(NULL, true), "db3: it runs, and no agent may stop it");
