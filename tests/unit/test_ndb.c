@@ -84,9 +84,14 @@ static void set_up_ring(const char *arrows, bool logs_status)
     for (uint8_t c = 0; c < CLUSTERS_N; c++) add_cluster(c);
     for (unsigned i = 0; i < 2 * CLUSTERS_N; i++) seen((uint8_t)(i / 2), i % 2)->facts.ndb.logs_status = logs_status;
     for (const char *a = arrows; a < arrows + strlen(arrows); a += 3) {
-        x->command.u.channels.specs[x->command.u.channels.specs_n++] = (struct fsm_channel_spec){
-            .name = {a[0], a[1]}, .from = {a[0]}, .to = {a[1]}, .position = POSITIONING_EPOCH, .source = FSM_END_ANY,
-            .sink = FSM_END_ANY, .timeout_ms = 2000};
+        /* Member by member: apply() compares the padding too. */
+        struct fsm_channel_spec *spec = &x->command.u.channels.specs[x->command.u.channels.specs_n++];
+        spec->name[0] = spec->from[0] = a[0];
+        spec->name[1] = spec->to[0] = a[1];
+        spec->position = POSITIONING_EPOCH;
+        (void)TEXT_COPY(spec->source, FSM_END_ANY);
+        (void)TEXT_COPY(spec->sink, FSM_END_ANY);
+        spec->timeout_ms = 2000;
     }
     x->command.kind = CMD_CHANNELS;
     assert_int_equal(apply(), FSM_OK);
