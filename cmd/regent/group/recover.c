@@ -93,8 +93,8 @@ enum client_code run_recover(const struct cli *cli)
     struct log_dir d;
     struct err e = {0};
     if (cli->data_dir == NULL || !cli->survivor) {
-        return refuse(CLIENT_USAGE, "recover wants --data-dir DIR and --survivor: a manager's own backup, disk or "
-                      "host is better where there is one; see docs/operate/managers.md");
+        return refuse(CLIENT_USAGE, "recover wants --data-dir DIR and --survivor: to bring back a lost manager's "
+                      "host or disk is better where that is possible; see docs/operate/managers.md");
     }
     if (file_check_owner(cli->data_dir, &e) != 0) return refuse(CLIENT_FAILED, "%s", e.text);
     if (!log_dir_open(&d, cli->data_dir)) return CLIENT_FAILED;
