@@ -11,7 +11,7 @@ const char *const exit_code_texts[] = {
     [CLIENT_FAILED] = "failed; the text says why",
     [CLIENT_USAGE] = "the command line is wrong, or a confirmation is missing",
     [CLIENT_NO_LEADER] = "no manager reached, or the managers have no leader (no quorum)",
-    [CLIENT_UNKNOWN] = "outcome unknown: the request was sent, its answer was lost; see `regent events`",
+    [CLIENT_UNKNOWN] = "the outcome is unknown, or the work continues; see `regent events` before you repeat it",
     [CLIENT_REFUSED] = "refused by a safety rule; nothing was changed",
 };
 
