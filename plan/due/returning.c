@@ -60,6 +60,36 @@ static bool has_ended_candidacy(const struct fsm_plan *p, uint8_t server)
     return false;
 }
 
+static bool has_accepted_loss(const struct fsm_plan *failover)
+{
+    bool is_fenced = failover->fence != fsm_fence_none && failover->fence != FENCE_UNFENCED;
+    return !is_fenced || failover->accept_loss || failover->unproven != 0;
+}
+
+/* NULL: that plan has not ended a reign of the server. */
+static const struct fsm_reign *find_ended_reign(const struct fsm_plan *end, uint8_t server)
+{
+    const struct fsm_reign *reign = NULL;
+    for (uint8_t i = 0; i < end->ended_reigns_n; i++) {
+        if (end->ended_reigns[i].master == server) reign = &end->ended_reigns[i];
+    }
+    return reign;
+}
+
+/* True when an earlier failover from the same reign has accepted a loss, and has failed after its candidate may have
+ * written. The reign was listed again as it had been, and the later failover has continued from that candidate. */
+static bool follows_accepted_loss(const struct work *w, const struct returning *r)
+{
+    const struct fsm_reign *reign = find_ended_reign(r->end, r->server);
+    if (reign == NULL) return false;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_FAILOVER || p->token <= reign->token || p->token >= r->end->token) continue;
+        if (p->to == r->server || (p->step != STEP_ESTABLISH && p->step != STEP_OPEN)) continue;
+        if (has_accepted_loss(p)) return true;
+    }
+    return false;
+}
+
 static void find_plans(const struct work *w, struct returning *r)
 {
     FOR_EACH_PLAN(w, p) {
@@ -68,7 +98,9 @@ static void find_plans(const struct work *w, struct returning *r)
         if (p->kind == PLAN_SWITCHOVER || p->kind == PLAN_ADOPT) has_opened = p->ended_reigns_n > 0;
         if (has_opened && p->to != r->server && (r->end == NULL || p->token > r->end->token)) r->end = p;
     }
-    if (r->end == NULL || !traits_of(w->cluster)->kill_ends_ack_wait) return;
+    if (r->end == NULL) return;
+    r->follows_accepted_loss = follows_accepted_loss(w, r);
+    if (!traits_of(w->cluster)->kill_ends_ack_wait) return;
     FOR_EACH_PLAN(w, p) {
         if (p->kind != PLAN_CLOSE || p->from != r->server || p->token < r->end->token) continue;
         if (p->state == PLAN_STATE_RUNNING) continue;
@@ -104,22 +136,22 @@ static void count_failures(const struct work *w, struct returning *r)
 const char *returning_doubt(const struct returning *r)
 {
     const struct fsm_plan *end = r->end;
-    const struct fsm_reign *reign = NULL;
+    const struct fsm_reign *reign = find_ended_reign(end, r->server);
     if (MUTANT(undo_acknowledged)) return NULL;
     if (end->fence == FENCE_NOT_NEEDED) return "they were written on the head of a standby site";
     if (end->kind == PLAN_SWITCHOVER) return "an account that read_only does not stop wrote them after the switchover";
-    for (uint8_t i = 0; i < end->ended_reigns_n; i++) {
-        if (end->ended_reigns[i].master == r->server) reign = &end->ended_reigns[i];
-    }
     if (reign == NULL || !reign->lossless) return "its writes were not protected";
-    bool is_fenced = end->fence != fsm_fence_none && end->fence != FENCE_UNFENCED;
-    if (!is_fenced || end->accept_loss || end->unproven != 0) return "its failover accepted a loss";
+    if (has_accepted_loss(end)) return "its failover accepted a loss";
+    if (r->follows_accepted_loss) {
+        MARK(returning_doubts_earlier_loss);
+        return "an earlier attempt of its failover accepted a loss";
+    }
     bool has_run_on = r->facts->started_s == reign->started_s[r->server];
     if (has_run_on && proof_count_problem(r->facts, reign->k) != NULL) {
         return "its commits have waited for too few semi-sync replicas";
     }
     /* F2: a killed session that a stalled disk has kept releases the clients that have joined its group since. */
-    if (has_run_on && r->was_half_closed) {
+    if (r->was_half_closed) {
         MARK(returning_doubts_failed_close);
         return "an attempt to end its clients was broken off";
     }

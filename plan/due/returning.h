@@ -18,6 +18,7 @@ struct returning {
     bool is_to_save;                 /* That tail is not saved yet. */
     bool awaits_check;               /* It may have crashed while it was not durable (plan/doubt.h). */
     bool was_half_closed;            /* Its clients may have been killed while it stayed writable. */
+    bool follows_accepted_loss;      /* An attempt before 'end' has given up writes of its reign. */
     enum returning_needs needs;
     const char *obstacle, *detail;   /* Why it needs that; the detail is a message, and may be empty. */
     const struct fsm_plan *failed;   /* The newest attempt of this reign that failed; NULL: none. */
