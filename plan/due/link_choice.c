@@ -12,6 +12,7 @@
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
 #include "plan/rules/head.h"
+#include "plan/rules/proof.h"
 #include "plan/rules/ring.h"
 #include "plan/standby.h"
 
@@ -87,19 +88,6 @@ static bool is_in_service(const struct work *f, uint8_t server)
     return s->state == SERVER_MEMBER && !s->maintenance && (server == f->cluster->master || !fsm_server_steps_down(s));
 }
 
-/* True when no plan since that failover can have given the old master an acker again. */
-static bool is_still_fenced(const struct work *f, const struct fsm_plan *failed)
-{
-    if (failed->fence == fsm_fence_none || failed->fence == FENCE_UNFENCED) return false;
-    if (!fsm_keeps_plans_after(f->in->state, failed)) return false;
-    FOR_EACH_PLAN(f, p) {
-        if (p->token <= failed->token || p->kind == PLAN_LINK) continue;
-        if (p->kind != PLAN_FAILOVER) return false;
-        if (p->from == p->to && p->step != STEP_REVOKE) return false; /* It was to continue. */
-    }
-    return true;
-}
-
 /* R2, MariaDB: the tail of an old master has the number of an unfinished failover's test write. If a reader got it,
  * the next failover would have to keep both, and no candidate could. No client has received OK for that tail. */
 static bool withholds_tail(const struct work *f, const struct view_facts *master)
@@ -111,7 +99,7 @@ static bool withholds_tail(const struct work *f, const struct view_facts *master
     if (master->source_clients > 0 && master->wait_sessions == 0) return false; /* It works again. */
     FOR_EACH_PLAN(f, p) {
         if (p->kind != PLAN_FAILOVER || p->epoch <= c->epoch || p->from == p->to) continue;
-        if ((p->step != STEP_ESTABLISH && p->step != STEP_OPEN) || !is_still_fenced(f, p)) continue;
+        if ((p->step != STEP_ESTABLISH && p->step != STEP_OPEN) || !proof_is_still_fenced(f, p)) continue;
         MARK(link_awaits_next_failover);
         return true;
     }
@@ -253,6 +241,11 @@ static void choose_source(struct choosing *c)
     if (best != FSM_SERVER_NONE && !has_tail && !awaits_first_probe(f)) server = best;
     else if (has_tail && may_cut_for_tail(c, f)) server = FSM_SERVER_NONE;
     else if (server != FSM_SERVER_NONE && from->servers[server].state != SERVER_MEMBER) server = FSM_SERVER_NONE;
+    /* The present source stays while no other can send, and a stopped link to it would be started again. */
+    if (f != NULL && server == from->master && !is_receiving(c) && withholds_tail(f, facts_of(f, server))) {
+        MARK(link_leaves_master_with_tail);
+        server = FSM_SERVER_NONE;
+    }
     if (best == FSM_SERVER_NONE && is_settled)
         text_addf(&c->problem, "no server of %s can send now: see regent status", from->name);
     if (server == FSM_SERVER_NONE) return;

@@ -6,6 +6,7 @@
 #include "plan/failover/failover.h"
 #include "plan/failover/revoke.h"
 #include "plan/rules/overrun.h"
+#include "plan/rules/proof.h"
 #include "plan/rules/ring.h"
 
 /* --- tails --- */
@@ -20,24 +21,6 @@ static bool may_have_opened_before(const struct work *w, const struct fsm_reign 
         others_n += p->kind == PLAN_FAILOVER || p->kind == PLAN_SWITCHOVER;
     }
     return others_n < reign->epoch - w->cluster->epoch - 1;
-}
-
-/* True when a server with the old master's tail could never open: each follower has the test write of that reign under
- * the same number, and cannot acknowledge for it. */
-static bool has_tail_no_acker(const struct work *w, const struct revoke *r, const struct fsm_reign *reign)
-{
-    const struct fsm_cluster *c = w->cluster;
-    const struct fsm_reign *own = fsm_reign_current(c);
-    if (c->durability != DURABILITY_LOSSLESS || r->done == 0) return false;
-    if (!own->lossless) return false; /* A7: clients may have received OK for the tail. */
-    for (uint8_t i = 0; i < c->servers_n; i++) {
-        if (!fsm_set_has(r->done, i)) continue;
-        if (!position_contains(c->flavour, r->found[i].received, reign->since)) return false;
-        if (!position_is_own(c->flavour, r->found[i].received, own->since, c->servers[reign->master].server_id))
-            return false;
-    }
-    MARK(revoke_tail_has_no_acker);
-    return true;
 }
 
 /* False when it is known that no write of a client has left that master since it was first opened. */
@@ -105,8 +88,7 @@ static fsm_set find_tails(const struct work *w, const struct revoke *r, const st
         if (later->token >= reign->token) authors.id[authors.n++] = c->servers[later->master].server_id;
     }
     const char *since = position_of_reign(w, r, reign);
-    if (since == NULL) return 0;
-    if (!has_gone_on(w, r, reign, &authors) && !has_tail_no_acker(w, r, reign)) return 0;
+    if (since == NULL || !has_gone_on(w, r, reign, &authors)) return 0;
     for (uint8_t i = 0; i < c->servers_n; i++) {
         if (!fsm_set_has(among, i)) continue;
         if (has_earlier_tail(c, reign, r->found[i].received, since, &authors)) tails |= FSM_BIT(i);
@@ -188,6 +170,33 @@ static fsm_set find_test_writes(const struct work *w, const struct revoke *r, co
     return found;
 }
 
+/* True when 'position' has the target of that failover, and goes on from there with a transaction of 'author'. */
+static bool goes_on_with(const struct work *w, const char *position, const struct fsm_plan *failover, uint8_t author)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (!position_contains(c->flavour, position, failover->target)) return false;
+    return position_is_ahead(c->flavour, position, failover->target, c->servers[author].server_id);
+}
+
+/* True when the old master of a lossless cluster could never open with its tail: each follower has the test write of
+ * that candidate under the same number, and cannot acknowledge for it. */
+static bool has_tail_no_acker(const struct work *w, const struct revoke *r, const struct fsm_reign *reign)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (c->durability != DURABILITY_LOSSLESS || !r->is_closed || r->done == 0) return false;
+    if (reign->epoch <= c->epoch || reign->is_prepared || reign->loss_accepted) return false;
+    const struct fsm_plan *branch = find_branch(w, reign);
+    if (branch == NULL || !goes_on_with(w, r->found[old_master(w)].received, branch, old_master(w))) return false;
+    if (!fsm_reign_current(c)->lossless) return false;              /* A7: its commits needed no acker. */
+    if (branch->accept_loss || branch->unproven != 0) return false; /* A4: the target may lack acknowledged writes. */
+    if (!proof_is_still_fenced(w, branch)) return false;            /* A client or a reader may have got the tail. */
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (fsm_set_has(r->done, i) && !goes_on_with(w, r->found[i].received, branch, reign->master)) return false;
+    }
+    MARK(revoke_tail_has_no_acker);
+    return true;
+}
+
 /* --- before the present reign --- */
 
 /* True when it ends with a transaction of an old master, under the very number of a sound follower's last one. The
@@ -213,6 +222,7 @@ fsm_set revoke_find_overtaken(const struct work *w, const struct revoke *r)
     if (fsm_site_stays_closed(c)) return 0; /* The primary site may continue a domain of this one. */
     for (const struct fsm_reign *reign = c->reigns; reign < c->reigns + c->reigns_n; reign++) {
         overtaken |= find_tails(w, r, reign, read) | find_test_writes(w, r, reign, read);
+        if (has_tail_no_acker(w, r, reign)) overtaken |= FSM_BIT(old_master(w));
     }
     for (uint8_t i = 0; i < c->servers_n; i++) {
         if (is_level_with_old_one(w, r, i)) overtaken |= FSM_BIT(i);

@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/advice.h"
@@ -527,5 +528,17 @@ bool proof_restore(struct work *w)
     memcpy(c->started_s, proof.started_s, sizeof(c->started_s));
     c->no_tx = proof.no_tx;
     WORK_WHY(w, "every commit is acknowledged, since %s", proof.since);
+    return true;
+}
+
+bool proof_is_still_fenced(const struct work *w, const struct fsm_plan *failed)
+{
+    if (failed->fence == fsm_fence_none || failed->fence == FENCE_UNFENCED) return false;
+    if (!fsm_keeps_plans_after(w->in->state, failed)) return false; /* The plans below may not be all. */
+    FOR_EACH_PLAN(w, p) {
+        if (p->token <= failed->token || p->kind == PLAN_LINK) continue;
+        if (p->kind != PLAN_FAILOVER) return false;
+        if (p->from == p->to && p->step != STEP_REVOKE) return false; /* It was to continue. */
+    }
     return true;
 }

@@ -41,6 +41,10 @@ bool proof_find(const struct work *w, uint8_t master, fsm_set ackers, unsigned s
  * 'within_ms' ago. */
 bool proof_has_caught_up(const struct work *w, uint8_t master, fsm_set ackers, int64_t within_ms);
 
+/* True when that failover has fenced the old master and has failed, and no plan since can have given that master an
+ * acker again. */
+bool proof_is_still_fenced(const struct work *w, const struct fsm_plan *failed);
+
 /* Withdraws the proof of the current reign when what it rests on has changed: proposes, and returns true. */
 bool proof_withdraw(struct work *w);
 /* Withdraws it when it would know the incarnations of fewer than k ackers after 'leaving' has left A (A4): proposes,
