@@ -218,6 +218,7 @@ def test_expired_passwords_are_named(scene):
     for server in cluster.servers:
         for name in accounts:
             server.force(f"ALTER USER '{name}'@'%' PASSWORD EXPIRE", logged=False)
+        for name in accounts:  # Only now: a probe that is refused continues with the control account.
             end_sessions(server, name)
     group.wait_cluster(lambda c: all("PASSWORD EXPIRE NEVER" in s["reason"] for s in c["servers"]),
                        "status tells what to do", 15)
