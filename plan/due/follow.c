@@ -377,6 +377,16 @@ static bool has_quarantined_source(const struct work *w, const struct view_facts
     return false;
 }
 
+/* A8: such a candidate may have answered OK for writes that only its ackers have. */
+static bool is_acker_of_opened_candidate(const struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
+        if (r->epoch > c->epoch && r->opened && !r->loss_accepted && fsm_set_has(r->ackers, server)) return true;
+    }
+    return false;
+}
+
 static const char *advise_start(const struct view_facts *f)
 {
     return ADVICE(f, "it was stopped by hand: ", ADVICE_START, " when it may resume");
@@ -433,6 +443,11 @@ static const char *refusal(const struct work *w, uint8_t server)
     }
     if (!is_sole_reign(w) && choose_was_promoted(w, server) && is_diverged(w, server)) { /* A rebuild would wait. */
         return "a failover that did not finish has promoted it, and no replica is repaired until one does: see regent "
+               "failover --dry-run";
+    }
+    if (is_acker_of_opened_candidate(w, server) && is_diverged(w, server)) {
+        MARK(follow_spares_acker_of_candidate);
+        return "it may have the last writes of a failover that did not finish: leave it as it is, and see regent "
                "failover --dry-run";
     }
     if (is_certainly_diverged(w, server)) {
