@@ -1,5 +1,6 @@
 /* REVOKE on MariaDB: servers that only seem to have acknowledged writes, since positions are compared by number. After
  * a failover that did not finish, the old master and each candidate have given out the same numbers (A4). PURE. */
+#include "fsm/channel.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "model/position.h"
@@ -178,8 +179,21 @@ static bool goes_on_with(const struct work *w, const char *position, const struc
     return position_is_ahead(c->flavour, position, failover->target, c->servers[author].server_id);
 }
 
-/* True when the old master of a lossless cluster could never open with its tail: each follower has the test write of
- * that candidate under the same number, and cannot acknowledge for it. */
+/* True when the old master's reign shows that no client got OK for the tail, whatever plans have run since: each of
+ * its ackers has a test write in place of the tail (A1, A2). */
+static bool have_ackers_no_tail(const struct work *w, const struct fsm_plan *branch, fsm_set with_row)
+{
+    const struct fsm_reign *own = fsm_reign_current(w->cluster);
+    if (fsm_cluster_is_linked(w->in->state, w->cluster)) return false; /* R2: a reader is no acker. */
+    if (branch->fence == fsm_fence_none || branch->fence == FENCE_UNFENCED) return false;
+    if (!position_contains(w->cluster->flavour, branch->target, own->since)) return false; /* It was proven again. */
+    if ((own->ackers & ~with_row) != 0) return false;
+    MARK(revoke_ackers_show_fence);
+    return true;
+}
+
+/* True when the old master of a lossless cluster might never open with its tail: no follower has any of it, and one
+ * has the test write of that candidate under the same number, so it cannot acknowledge for it. */
 static bool has_tail_no_acker(const struct work *w, const struct revoke *r, const struct fsm_reign *reign)
 {
     const struct fsm_cluster *c = w->cluster;
@@ -189,10 +203,16 @@ static bool has_tail_no_acker(const struct work *w, const struct revoke *r, cons
     if (branch == NULL || !goes_on_with(w, r->found[old_master(w)].received, branch, old_master(w))) return false;
     if (!fsm_reign_current(c)->lossless) return false;              /* A7: its commits needed no acker. */
     if (branch->accept_loss || branch->unproven != 0) return false; /* A4: the target may lack acknowledged writes. */
-    if (!proof_is_still_fenced(w, branch)) return false;            /* A client or a reader may have got the tail. */
+    fsm_set with_row = 0;
     for (uint8_t i = 0; i < c->servers_n; i++) {
-        if (fsm_set_has(r->done, i) && !goes_on_with(w, r->found[i].received, branch, reign->master)) return false;
+        if (!fsm_set_has(r->done, i)) continue;
+        if (goes_on_with(w, r->found[i].received, branch, old_master(w))) return false; /* It may be needed as acker. */
+        if (goes_on_with(w, r->found[i].received, branch, reign->master)) with_row |= FSM_BIT(i);
     }
+    if (with_row == 0) return false;
+    /* Else a client or a reader may have got the tail. */
+    if (!proof_is_still_fenced(w, branch) && !have_ackers_no_tail(w, branch, with_row | FSM_BIT(reign->master)))
+        return false;
     MARK(revoke_tail_has_no_acker);
     return true;
 }
