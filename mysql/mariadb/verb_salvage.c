@@ -251,6 +251,7 @@ static enum verb_next drop_relay_log(struct script *s)
 
 static enum verb_next fail_kept(struct script *s, const struct view_channel *channel)
 {
+    (void)position_add(FLAVOUR_MARIADB, s->run->reading.received, s->run->relay_log.whole);
     return script_fail(s, "its relay log holds transactions up to %s, and its SQL thread stopped at %s (error %u: %s): "
                           "the relay log is kept, do not start its replication", s->run->relay_log.whole,
                        s->facts->executed, channel->sql_errno, channel->error);
