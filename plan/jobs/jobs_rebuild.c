@@ -598,6 +598,11 @@ static void set_aside(struct work *w, uint8_t server, enum fsm_job_step next)
         give_up(w, server, PLAN_STATE_ABORTED, "the cluster needs it until another server is rebuilt");
     } else if (s->identity[0] != '\0' && !returning_is_being_rebuilt(s) && !MUTANT(swaps_member)) {
         if (is_last_acker(w, server)) return;
+        /* The quarantine of an acker would withdraw the proof, so plans ATTACH and DETACH come first. */
+        if (acknowledges(w, server) && work_reign(w)->lossless && !ackers_are_several(w)) {
+            MARK(job_awaits_other_acker);
+            return;
+        }
         memset(&w->update->command, 0, sizeof(w->update->command));
         w->update->propose = plan_operator_rebuild(w->in, server, &w->update->command, &t);
     } else if (!acknowledges(w, server) || MUTANT(swaps_member)) {
