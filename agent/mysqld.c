@@ -249,14 +249,32 @@ static int read_waiters(const struct site *site, unsigned timeout_s, bool *has_w
     return rv;
 }
 
+static int read_closed(const struct site *site, unsigned timeout_s, bool *is_closed, struct err *e)
+{
+    const char *sql = "SELECT " WORDS_IS_READ_ONLY " AS closed";
+    int rv = local_run(&site->login, &(struct local_request){.sql = sql, .timeout_s = timeout_s}, e);
+    *is_closed = text_equal(local_cell("closed"), "1");
+    return rv;
+}
+
+/* MySQL: waits for the commits that run, and lets no other begin. False when they do not end in time. */
+static bool ends_writes(const struct site *site)
+{
+    const char *sql = "SET SESSION lock_wait_timeout = 10; SET GLOBAL super_read_only = 1";
+    return local_run(&site->login, &(struct local_request){.sql = sql, .timeout_s = JOB_ANSWER_S}, NULL) == 0;
+}
+
 int mysqld_stop(const struct site *site, struct err *e)
 {
     struct mysqld process = mysqld_find(site);
-    bool has_waiters;
+    bool has_waiters, is_closed = false;
     if (process.pid <= 0) return stop_unit(site, e);
     int rv = read_waiters(site, JOB_ANSWER_S, &has_waiters, e);
     if (has_waiters) return mysqld_kill(site, e);
+    if (rv == 0) rv = read_closed(site, JOB_ANSWER_S, &is_closed, e);
     if (rv != 0) return err_wrap(e, rv, "mysqld was not stopped");
+    /* A commit could begin to wait in the shutdown, and MySQL would answer it with OK. */
+    if (!site->is_mariadb && !is_closed && !ends_writes(site)) return mysqld_kill(site, e);
     (void)kill(process.pid, SIGTERM); /* Not by its unit, which may send SIGKILL. */
     await_end(process, MONO_NEVER);
     return stop_unit(site, e);
@@ -264,12 +282,10 @@ int mysqld_stop(const struct site *site, struct err *e)
 
 int mysqld_stop_if_closed(const struct site *site, struct err *e)
 {
-    const struct local_request request = {.sql = "SELECT " WORDS_IS_READ_ONLY " AS closed", .timeout_s = UNIT_ANSWER_S};
     struct mysqld process = mysqld_find(site);
-    bool has_waiters = false;
+    bool has_waiters = false, is_closed;
     if (process.pid <= 0) return 0;
-    int rv = local_run(&site->login, &request, e);
-    bool is_closed = text_equal(local_cell("closed"), "1");
+    int rv = read_closed(site, UNIT_ANSWER_S, &is_closed, e);
     if (rv == 0) rv = read_waiters(site, UNIT_ANSWER_S, &has_waiters, e);
     if (rv != 0) return rv;
     if (!is_closed) return err_set(e, -EBUSY, "it takes writes"); /* A commit could begin to wait in the shutdown. */

@@ -21,7 +21,8 @@ void mysqld_name_boot(char to[MYSQLD_BOOT_SIZE]);
 
 /* Starts it unless it runs, and waits until it answers or has ended: a crash recovery may take hours. */
 int mysqld_start(const struct site *site, struct err *e) MUST_CHECK;
-/* A clean shutdown; SIGKILL while commits wait for an acker, since MySQL would answer them with OK. */
+/* A clean shutdown; SIGKILL while commits wait for an acker, since MySQL would answer them with OK. For that
+ * reason a writable MySQL is made read-only first, and is killed if that fails. */
 int mysqld_stop(const struct site *site, struct err *e) MUST_CHECK;
 /* For the ExecStop of a unit that ends mysqld by SIGKILL: a clean shutdown of a read-only server on which no commit
  * waits. Any other is left running, and 'e' says why. */

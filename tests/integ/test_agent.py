@@ -661,3 +661,21 @@ def test_agent_starts_although_the_option_files_are_broken(scene):
     scene.write(master.config, good)
     wait_for("status is clean again", 60, lambda: "option files" not in " ".join(regent(stage, "status").split()), 0.5)
     assert stage.finish_undisturbed() == []
+
+
+@pytest.mark.mysql_in_full
+@pytest.mark.parametrize("is_locked", [False, True])
+def test_a_master_in_place_gets_no_sigterm_while_it_is_writable(scene, is_locked):
+    """MySQL answers OK to a commit that waits for its acker when SIGTERM comes."""
+    stage = set_up(scene, servers_n=2)
+    master, statements = stage.cluster.master, scene.path("statements.log")
+    master.sql("CREATE TABLE shop.locked (id INT PRIMARY KEY)")
+    regent(stage, "maintenance", "on", "db1", "--in-place", "--reason", "work")
+    stage.writer.stop()
+    master.sql(f"SET GLOBAL general_log_file = '{statements}'", "SET GLOBAL general_log = 1")
+    with master.connect() as session:
+        if is_locked:
+            session.cursor().execute("LOCK TABLES shop.locked WRITE")
+        regent(stage, "server", "stop", "shop", "db1")
+    assert "SET GLOBAL super_read_only = 1" in pathlib.Path(statements).read_text(encoding="utf-8")
+    assert os.path.exists(f"{master.data}/mysqld.pid") == is_locked  # A clean shutdown removes it.
