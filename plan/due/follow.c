@@ -401,6 +401,22 @@ static const char *refusal(const struct work *w, uint8_t server)
     if (advice == NULL) advice = doubt_follow_problem(w, server);
     if (advice == NULL) advice = filter_logging_problem(f);
     if (advice != NULL) return advice;
+    bool has_master = evidence_is_serving(w->cluster, facts_of(w, w->cluster->master));
+    if (!has_master && choose_was_promoted(w, server) && is_diverged(w, server)) {
+        return "a failover that did not finish has promoted it, and the next one may need its data: leave it as it is";
+    }
+    if (!is_sole_reign(w) && choose_was_promoted(w, server) && is_diverged(w, server)) { /* A rebuild would wait. */
+        return "a failover that did not finish has promoted it, and no replica is repaired until one does: see regent "
+               "failover --dry-run";
+    }
+    if (is_acker_of_opened_candidate(w, server) && (is_diverged(w, server) || has_error(f, ch))) {
+        MARK(follow_spares_acker_of_candidate);
+        return "it may have the last writes of a failover that did not finish: leave it as it is, and see regent "
+               "failover --dry-run";
+    }
+    if (!has_master && is_diverged(w, server)) { /* The closed master may have lost them. */
+        return "it may have the last copy of writes that the master lacks: leave it as it is until there is a master";
+    }
     if (overrun_find(w, server) != NULL) {
         return "it has transactions of the old master that the new one lacks: it follows once they are undone on that "
                "server; else save its data directory, then rebuild it";
@@ -436,19 +452,6 @@ static const char *refusal(const struct work *w, uint8_t server)
     if (fsm_set_has(fsm_given_up_ackers(w->cluster, NULL, 0), server)) {
         return "it may still acknowledge for an old master that was not fenced, and may have transactions that no "
                "other server has: save its data directory, then rebuild it";
-    }
-    bool has_master = evidence_is_serving(w->cluster, facts_of(w, w->cluster->master));
-    if (!has_master && choose_was_promoted(w, server) && is_diverged(w, server)) {
-        return "a failover that did not finish has promoted it, and the next one may need its data: leave it as it is";
-    }
-    if (!is_sole_reign(w) && choose_was_promoted(w, server) && is_diverged(w, server)) { /* A rebuild would wait. */
-        return "a failover that did not finish has promoted it, and no replica is repaired until one does: see regent "
-               "failover --dry-run";
-    }
-    if (is_acker_of_opened_candidate(w, server) && is_diverged(w, server)) {
-        MARK(follow_spares_acker_of_candidate);
-        return "it may have the last writes of a failover that did not finish: leave it as it is, and see regent "
-               "failover --dry-run";
     }
     if (is_certainly_diverged(w, server)) {
         return "it has transactions that the master lacks: save its data directory, then rebuild it";

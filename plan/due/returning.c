@@ -8,6 +8,7 @@
  * that begins at a GTID which is not in its binary log. */
 #include "plan/due/returning.h"
 
+#include "fsm/brake.h"
 #include "fsm/fork.h"
 #include "fsm/kind.h"
 #include "fsm/positions.h"
@@ -758,6 +759,7 @@ static const char *find_need(const struct work *w, uint8_t server)
     if (server == c->master) return "it is the master: regent switchover first";
     if (c->servers[server].maintenance) return "it is in maintenance: end that first";
     const struct view_facts *f = facts_of(w, c->master);
+    if (fsm_has_open_successor(c)) return "a failover did not finish, and may need its data: see regent status";
     if (work_reads(w, c->master) && evidence_is_serving(c, f)) return NULL;
     return "the leader reaches no writable master, so a failover may need its data: try again when there is one";
 }
@@ -765,7 +767,8 @@ static const char *find_need(const struct work *w, uint8_t server)
 static const char *find_refusal(const struct work *w, uint8_t server, bool rebuilds)
 {
     if (w->in->state->version < 2) return "upgrade all managers first";
-    if (w->cluster->servers[server].state == SERVER_QUARANTINED) return NULL;
+    bool is_aside = w->cluster->servers[server].state == SERVER_QUARANTINED;
+    if (is_aside && !(rebuilds && fsm_set_has(choose_ackers(w->cluster), server))) return NULL;
     return rebuilds ? find_need(w, server) : "it is not quarantined";
 }
 

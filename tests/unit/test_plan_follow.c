@@ -215,6 +215,34 @@ static void test_error_is_left_alone(void **state)
     assert_left_alone(DB3, "correct its cause");
 }
 
+/* A master whose disk has lost writes is read-only, and lacks what its replicas have. */
+static void test_no_rebuild_is_advised_beside_a_read_only_master(void **state)
+{
+    (void)state;
+    begin(DURABILITY_PREFER_LOSSLESS);
+    restart(DB3);
+    w->servers[DB3].executed++;
+    w->servers[DB1].read_only = true;
+    assert_left_alone(DB3, "leave it as it is until there is a master");
+}
+
+static void test_no_start_is_advised_on_the_acker_of_a_lost_candidate(void **state)
+{
+    (void)state;
+    begin(DURABILITY_PREFER_LOSSLESS);
+    struct fsm_cluster *c = world_cluster(w);
+    char buffer[FSM_TEXT_SIZE * 2];
+    struct text t = TEXT_ON(buffer);
+    restart(DB3);
+    w->servers[DB3].sql_errno = 1062;
+    world_look(w);
+    c->reigns[c->reigns_n++] =
+        (struct fsm_reign){.epoch = c->epoch + 1, .master = DB2, .ackers = FSM_BIT(DB3), .k = 1, .opened = true};
+    plan_report_stopped(w->state, 0, w->view, DB3, &t);
+    c->reigns_n--;
+    assert_non_null(strstr(buffer, "leave it as it is"));
+}
+
 static void test_stopped_by_hand_is_left_alone(void **state)
 {
     (void)state;
@@ -494,6 +522,8 @@ int main(void)
 {
 #define T(test) cmocka_unit_test_teardown(test, teardown)
     const struct CMUnitTest tests[] = {
+        T(test_no_rebuild_is_advised_beside_a_read_only_master),
+        T(test_no_start_is_advised_on_the_acker_of_a_lost_candidate),
         T(test_plain_when_another_acknowledges), T(test_acker_when_nobody_else_does),
         T(test_nobody_leaves_a_before_the_others_have_all), T(test_proof_is_withdrawn_first),
         T(test_applier_that_a_lock_stopped_is_started), T(test_replica_that_is_a_source_still),

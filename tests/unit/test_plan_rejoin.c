@@ -439,6 +439,21 @@ static void a_member_is_rebuilt_only_beside_an_open_master(void **state)
     assert_not_rebuilt(DB3, "not registered");
 }
 
+static void no_server_is_rebuilt_that_a_failover_may_need(void **state)
+{
+    (void)state;
+    begin(2);
+    struct fsm_cluster *c = world_cluster(w);
+    c->reigns[c->reigns_n++] = (struct fsm_reign){.epoch = c->epoch + 1, .master = DB1, .opened = true};
+    assert_not_rebuilt(DB3, "a failover did not finish");
+    c->reigns_n--;
+    c->servers[DB3].state = SERVER_QUARANTINED;
+    c->reigns[0].ackers = FSM_BIT(DB3);
+    w->servers[DB2].alive = false;
+    world_look(w);
+    assert_not_rebuilt(DB3, "no writable master");
+}
+
 static void reign_rows_that_cannot_be_read_quarantine_no_replica(void **state)
 {
     static struct fsm_state copy;
@@ -551,6 +566,7 @@ int main(void)
         TEST(long_positions_travel_with_a_salvage),
         TEST(a_salvage_follows_a_new_name),
         TEST(a_member_is_rebuilt_only_beside_an_open_master),
+        TEST(no_server_is_rebuilt_that_a_failover_may_need),
         TEST(reign_rows_that_cannot_be_read_quarantine_no_replica),
         TEST(the_undo_of_a_removed_cluster_counts_only_for_the_same_data),
         TEST(any_manager_may_have_read_the_reign_rows_of_a_lost_master),

@@ -178,7 +178,8 @@ static void find_other(const struct report_cluster *c, uint8_t server, struct pr
         problem_next(p, "Correct that, then register it again.");
         problem_offer_on_subject(p, "server register", c->cluster);
         p->operation = "server enrol"; /* As the list of actions names it. */
-    } else if (phrase_has(s->reason, PHRASE_being_rebuilt) && !observed_has_agent(c, server)) {
+    } else if (phrase_has(s->reason, PHRASE_being_rebuilt) && !observed_has_agent(c, server) &&
+               observed_master_is_writable(c)) {
         problem_doing(p, "Regent takes it back when it replicates from the master, has its former server_id, and no "
                          "table regent.fence.");
         const struct view_facts *f = report_facts(c->view, server);
