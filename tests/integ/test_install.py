@@ -11,6 +11,8 @@ from jepsen.nemesis import namespaces
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.abspath(os.environ.get("REGENT_BUILD", "build"))
 
+pytestmark = pytest.mark.xdist_group("install")  # One worker runs them: `make install` builds in the same directory.
+
 
 def make(target, destination):
     done = subprocess.run(["make", "-s", "SAN=" + ("1" if BUILD.endswith("asan") else ""), "B=" + BUILD, target,
