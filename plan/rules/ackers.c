@@ -119,8 +119,13 @@ fsm_set ackers_choose_partners(const struct work *w, uint8_t to, uint8_t acker, 
 
 bool ackers_are_too_few(const struct work *w, uint8_t to, fsm_set except)
 {
-    if (fsm_durability_now(w->cluster) != DURABILITY_LOSSLESS) return false;
     if (fsm_site_stays_closed(w->cluster)) return false; /* Quarantined servers can only return to a working head. */
+    return ackers_are_too_few_to_open(w, to, except);
+}
+
+bool ackers_are_too_few_to_open(const struct work *w, uint8_t to, fsm_set except)
+{
+    if (w->cluster->durability != DURABILITY_LOSSLESS) return false;
     uint8_t acker = choose_acker(w, to, except);
     fsm_set ackers = fsm_set_one(acker) | ackers_choose_partners(w, to, acker, except);
     return fsm_set_count(ackers) < fsm_acks(w->cluster->acks_n);

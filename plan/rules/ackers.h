@@ -42,6 +42,8 @@ bool ackers_restart_ends_proof(const struct work *w, uint8_t server, const struc
 fsm_set ackers_choose_partners(const struct work *w, uint8_t to, uint8_t acker, fsm_set except);
 /* True when the cluster is lossless, and fewer than k replicas outside of 'except' could acknowledge for 'to'. */
 bool ackers_are_too_few(const struct work *w, uint8_t to, fsm_set except);
+/* The same, but also for a standby site, which needs them once it is primary. */
+bool ackers_are_too_few_to_open(const struct work *w, uint8_t to, fsm_set except);
 /* The subject of a sentence that says so: "no replica". */
 const char *ackers_lack(const struct work *w);
 

@@ -11,6 +11,7 @@
  * Failure modes: any failure before OPEN leads to UNDO, which opens the master again, or leaves a lost one to a
  * failover. A head that is lost after it is replaced by a failover of its own cluster. */
 #include "model/position.h"
+#include "plan/rules/ackers.h"
 #include "plan/rules/kind.h"
 #include "plan/site/move.h"
 #include "plan/switchover/switchover.h"
@@ -34,6 +35,7 @@ static bool has_arrived(const struct work *w, const char *position)
     if (to == NULL || position[0] == '\0' || !work_reads(to, to->cluster->master)) return false;
     const struct fsm_reign *reign = fsm_reign_current(to->cluster);
     if (reign == NULL) return false; /* Its head is being replaced. */
+    if (ackers_are_too_few_to_open(to, to->cluster->master, 0)) return false; /* No site would take writes. */
     unsigned received_n = 0;
     for (uint8_t i = 0; i < to->cluster->servers_n; i++) {
         if (!fsm_set_has(reign->ackers, i) || !work_reads_replica(to, i)) continue;

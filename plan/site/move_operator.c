@@ -10,6 +10,7 @@
 #include "plan/due/repair.h"
 #include "plan/privileged.h"
 #include "plan/promoted.h"
+#include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/events.h"
 #include "plan/rules/filter.h"
@@ -120,7 +121,8 @@ static enum fsm_code check_follows(const struct work *to, struct text *why)
         return FSM_BUSY; /* A plan may be about to connect it, or have done so since the last probe. */
     }
     unsigned attached_n = fsm_set_count(work_select(to, work_reign(to)->ackers, repair_is_attached));
-    if (attached_n >= move_needed_acks(to) && to->cluster->reigns_n == 1) return FSM_OK;
+    bool could_open = !ackers_are_too_few_to_open(to, to->cluster->master, 0);
+    if (could_open && attached_n >= move_needed_acks(to) && to->cluster->reigns_n == 1) return FSM_OK;
     text_addf(why, "%s needs a repair first: see regent status %s", to->cluster->name, to->cluster->name);
     return FSM_BUSY;
 }
