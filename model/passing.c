@@ -114,8 +114,8 @@ const char *passing_applier_problem(const struct view_facts *facts, const struct
     if (!is_broken(facts, channel)) return NULL;
     bool keeps_relay_log = channel->io != VIEW_IO_NO || words_is_mysql(facts->version);
     if (keeps_relay_log) return ADVICE(facts, "its SQL thread stopped on an error: " CORRECT, ADVICE_START, THERE);
-    return "its SQL thread stopped on an error: correct the cause, and START SLAVE there only when the master is back: "
-           "it discards the relay log";
+    return "its SQL thread stopped on an error: correct the cause, and START SLAVE there only beside a writable "
+           "master: it discards the relay log";
 }
 
 bool passing_is_divergence(uint32_t error)

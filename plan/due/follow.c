@@ -415,7 +415,8 @@ static const char *refusal(const struct work *w, uint8_t server)
                "failover --dry-run";
     }
     if (!has_master && is_diverged(w, server)) { /* The closed master may have lost them. */
-        return "it may have the last copy of writes that the master lacks: leave it as it is until there is a master";
+        return "it may have the last copy of writes that the master lacks: keep its data and relay log, and see regent "
+               "failover --dry-run";
     }
     if (overrun_find(w, server) != NULL) {
         return "it has transactions of the old master that the new one lacks: it follows once they are undone on that "

@@ -223,7 +223,7 @@ static void test_no_rebuild_is_advised_beside_a_read_only_master(void **state)
     restart(DB3);
     w->servers[DB3].executed++;
     w->servers[DB1].read_only = true;
-    assert_left_alone(DB3, "leave it as it is until there is a master");
+    assert_left_alone(DB3, "keep its data and relay log");
 }
 
 static void test_no_start_is_advised_on_the_acker_of_a_lost_candidate(void **state)
