@@ -93,7 +93,11 @@ static bool does_without_relay_log(const struct work *w, uint8_t server)
     if (!work_is_read_after(w, server, work_step_ms(w)) || !facts_of(w, w->plan->to)->durable) return false;
     if (f->channels_n != 1 || f->channels[0].io != VIEW_IO_NO || f->channels[0].sql_errno != 0) return false;
     if (received_before_restart(w, server)) return true;
-    return work_outcome(w, server, VERB_SALVAGE) != NULL && work_step_ms(w) >= SALVAGE_MS;
+    if (work_outcome(w, server, VERB_SALVAGE) == NULL || work_step_ms(w) < SALVAGE_MS) return false;
+    /* Each attempt clears the error for a moment, but its reading shows what the relay log has. */
+    if (!restarted_lacks(w, server, w->in->view->readings[server].received)) return true;
+    MARK(reopen_keeps_relay_log);
+    return false;
 }
 
 /* MariaDB without workers: while one link's applier waits for an acknowledgement, another one with the same transaction

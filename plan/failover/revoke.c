@@ -703,14 +703,21 @@ static bool awaits_relay_log(const struct work *w, const struct revoke *r, uint8
     return false;
 }
 
-/* True when an acker cannot execute its relay log, and that has writes which the closed master has lost. */
-static bool has_master_lost_writes(const struct work *w, const struct revoke *r)
+/* True when 'received' has writes of the closed master that it has lost, and that the candidate lacks too. */
+static bool has_lost_writes(const struct work *w, const struct revoke *r, uint8_t to, const char *received)
+{
+    const struct view_facts *master = facts_of(w, old_master(w));
+    return position_has_own(w->cluster->flavour, received, r->found[old_master(w)].received, master) &&
+           position_has_own(w->cluster->flavour, received, r->found[to].received, master);
+}
+
+/* True when an acker was seen with such writes, and is slow to stop or cannot execute its relay log. */
+static bool has_master_lost_writes(const struct work *w, const struct revoke *r, uint8_t to)
 {
     for (uint8_t i = 0; r->is_closed && i < w->cluster->servers_n; i++) {
-        if (!fsm_set_has(r->ackers & ~r->done, i) || work_outcome(w, i, VERB_SALVAGE) == NULL) continue;
-        const char *received = w->in->view->readings[i].received; /* Also while the next attempt runs. */
-        if (position_has_own(w->cluster->flavour, received, r->found[old_master(w)].received,
-                             facts_of(w, old_master(w)))) {
+        if (!fsm_set_has(r->ackers & ~r->done, i)) continue;
+        if (has_lost_writes(w, r, to, w->in->view->readings[i].received) || /* It outlasts a restart. */
+            (work_reads(w, i) && has_lost_writes(w, r, to, choose_received(w, i)))) {
             MARK(revoke_finds_lost_writes_in_relay_log);
             return true;
         }
@@ -721,7 +728,7 @@ static bool has_master_lost_writes(const struct work *w, const struct revoke *r)
 static bool is_ready(const struct work *w, const struct revoke *r, uint8_t to)
 {
     if (to == FSM_SERVER_NONE || r->suspect != 0 || revoke_is_taken(w, r, to)) return false;
-    if (!w->plan->accept_loss && has_master_lost_writes(w, r)) return false;
+    if (!w->plan->accept_loss && has_master_lost_writes(w, r, to)) return false;
     if (ackers_are_too_few(w, to, choose_given_up(w) & ~r->done)) return false;
     if (fence_of(w, r, to) == fsm_fence_none) {
         if (!w->plan->accept_loss || !w->plan->by_operator || work_step_ms(w) < NO_PROOF_MS) return false;
