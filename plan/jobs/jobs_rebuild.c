@@ -599,7 +599,7 @@ static void set_aside(struct work *w, uint8_t server, enum fsm_job_step next)
     } else if (s->identity[0] != '\0' && !returning_is_being_rebuilt(s) && !MUTANT(swaps_member)) {
         if (is_last_acker(w, server)) return;
         /* The quarantine of an acker would withdraw the proof, so plans ATTACH and DETACH come first. */
-        if (acknowledges(w, server) && work_reign(w)->lossless && !ackers_are_several(w)) {
+        if (acknowledges(w, server) && work_reign(w)->lossless) {
             MARK(job_awaits_other_acker);
             return;
         }

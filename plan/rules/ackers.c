@@ -5,6 +5,7 @@
 #include "plan/due/protect.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
+#include "plan/jobs.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/stopped.h"
 #include "plan/zones.h"
@@ -73,6 +74,7 @@ fsm_set ackers_working(const struct work *w)
     if (degrade_is_hopeless(w)) working = find_unstuck(w, working);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_server_steps_down(&w->cluster->servers[i]) || stopped_applier_by_hand(w, i)) working &= ~FSM_BIT(i);
+        if (jobs_awaits_swap(w->in, i)) working &= ~FSM_BIT(i);
     }
     return working;
 }
