@@ -114,7 +114,12 @@ const char *maintenance_judge(const struct plan_input *input, struct fsm_cmd_mai
     if (traits_of(w.cluster)->has_sql_nodes) return ndb_departure_problem(&w, server);
     if (w.cluster->epoch == 0) return NULL;
     bool is_master = server == w.cluster->master;
-    if (is_master && (command->is_in_place || fsm_is_in_place(w.cluster))) return NULL;
+    if (is_master && fsm_is_in_place(w.cluster)) return NULL;
+    if (is_master && command->is_in_place) {
+        if (!work_reads(&w, server) || !ackers_are_too_few(&w, server, 0)) return NULL;
+        return "too few replicas could acknowledge after a restart, so it would stay read-only: repair one first, or "
+               "apply prefer-lossless";
+    }
     if (!is_master && !w.cluster->replicas_from_backup && has_followers(&w, server)) {
         return "another server replicates from it: let that one follow the master, or put it into maintenance first";
     }
