@@ -41,15 +41,15 @@ static bool can_open(const struct work *to, const char *site, struct text *why)
         return false;
     }
     const struct view_channel *link = move_link(to, to->in->cluster);
-    unsigned replicas_n = fsm_set_count(work_select(to, fsm_site_to_fence(to->cluster), work_reads_replica));
+    fsm_set cut_off = work_select(to, ~(fsm_set)0, repair_stays_cut_off);
     if (link != NULL && link->sql_errno != 0) {
         text_addf(why, "%s cannot execute what it has received (error %u): see regent site status", site,
                   link->sql_errno);
     } else if (binlog_has_failed(to->in->view, to->cluster->master)) {
         text_addf(why, "the head of %s has turned its binary log off after an error: see regent status %s", site, site);
-    } else if (to->cluster->durability == DURABILITY_LOSSLESS && replicas_n < fsm_acks(to->cluster->acks_n)) {
-        text_addf(why, "%s is lossless, and too few of its replicas answer the leader: bring one back, or give it "
-                       "`durability: prefer-lossless`", site);
+    } else if (ackers_are_too_few_to_open(to, to->cluster->master, cut_off)) {
+        text_addf(why, "%s is lossless, and too few of its replicas answer the leader and can acknowledge: bring one "
+                       "back or repair it, or give it `durability: prefer-lossless`", site);
     } else {
         return true;
     }
@@ -121,8 +121,7 @@ static enum fsm_code check_follows(const struct work *to, struct text *why)
         return FSM_BUSY; /* A plan may be about to connect it, or have done so since the last probe. */
     }
     unsigned attached_n = fsm_set_count(work_select(to, work_reign(to)->ackers, repair_is_attached));
-    bool could_open = !ackers_are_too_few_to_open(to, to->cluster->master, 0);
-    if (could_open && attached_n >= move_needed_acks(to) && to->cluster->reigns_n == 1) return FSM_OK;
+    if (attached_n >= move_needed_acks(to) && to->cluster->reigns_n == 1) return FSM_OK;
     text_addf(why, "%s needs a repair first: see regent status %s", to->cluster->name, to->cluster->name);
     return FSM_BUSY;
 }
