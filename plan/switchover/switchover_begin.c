@@ -151,6 +151,7 @@ static const char *acker_problem(const struct work *w, const struct view_facts *
     if (!master->log_replica_updates) {
         return ADVICE(master, "it lacks ", ADVICE_LOG_UPDATES, ": add a replica, or use regent failover");
     }
+    if (evidence_lacks_plugin(w->cluster, master)) return "it " EVIDENCE_NO_PLUGIN;
     if (master->mysql.drops_relay_log) return "a restart would discard its relay log: " ADVICE_KEEP_RELAY_LOG;
     if (master->filters[0] != '\0') return "it would leave data out by a skip setting";
     return ackers_keeps_relay_log(w, master) ? NULL : "it needs sync_relay_log = 1 until all managers are upgraded";

@@ -351,6 +351,19 @@ static void refusals_name_their_cause(void **state)
     assert_refused(NEW, "upgraded");
 }
 
+/* MySQL: only the source plugin is loaded on the master, so the new one would find no acker. */
+static void an_old_master_without_its_plugin_is_no_acker(void **state)
+{
+    (void)state;
+    w = world_begin(2, DURABILITY_LOSSLESS);
+    w->state->version = 2;
+    w->state->version_since = w->state->index;
+    world_run(w, 2000);
+    assert_int_equal(ask(NEW), FSM_OK);
+    for (int m = 0; m < WORLD_MANAGERS; m++) w->view->managers[m].servers[OLD].facts.mysql.lacks_semi_sync = true;
+    assert_refused(NEW, "plugin");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, teardown)
@@ -369,6 +382,7 @@ int main(void)
         TEST(the_old_master_replaces_a_next_acker_that_is_slow_or_lost),
         TEST(an_old_master_that_was_not_started_is_started),
         TEST(refusals_name_their_cause),
+        TEST(an_old_master_without_its_plugin_is_no_acker),
         TEST(old_reports_of_a_closed_master_undo_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
