@@ -656,6 +656,16 @@ bool returning_is_source_errant(const struct work *w, uint8_t source)
     return position_has_own(w->cluster->flavour, f->binlog, f->executed, f);
 }
 
+/* MariaDB: a replica with the tail of an earlier master only seems to lag once a later reign has passed its numbers.
+ * The master's refusal shows it. */
+static bool hides_old_tail(const struct work *w, uint8_t source)
+{
+    const struct view_facts *f = facts_of(w, source);
+    const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
+    if (!traits_of(w->cluster)->has_gtid_domains || ch == NULL || !passing_source_refuses(ch->io_errno)) return false;
+    return !position_contains(w->cluster->flavour, f->executed, w->cluster->reigns[0].since);
+}
+
 /* returning_judge() compares with an open master. Without one, the source is checked here. */
 const char *returning_source_problem(const struct work *w, const struct returning *r, uint8_t source)
 {
@@ -670,6 +680,7 @@ const char *returning_source_problem(const struct work *w, const struct returnin
     if (!traits_of(w->cluster)->refuses_replica_ahead) (void)position_add(flavour, has, choose_received(w, source));
     /* The master may return, and would find that both differ. */
     if (returning_is_source_errant(w, source)) return "that server has transactions of its own";
+    if (hides_old_tail(w, source)) return "the master has refused that server";
     /* A6: it would acknowledge with transactions that the next master lacks. */
     if (!position_contains(flavour, has, r->base)) return has_less;
     if (!position_contains(flavour, has, r->end->target)) return has_less;

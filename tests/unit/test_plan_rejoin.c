@@ -8,6 +8,7 @@
 
 #include "fsm/salvage.h"
 #include "lib/longtext.h"
+#include "plan/due/returning.h"
 #include "plan/rules/overrun.h"
 #include "plan_world.h"
 #include "proto/convert.h"
@@ -454,6 +455,23 @@ static void no_server_is_rebuilt_that_a_failover_may_need(void **state)
     assert_not_rebuilt(DB3, "no writable master");
 }
 
+/* It may have the tail of an earlier master, and would pass that on. */
+static void a_replica_that_the_master_refuses_is_no_source(void **state)
+{
+    struct returning r;
+    (void)state;
+    begin(3);
+    w->servers[DB1].alive = w->servers[DB1].read_only = true;
+    world_look(w);
+    struct fsm_cluster *c = world_cluster(w);
+    const struct work work = {.in = &(struct plan_input){.state = w->state, .view = w->view}, .cluster = c};
+    (void)TEXT_COPY(c->reigns[0].since, "0-2-100000");
+    returning_judge(&work, DB1, &r);
+    assert_null(returning_source_problem(&work, &r, DB3));
+    w->view->managers[w->view->self].servers[DB3].facts.channels[0].io_errno = 1236;
+    assert_non_null(returning_source_problem(&work, &r, DB3));
+}
+
 static void reign_rows_that_cannot_be_read_quarantine_no_replica(void **state)
 {
     static struct fsm_state copy;
@@ -567,6 +585,7 @@ int main(void)
         TEST(a_salvage_follows_a_new_name),
         TEST(a_member_is_rebuilt_only_beside_an_open_master),
         TEST(no_server_is_rebuilt_that_a_failover_may_need),
+        TEST(a_replica_that_the_master_refuses_is_no_source),
         TEST(reign_rows_that_cannot_be_read_quarantine_no_replica),
         TEST(the_undo_of_a_removed_cluster_counts_only_for_the_same_data),
         TEST(any_manager_may_have_read_the_reign_rows_of_a_lost_master),
