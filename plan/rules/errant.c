@@ -449,7 +449,8 @@ static bool add_unread_master(const struct work *w, struct text *t)
 {
     enum diagnosis_row row = verdict_on_master(w);
     if (row == DIAGNOSIS_GONE || row == DIAGNOSIS_SILENT || row == DIAGNOSIS_WAITING) return false;
-    if (read_master(w) != NULL && row != DIAGNOSIS_RECEIVERS_ALIVE) return false;
+    bool is_disputed = row == DIAGNOSIS_RECEIVERS_ALIVE || row == DIAGNOSIS_MINORITY;
+    if (read_master(w) != NULL && !is_disputed) return false;
     MARK(errant_awaits_unread_master);
     text_addf(t, "leave it as it is, and find out why the managers cannot read %s", work_name(w, w->cluster->master));
     return true;
