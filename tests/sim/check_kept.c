@@ -180,7 +180,8 @@ void check_kept_follow(struct check_site *cs, const struct fsm_state *state, con
         bool was_out = cs->is_out[i] || cs->is_new[i]; /* Those of a site that is rebuilt wait for their copies. */
         cs->is_out[i] = i != c->master && c->servers[i].state == SERVER_QUARANTINED;
         cs->is_new[i] = i != c->master && c->servers[i].state == SERVER_NEW;
-        cs->awaits_copy[i] = cs->is_new[i] && c->servers[i].fork.stage == FORK_DIVERGED;
+        /* A first try that fails after its swap has ended the fork, and is repeated. */
+        cs->awaits_copy[i] = cs->is_new[i] && (cs->awaits_copy[i] || c->servers[i].fork.stage == FORK_DIVERGED);
         if (!was_out && cs->is_out[i]) judge_skipped(cs, c, i);
         cs->has_returned[i] |= !cs->is_out[i];
         if (!was_out || cs->is_out[i] || cs->is_new[i] || i == c->master || !cs->was_master[i]) continue;
