@@ -26,8 +26,6 @@ fsm_set jobs_find_site_copies(const struct plan_input *input);
 
 /* True when the failed job of 'server' is tried again. */
 bool jobs_retries(const struct fsm_server *server);
-/* True when the next step of its rebuild takes its data away. */
-bool jobs_awaits_swap(const struct plan_input *input, uint8_t server);
 /* True when the agent of 'server' reports, and can take jobs. */
 bool jobs_has_agent(const struct plan_input *input, uint8_t server);
 /* True when that agent is starting its mysqld, or will do so without an operator. */

@@ -10,7 +10,6 @@
 #include "plan/due/protect.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
-#include "plan/jobs.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/ahead.h"
 #include "plan/rules/choose.h"
@@ -52,7 +51,7 @@ bool attach_is_fit(const struct work *w, uint8_t server)
     if (ch == NULL) ch = channel_from_backup(w, server);
     if (ch == NULL || !ch->applier) return false;
     if (fsm_server_steps_down(&w->cluster->servers[server])) return false; /* It is about to leave. */
-    if (jobs_awaits_swap(w->in, server) || attach_is_barred(w, server)) return false;
+    if (ackers_must_leave_for_rebuild(w, server) || attach_is_barred(w, server)) return false;
     if (repair_is_lost(w, server)) { /* Only this leader reaches it, so no other could revoke it. */
         MARK(attach_needs_other_managers);
         return false;
@@ -143,7 +142,8 @@ static bool is_backup_lost(const struct work *w)
 {
     uint8_t backup = w->cluster->backup;
     if (backup == FSM_SERVER_NONE || w->cluster->servers[backup].state != SERVER_MEMBER) return true;
-    if (fsm_server_steps_down(&w->cluster->servers[backup]) || jobs_awaits_swap(w->in, backup)) return true;
+    if (fsm_server_steps_down(&w->cluster->servers[backup])) return true;
+    if (ackers_must_leave_for_rebuild(w, backup)) return true;
     if (repair_is_lost(w, backup) || is_backup_unlisted(w)) return true;
     if (stopped_applier_by_hand(w, backup) && work_is_read_since(w, backup)) return true;
     if (ackers_are_several(w) && fsm_set_has(ackers_working(w), backup)) return false;

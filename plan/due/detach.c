@@ -6,7 +6,6 @@
 #include "plan/due/repair.h"
 #include "plan/due/returning.h"
 #include "plan/evidence.h"
-#include "plan/jobs.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/stopped.h"
 
@@ -65,7 +64,7 @@ static bool is_one_too_many(const struct work *w, const struct fsm_reign *reign,
     const struct fsm_server *s = &w->cluster->servers[server];
     bool is_useless = s->state != SERVER_MEMBER || fsm_server_steps_down(s) || repair_is_lost(w, server) ||
                       stopped_applier_by_hand(w, server) || repair_stays_cut_off(w, server) ||
-                      jobs_awaits_swap(w->in, server);
+                      ackers_must_leave_for_rebuild(w, server);
     fsm_set misplaced = ackers_misplaced(w), quarantined = ackers_left_without(w, server) & ~ackers_attached(w);
     fsm_set sound = attach_sound_ackers(w);
     if (misplaced != 0 && fsm_set_has(sound & ~misplaced, server)) return false; /* Those leave first. */

@@ -171,8 +171,8 @@ static fsm_set find_test_writes(const struct work *w, const struct revoke *r, co
     return found;
 }
 
-/* True when 'position' has the target of that failover, and goes on from there with a transaction of 'author'. */
-static bool goes_on_with(const struct work *w, const char *position, const struct fsm_plan *failover, uint8_t author)
+/* True when 'position' has the target of that failover, and continues from there with a transaction of 'author'. */
+static bool continues_with(const struct work *w, const char *position, const struct fsm_plan *failover, uint8_t author)
 {
     const struct fsm_cluster *c = w->cluster;
     if (!position_contains(c->flavour, position, failover->target)) return false;
@@ -200,14 +200,14 @@ static bool has_tail_no_acker(const struct work *w, const struct revoke *r, cons
     if (c->durability != DURABILITY_LOSSLESS || !r->is_closed || r->done == 0) return false;
     if (reign->epoch <= c->epoch || reign->is_prepared || reign->loss_accepted) return false;
     const struct fsm_plan *branch = find_branch(w, reign);
-    if (branch == NULL || !goes_on_with(w, r->found[old_master(w)].received, branch, old_master(w))) return false;
+    if (branch == NULL || !continues_with(w, r->found[old_master(w)].received, branch, old_master(w))) return false;
     if (!fsm_reign_current(c)->lossless) return false;              /* A7: its commits needed no acker. */
     if (branch->accept_loss || branch->unproven != 0) return false; /* A4: the target may lack acknowledged writes. */
     fsm_set with_row = 0;
     for (uint8_t i = 0; i < c->servers_n; i++) {
         if (!fsm_set_has(r->done, i)) continue;
-        if (goes_on_with(w, r->found[i].received, branch, old_master(w))) return false; /* It may be needed as acker. */
-        if (goes_on_with(w, r->found[i].received, branch, reign->master)) with_row |= FSM_BIT(i);
+        if (continues_with(w, r->found[i].received, branch, old_master(w))) return false; /* It could acknowledge. */
+        if (continues_with(w, r->found[i].received, branch, reign->master)) with_row |= FSM_BIT(i);
     }
     if (with_row == 0) return false;
     /* Else a client or a reader may have got the tail. */

@@ -118,16 +118,6 @@ bool jobs_retries(const struct fsm_server *server)
     return fsm_job_is_unfinished_rebuild(&server->job) && !fsm_job_runs(&server->job);
 }
 
-bool jobs_awaits_swap(const struct plan_input *input, uint8_t server)
-{
-    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
-    const struct fsm_job *job = &w.cluster->servers[server].job;
-    const struct host_report *r = jobs_agent(&w, server);
-    if (job->kind != JOB_REBUILD || !fsm_job_runs(job) || r == NULL) return false;
-    if (job->step != JOB_STEP_RUN && job->step != JOB_STEP_COPY) return false;
-    return r->token == job->token && r->state == PLAN_STATE_FINISHED;
-}
-
 /* --- running jobs --- */
 
 static void end(struct work *w, uint8_t server, enum fsm_plan_state state, const char *text)

@@ -5,7 +5,7 @@
 #include "plan/due/protect.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
-#include "plan/jobs.h"
+#include "plan/host.h"
 #include "plan/rules/choose.h"
 #include "plan/rules/stopped.h"
 #include "plan/zones.h"
@@ -68,13 +68,22 @@ static fsm_set find_unstuck(const struct work *w, fsm_set attached)
     return fsm_set_count(foremost) < work_reign(w)->k ? foremost : 0;
 }
 
+bool ackers_must_leave_for_rebuild(const struct work *w, uint8_t server)
+{
+    const struct fsm_job *job = &w->cluster->servers[server].job;
+    const struct host_view *host = w->in->hosts[server];
+    if (job->kind != JOB_REBUILD || !fsm_job_runs(job) || host == NULL || !host->is_connected) return false;
+    if (job->step != JOB_STEP_RUN && job->step != JOB_STEP_COPY) return false;
+    return host->report.token == job->token && host->report.state == PLAN_STATE_FINISHED;
+}
+
 fsm_set ackers_working(const struct work *w)
 {
     fsm_set working = ackers_attached(w);
     if (degrade_is_hopeless(w)) working = find_unstuck(w, working);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (fsm_server_steps_down(&w->cluster->servers[i]) || stopped_applier_by_hand(w, i)) working &= ~FSM_BIT(i);
-        if (jobs_awaits_swap(w->in, i)) working &= ~FSM_BIT(i);
+        if (ackers_must_leave_for_rebuild(w, i)) working &= ~FSM_BIT(i);
     }
     return working;
 }

@@ -44,6 +44,8 @@ fsm_set ackers_choose_partners(const struct work *w, uint8_t to, uint8_t acker, 
 bool ackers_are_too_few(const struct work *w, uint8_t to, fsm_set except);
 /* The same, but also for a standby site, which needs them once it is primary. */
 bool ackers_are_too_few_to_open(const struct work *w, uint8_t to, fsm_set except);
+/* True when the copy for its rebuild is complete, so that the next step takes its data away. */
+bool ackers_must_leave_for_rebuild(const struct work *w, uint8_t server);
 /* The subject of a sentence that says so: "no replica". */
 const char *ackers_lack(const struct work *w);
 
