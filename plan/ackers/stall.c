@@ -37,6 +37,8 @@ enum {
     AGAIN_MS = 1000,    /* Between two that succeeded. */
     YIELD_MS = 1000,    /* Of a step of another plan: one that works is over by then, and ending it costs a pause. */
     UNHEARD_MS = 1000,  /* MySQL's thread that reads acknowledgements looks for new ackers only so often. */
+    REPEATS_MAX = 3,    /* Of one acker's acknowledgements, */
+    REPEATS_MS = 15000, /* within this time. */
 };
 
 /* True when it receives from the master and applies: its receiver can be restarted, and the relay log stays. */
@@ -59,6 +61,24 @@ static bool is_ahead_of_head(const struct work *w, const struct view_channel *ch
     ring_executed(w->cluster, facts_of(w, w->cluster->master), heads);
     if (position_contains(w->cluster->flavour, heads, ch->received)) return false;
     MARK(stall_acker_is_ahead_of_head);
+    return true;
+}
+
+static const char lost[] = "acknowledgement-lost";
+
+/* True when its acknowledgements are lost again and again, and another replica could take its place. To repeat each
+ * would slow all commits to one a second, and none would wait long enough for a plan ATTACH. */
+static bool is_never_heard(const struct work *w, uint8_t server)
+{
+    unsigned repeats_n = 0;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_FOLLOW || p->from != server || p->state != PLAN_STATE_FINISHED) continue;
+        repeats_n += text_equal(p->verdict, lost) && work_since_ms(w, p) < REPEATS_MS;
+    }
+    if (repeats_n < REPEATS_MAX || work_reign(w)->k > 1) return false;
+    if (facts_of(w, w->cluster->master)->stalled_ms >= DEADLOCK_MS) return false; /* No other has helped. */
+    if (!attach_has_successor(w, server)) return false;
+    MARK(stall_acker_is_never_heard);
     return true;
 }
 
@@ -113,7 +133,7 @@ static const char *find_cause(const struct work *w, const struct fsm_reign *reig
     if (!is_needed && server != w->cluster->backup && w->in->state->version < 2) return surplus; /* Else: DETACH. */
     if (!facts_of(w, server)->replica_on) return is_needed ? "acker-detached" : NULL;
     if (reign->k > 1 && fsm_set_count(ackers_having(w, facts_of(w, reign->master)->binlog)) < reign->k) return NULL;
-    if (has_what_waits(w, server)) return "acknowledgement-lost";
+    if (has_what_waits(w, server)) return is_never_heard(w, server) ? NULL : lost;
     return is_uncounted(w, server) ? "acker-detached" : NULL;
 }
 
