@@ -38,7 +38,7 @@ extern const struct schema_type config_type_probe, config_type_timeout;
 extern const struct schema_type config_type_store, config_type_vip, config_type_interface;
 extern const struct schema_key config_member_keys[2]; /* Of an entry of the list "group". */
 
-extern const struct schema config_manager_schema, config_agent_schema, config_cluster_schema;
+extern const struct schema config_manager_schema, config_agent_schema, config_cluster_schema, config_channels_schema;
 
 /* The parts of regentd.yaml that have files of their own: hooks.c and http.c. */
 struct config;
