@@ -101,6 +101,17 @@ static void test_own_transactions_behind_a_failed_worker_keep_the_applier_stoppe
     assert_non_null(strstr(passing_applier_problem(&f, &f.channels[0]), "do not start"));
 }
 
+/* On MariaDB a start with both threads stopped discards the relay log, which may be the last copy. */
+static void test_a_start_that_discards_the_relay_log_is_advised_with_a_warning(void **arg)
+{
+    static struct view_facts f = {.version = "10.11.6-MariaDB", .channels_n = 1,
+                                  .channels[0] = {.gtid = true, .io = VIEW_IO_NO, .sql_errno = 1062}};
+    (void)arg;
+    assert_non_null(strstr(passing_applier_problem(&f, &f.channels[0]), "only beside a writable master"));
+    f.channels[0].io = VIEW_IO_YES;
+    assert_null(strstr(passing_applier_problem(&f, &f.channels[0]), "discards"));
+}
+
 static void test_a_hole_is_found(void **arg)
 {
     static struct view_facts f = {.channels_n = 1, .channels[0].sql_errno = POSITION_OUT_OF_ORDER};
@@ -211,6 +222,7 @@ int main(void)
         cmocka_unit_test(test_each_one_must_be_read),
         cmocka_unit_test(test_a_transaction_of_another_server_among_them_is_a_hole),
         cmocka_unit_test(test_own_transactions_behind_a_failed_worker_keep_the_applier_stopped),
+        cmocka_unit_test(test_a_start_that_discards_the_relay_log_is_advised_with_a_warning),
         cmocka_unit_test(test_a_hole_is_found),
         cmocka_unit_test(test_what_is_in_the_way),
         cmocka_unit_test(test_stopped_applier_stays_stopped),

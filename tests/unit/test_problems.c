@@ -329,6 +329,18 @@ static void rebuilding(void)
                                               .state = PLAN_STATE_RUNNING, .tries_n = 1, .server_id = 14};
 }
 
+static void rebuilt_by_hand(void)
+{
+    quarantine_db4(PHRASE_OF(being_rebuilt));
+}
+
+/* Its old data may be the last copy of some writes, so nobody is told to go on. */
+static void rebuilt_by_hand_and_master_down(void)
+{
+    rebuilt_by_hand();
+    master_down();
+}
+
 /* The copy cannot be compared without that row, so the job waits. */
 static void rebuilt_and_refuses_fence_row(void)
 {
@@ -617,7 +629,7 @@ static void situations(void **unused)
         ROW(manager_down), ROW(no_quorum), ROW(no_quorum_and_master_down), ROW(certificate),
         ROW(stalled), ROW(stalled_and_full), ROW(brake), ROW(disk_full), ROW(disk_low_and_lag), ROW(options_differ),
         ROW(quarantined), ROW(quarantined_with_agent), ROW(quarantined_and_master_down), ROW(rebuilding),
-        ROW(rebuilt_and_refuses_fence_row),
+        ROW(rebuilt_by_hand), ROW(rebuilt_by_hand_and_master_down), ROW(rebuilt_and_refuses_fence_row),
         ROW(paused_and_quarantined_is_writable), ROW(old_master_is_writable), ROW(not_compared),
         ROW(reign_rows_denied), ROW(connecting_after_a_switchover),
         ROW(events_enabled_on_a_replica), ROW(events_parked_on_the_master),
