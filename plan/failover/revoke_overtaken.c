@@ -260,14 +260,9 @@ static const struct fsm_plan *find_proven_attempt(const struct work *w)
     const struct fsm_reign *own = fsm_reign_current(c);
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
     if (last == NULL || last->epoch <= c->epoch || last->step != STEP_ESTABLISH || last->from == last->to) return NULL;
-    if (last->fence == fsm_fence_none || last->fence == FENCE_UNFENCED || last->accept_loss) return NULL;
+    if (last->accept_loss || !proof_is_still_fenced(w, last)) return NULL;
     if (own == NULL || !own->lossless) return NULL; /* A7: its commits needed no acker. */
     if (!position_contains(c->flavour, last->target, own->since)) return NULL; /* It has been proven again. */
-    if (!fsm_keeps_plans_after(w->in->state, last)) return NULL; /* The plans below may not be all. */
-    FOR_EACH_PLAN(w, p) {
-        /* Any other plan may have given the master an acker again. */
-        if (p->token > last->token && p != w->plan && p->kind != PLAN_LINK) return NULL;
-    }
     return last;
 }
 
