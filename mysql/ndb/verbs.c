@@ -10,6 +10,13 @@ enum { IDLE_READINGS = 3, CONNECT_MS = 10000, NEXT_EPOCH_MS = 500 };
 static const char pulse[] =
     "INSERT INTO regent.pulse VALUES (@@GLOBAL.server_id, 1) ON DUPLICATE KEY UPDATE beats = beats + 1;\n";
 
+/* N3: before each start of an applier. A server keeps this number until then, also across RESET REPLICA, so one that
+ * was set and not used would cost an epoch. */
+static void set_skip(struct script *s, bool passes_gap)
+{
+    script_set_global(s, "sql_replica_skip_counter", passes_gap ? "1" : "0");
+}
+
 /* --- ENLIST --- */
 
 /* The table is created logged, so that it precedes its rows on every replica, also on one that Regent does not know. */
@@ -52,6 +59,12 @@ static enum verb_next drop_link(struct script *s, const struct view_channel *lin
     return script_send(s);
 }
 
+static void start_applier(struct script *s)
+{
+    set_skip(s, false);
+    my_start_applier(s, "");
+}
+
 /* The executed position does not show the end: the relay log may end with half an epoch. */
 static bool is_drained(struct script *s)
 {
@@ -86,7 +99,7 @@ static enum verb_next drop_behind_epoch(struct script *s, const struct view_chan
     if (link->applier) my_on_channel(s, "STOP", "", "SQL_THREAD");
     else if (!ndb->is_found) return ndb_take_step(s, ask_executed);
     else if (ndb->scan.n == 0) return drop_link(s, link);
-    else my_start_applier(s, "");
+    else start_applier(s);
     return script_send(s);
 }
 
@@ -100,7 +113,7 @@ enum verb_next ndb_unroute(struct script *s)
     if (link->sql_errno != 0) return script_fail(s, "its SQL thread has error %u: %s", link->sql_errno, link->error);
     if ((link->io != VIEW_IO_NO || !link->applier) && script_once(s, NDB_STAGE_STARTED)) {
         my_on_channel(s, "STOP", "", "IO_THREAD");
-        if (!link->applier) my_start_applier(s, "");
+        if (!link->applier) start_applier(s);
         return script_send(s);
     }
     if (link->applier && is_drained(s)) return drop_link(s, link);
@@ -201,6 +214,7 @@ static void add_place(struct text *sql, const struct ndb_place *place)
 enum verb_next ndb_start_link(struct script *s)
 {
     s->run->stage |= NDB_STAGE_POINTED;
+    set_skip(s, s->run->verb.route.act == ROUTE_PASS_GAP);
     script_statement(s, "START REPLICA");
     if (s->run->ndb.end.offset != 0) {
         text_add(&s->sql, " UNTIL ");
@@ -231,7 +245,6 @@ static enum verb_next point_link(struct script *s)
 static enum verb_next pass_gap(struct script *s, const struct view_channel *link)
 {
     if (link == NULL || link->sql_errno != VIEW_LOST_EVENTS) return script_fail(s, "its link is not at a gap any more");
-    script_statement(s, "SET GLOBAL sql_replica_skip_counter = 1;\n");
     (void)ndb_read_bound(s->result, &s->run->ndb.end);
     return ndb_start_link(s);
 }

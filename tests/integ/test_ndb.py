@@ -671,6 +671,24 @@ def test_gaps_are_bridged_by_the_other_sql_node_or_reported(scene):
     ring.wait_whole()
 
 
+def test_a_skip_that_was_left_over_costs_no_epoch(scene):
+    """The advice for a gap is followed when the link runs again. The server keeps that number for its next start."""
+    ring = NdbRing(scene, ("east", "west"))
+    ring.start()
+    ring.link(PAIR[:1])
+    source, sink = ring.ends("east-west")
+    first = ring.epochs("east", 1)
+    wait_for("west has the row", 60, lambda: ring.has("west", first))
+    sink.sql("SET GLOBAL sql_replica_skip_counter = 1", "START REPLICA")
+    hold_back(ring, "east-west")
+    rows = ring.epochs("east", 3)
+    source.kill()
+    wait_moved(ring, "east-west", "source_server", source)
+    later = ring.epochs("east", 1)
+    wait_for("west has the next row", 60, lambda: ring.has("west", later))
+    assert rows - ring.rows(sink) == set()
+
+
 def test_a_channel_that_moves_does_not_swap_two_tables_back(scene):
     ring = NdbRing(scene, ("east", "west"))
     ring.start()

@@ -201,6 +201,38 @@ static void a_number_that_was_used_is_not_followed_again(void **state)
     assert_int_equal(begin_with(11, &(struct decision){"31", "1", "1"}, with_gap), 100);
 }
 
+/* --- a skip that was set and not used --- */
+
+static void assert_skips(const struct verb_run *run, const char *setting)
+{
+    const char *set = strstr(run->sql, setting);
+    assert_non_null(set);
+    assert_non_null(strstr(set, "START "));
+    assert_null(strstr(set + strlen(setting), "skip_counter"));
+}
+
+static void only_the_passing_of_a_gap_starts_with_a_skip(void **state)
+{
+    static struct view_facts facts = {.channels_n = 1};
+    static const struct db_result result;
+    static struct verb_run run;
+    (void)state;
+    take_step(&run, 11, &(struct decision){"0", "0", "0"}, true);
+    assert_skips(&run, "sql_replica_skip_counter = 0");
+
+    run = (struct verb_run){.flavour = FLAVOUR_NDB, .verb = {.kind = VERB_UNROUTE, .route.drains = true}};
+    struct script s = {.dialect = flavour_ndb.dialect, .run = &run, .facts = &facts, .result = &result,
+                       .sql = TEXT_ON(run.sql), .error = TEXT_ON(run.outcome.error)};
+    assert_int_equal(ndb_unroute(&s), VERB_SEND);
+    assert_skips(&run, "sql_replica_skip_counter = 0");
+
+    run = (struct verb_run){.flavour = FLAVOUR_NDB, .verb = {.kind = VERB_ROUTE, .route.act = ROUTE_PASS_GAP}};
+    facts.channels[0].sql_errno = VIEW_LOST_EVENTS;
+    s.sql = TEXT_ON(run.sql);
+    assert_int_equal(ndb_route(&s), VERB_SEND);
+    assert_skips(&run, "sql_replica_skip_counter = 1");
+}
+
 /* The question about the epochs is the longest. */
 static void the_largest_ring_fits_into_a_request(void **state)
 {
@@ -226,6 +258,7 @@ int main(void)
         cmocka_unit_test(a_link_begins_behind_the_statements_that_have_run),
         cmocka_unit_test(a_link_uses_up_the_number_before_it_starts),
         cmocka_unit_test(a_number_that_was_used_is_not_followed_again),
+        cmocka_unit_test(only_the_passing_of_a_gap_starts_with_a_skip),
         cmocka_unit_test(the_largest_ring_fits_into_a_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
