@@ -352,6 +352,7 @@ static void stop_at_gap(struct choosing *c)
     if (from->ring.absence == ABSENCE_OPENING && ndb_newest(c->w, c->cluster, 0) != NULL) { /* An operator knows. */
         c->choice->verdict = NDB_PASSES_GAP;
         c->choice->from = FSM_SERVER_NONE;
+        c->choice->link.route.until = c->channel->route.until; /* The link stays, and so does the end of a catch-up. */
         take_ends(c, c->sink, c->source);
         return;
     }

@@ -218,6 +218,36 @@ static void lose_a_with_c_behind_b(void)
     route("ab", NDB_SOURCE_LOST, 100);
 }
 
+/* b is returning itself, so the log in which c finds the last updates of a has the gap of its restart. */
+static void a_catch_up_that_passes_a_gap_keeps_its_end(void **state)
+{
+    static struct plan_update update;
+    static struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    (void)state;
+    lose_a_with_c_behind_b();
+    x->state->clusters[1].ring.absence = ABSENCE_OPENING;
+    seen(1, 1)->facts.ndb.logs = false;
+    applied(2, 21, 50);
+    uint8_t sink = route("bc", "catch-up", 0).to;
+    seen(2, sink)->facts.channels[0].sql_errno = VIEW_LOST_EVENTS;
+    struct ndb_choice choice = choose("bc");
+    assert_string_equal(choice.verdict, NDB_PASSES_GAP);
+    begin(&choice);
+    assert_int_equal(step(STEP_REVOKE, STEP_REPOINT, 0), FSM_OK);
+    w.plan = fsm_plan_find(x->state, w.cluster->plan);
+    w.update = &update;
+    in.outcomes = outcomes;
+    outcomes[sink] = (struct verb_outcome){.kind = VERB_ROUTE, .token = w.plan->token, .step = STEP_REPOINT,
+                                           .state = VERB_STATE_DONE, .incarnation = 1};
+    plan_kind_route.step(&w);
+    x->command = update.command;
+    assert_int_equal(apply(), FSM_OK);
+    seen(2, sink)->facts.channels[0].sql_errno = 0;
+    assert_null(choose("bc").verdict);
+    applied(2, 22, 70);
+    assert_string_equal(choose("bc").verdict, FSM_CAUGHT_UP);
+}
+
 static void a_catch_up_that_no_log_can_serve_leaves_the_channel_working(void **state)
 {
     struct channel_report report = {0};
@@ -683,6 +713,7 @@ int main(void)
         TEST(a_failed_plan_says_nothing_of_a_gap_unless_the_log_is_too_short),
         TEST(no_gap_is_passed_while_an_unread_sql_node_may_have_the_rows),
         TEST(a_return_says_that_read_only_holds_it_up),
+        TEST(a_catch_up_that_passes_a_gap_keeps_its_end),
         TEST(a_catch_up_that_no_log_can_serve_leaves_the_channel_working),
         TEST(a_reader_that_lacks_rows_may_be_waiting_or_stopped),
         TEST(a_channel_whose_source_logs_nothing_is_not_ok),
