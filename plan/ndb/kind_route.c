@@ -140,6 +140,9 @@ bool route_begin(struct work *w)
     for (uint8_t i = 0; fsm_cluster_reads(w->cluster) && i < w->cluster->channels_n; i++) {
         struct ndb_choice choice;
         ndb_choose(w, &w->cluster->channels[i], &choice);
+        /* N1: nor beside one that is not read, and may still apply. */
+        bool is_doubled = ndb_second_applier(w, &w->cluster->channels[i]) != FSM_SERVER_NONE;
+        if (is_doubled && choice.to != FSM_SERVER_NONE) continue;
         if (choice.verdict != NULL && propose(w, &choice)) return true;
         /* The end of a catch-up is awaited. */
         w->update->diagnosis.suspicious |= !ring_is_empty(w->cluster->channels[i].route.fetches);
@@ -381,7 +384,11 @@ static void point(struct work *w, const struct fsm_channel *channel)
         give_up(w, server, "one of them is down");
     } else if (is_late || (o != NULL && o->state == VERB_STATE_FAILED)) {
         give_up(w, server, repair_error(w, server, VERB_ROUTE));
-    } else if (ndb_newest(w, cluster, 0) != NULL && ndb_newest(w, w->in->cluster, 0) != NULL) { /* For the verb. */
+    } else if (ndb_newest(w, cluster, 0) == NULL || ndb_newest(w, w->in->cluster, 0) == NULL) {
+        return; /* The verb needs a reading of each cluster. */
+    } else if (ndb_second_applier(w, channel) != FSM_SERVER_NONE) { /* N1: a former sink may be back. */
+        give_up(w, server, "another SQL node has a link that may apply the same updates");
+    } else {
         struct verb *v = work_ask(w, server, VERB_ROUTE);
         if (v != NULL) ndb_fill_route(w, channel, link, v);
         if (v != NULL) fill_act(w, cluster, &v->route);

@@ -64,12 +64,59 @@ static void the_last_reading_of_a_link_that_was_dropped_is_no_second_link(void *
     assert_string_equal(state_of("ab"), "ok");
 }
 
+/* b's s2 applies, and has just missed a probe. The data nodes still serve it. */
+static void miss_second_applier(void)
+{
+    struct view_observation *other = seen(1, 1);
+    other->facts.channels_n = 1;
+    other->facts.channels[0] = (struct view_channel){.source_host = "h", .source_port = 12, .applier = true};
+    other->outcome = VIEW_TIMED_OUT;
+    other->ok_age_ms = 5000;
+}
+
+static const char *next_verdict_of_b(void)
+{
+    static struct plan_update update;
+    (void)at(1);
+    w.update = &update;
+    return route_begin(&w) ? update.command.u.plan_begin.verdict : "";
+}
+
+static void no_link_is_planned_beside_one_that_is_not_read(void **state)
+{
+    (void)state;
+    set_up_ring("ab", false);
+    miss_second_applier();
+    assert_string_equal(next_verdict_of_b(), NDB_LEFTOVER);
+    seen(1, 0)->facts.ndb.attached_n = 1; /* The data nodes have dropped it. */
+    assert_string_equal(next_verdict_of_b(), "no-link");
+}
+
+/* A former sink may find its data nodes again between the steps of the plan that replaces it. */
+static void nor_does_a_running_plan_set_one_up(void **state)
+{
+    (void)state;
+    set_up_ring("ab", false);
+    struct ndb_choice choice = choose("ab");
+    begin(&choice);
+    assert_int_equal(step(STEP_REVOKE, STEP_REPOINT, 0), FSM_OK);
+    miss_second_applier();
+    assert_int_equal(take_step()->verbs_n, 0);
+    seen(1, 1)->outcome = VIEW_OK;
+    seen(1, 1)->ok_age_ms = 0;
+    assert_int_equal(take_step()->verbs_n, 0);
+    seen(1, 1)->facts.channels[0].applier = false;
+    assert_int_equal(take_step()->verbs_n, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_channel_beside_a_second_link_that_applies_is_not_ok),
         TEST(a_second_link_counts_only_for_the_channel_whose_updates_it_brings),
         TEST(the_last_reading_of_a_link_that_was_dropped_is_no_second_link),
+        TEST(no_link_is_planned_beside_one_that_is_not_read),
+        TEST(nor_does_a_running_plan_set_one_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
