@@ -55,6 +55,9 @@ int task_follow(struct task *task, struct err *e) MUST_CHECK;   /* task_follow.c
 int task_pause(struct task *task, struct err *e) MUST_CHECK;    /* task_follow.c */
 int task_backup(struct task *task, struct err *e) MUST_CHECK;   /* task_backup.c */
 
+/* task_swap.c: S5. Fails if the place to which this job would move the old data is taken. */
+int task_check_aside(const struct task *task, struct err *e) MUST_CHECK;
+
 /* task_copy.c: the checks of a restore, for a dry run; it changes nothing. A failure that is not final says why the
  * outcome is not known. */
 int task_try_restore(struct task *task, struct err *e) MUST_CHECK;

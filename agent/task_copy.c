@@ -95,7 +95,8 @@ static int prepare_host(struct task *task, struct err *e)
 {
     struct site *site = task->site;
     if (layout_has_problem(site, task->order->store, e)) return task_refuse(task, e, "%s", PATH("%s", e->text));
-    int rv = tree_make(site->datadir, &site->owner, e);
+    int rv = task_check_aside(task, e);
+    if (rv == 0) rv = tree_make(site->datadir, &site->owner, e);
     if (rv == 0) rv = tree_make(site->work, &site->owner, e);
     if (rv == 0) confined_label(site, site->work);
     if (rv == 0) rv = tree_remove(PATH("%s/manifest", site->work), e);

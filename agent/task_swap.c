@@ -44,6 +44,15 @@ static bool restores_cluster(const struct task *task)
     return (task->order->flags & JOB_RESTORES_CLUSTER) != 0;
 }
 
+/* A new group of managers numbers its jobs from the beginning again. A retry has another number. */
+int task_check_aside(const struct task *task, struct err *e)
+{
+    struct path found;
+    if (tree_exists(OLD(task))) (void)path_fill(&found, "%s", OLD(task));
+    else if (!layout_find_logs(task->site, OLD_LOGS(task), &found)) return 0;
+    return err_set(e, -EEXIST, "%s is from an earlier job with the same number, and stays: try again", found.text);
+}
+
 static int move_aside(const struct task *task, struct err *e)
 {
     struct site *site = task->site;

@@ -292,6 +292,26 @@ def test_logs_that_do_not_move_with_the_data_are_kept_with_it(scene, logs):
 
 
 @pytest.mark.mariadb_in_full
+def test_old_data_of_an_earlier_job_with_the_same_number_stays(scene):
+    """A new group of managers numbers its jobs from the beginning again."""
+    stage = set_up(scene)
+    replica = stage.cluster.servers[2]
+    kept = [pathlib.Path(f"{replica.data}.regent", f"old-{job}", "ibdata1") for job in range(1, 1000)]
+    for file in kept:
+        file.parent.mkdir(parents=True)
+        file.write_text("the last copy")
+    pid = replica.pid
+    stage.group.regent(*REBUILD, check=False)
+    job = wait_rebuilt(stage, replica)
+    assert [file for file in kept if not file.exists() or file.read_bytes() != b"the last copy"] == []
+    assert "an earlier job with the same number" in events(stage, "job.failed")[0]
+    assert job["state"] == "failed" and replica.pid == pid
+    shutil.rmtree(f"{replica.data}.regent")
+    assert "its old data is deleted" in regent(stage, *REBUILD)
+    finish(stage)
+
+
+@pytest.mark.mariadb_in_full
 def test_backups_inside_the_data_directory_are_not_deleted(scene):
     stage = set_up(scene)
     inside, named = f"{stage.cluster.servers[2].data}/backups", stage.agents["db3"].backup_dir
