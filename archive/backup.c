@@ -72,12 +72,17 @@ static const struct timeline *timeline_before(const struct archive *a, const str
 bool archive_has_left_backup(const struct archive *a, const struct archive_backup *backup)
 {
     const struct timeline *own = catalogue_timeline(a, backup->anchor.timeline);
-    for (const struct timeline *t = catalogue_newest(a); own != NULL && t != NULL && t > own;
-         t = timeline_before(a, t)) {
+    const struct timeline *t = catalogue_newest(a);
+    for (; own != NULL && t != NULL && t > own; t = timeline_before(a, t)) {
         if (t->reason == ARCHIVE_CONTINUES || t->reason == ARCHIVE_GAP) continue;
         /* A first timeline may only have begun on a replica that lagged. On MySQL the master can tell. */
         if (t->reason == ARCHIVE_FIRST && a->flavour != FLAVOUR_MARIADB) continue;
         if (!position_contains(a->flavour, t->position, backup->at_least)) return true;
+    }
+    /* A restore that was redone leaves out the branch of the first one, whatever numbers that has reached. */
+    for (; own != NULL && t != NULL && own > t; own = timeline_before(a, own)) {
+        if (own->reason == ARCHIVE_RESTORE && !position_contains(a->flavour, own->position, backup->at_least))
+            return true;
     }
     return false;
 }

@@ -472,6 +472,23 @@ TEST(a_backup_that_was_given_up_stays_so_after_a_gap)
     assert_false(has_left("a"));
 }
 
+/* The two branches have the same numbers, so the position of the second restore seems to contain the backup. */
+TEST(a_backup_between_two_restores_is_given_up_by_the_second)
+{
+    commit(4);
+    OK(RESTORE(.time = AT(11)));
+    begin_at(ARCHIVE_RESTORE, "0-1-1");
+    back_up("b");
+    commit(3);
+    begin(ARCHIVE_CONTINUES);
+    back_up("c");
+    assert_false(has_left("c"));
+    OK(RESTORE(.time = AT(14)));
+    begin_at(ARCHIVE_RESTORE, "0-1-4");
+    assert_true(has_left("c"));
+    assert_false(has_left("b"));
+}
+
 /* After a restore from a named backup, or one that the store did not take, the archive begins again. */
 TEST(a_backup_beyond_a_new_beginning_was_given_up)
 {
@@ -922,6 +939,7 @@ int main(void)
         CASE(nor_does_one_that_spans_a_discard),
         CASE(nor_one_in_the_archive_of_another_cluster),
         CASE(a_backup_that_was_given_up_stays_so_after_a_gap),
+        CASE(a_backup_between_two_restores_is_given_up_by_the_second),
         CASE(a_backup_beyond_a_new_beginning_was_given_up),
         cmocka_unit_test(on_mysql_a_new_beginning_gives_up_no_backup),
         CASE(the_rest_of_an_upload_is_deleted),
