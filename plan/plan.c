@@ -230,6 +230,7 @@ void plan_step(const struct plan_input *input, struct plan_update *update)
                !begin_fork_check(&w)) {
         if (!promoted_holds(&w)) begin(&w);
         restarted_begin_anyway(&w);
+        if (!update->propose) link_begin_awaited_cut(&w);
         if (!update->propose) fork_begin_latecomer(&w);
         if (!update->propose) stopped_step(&w);
         if (!update->propose && !brake_report(&w)) maintenance_step(&w);

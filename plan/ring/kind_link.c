@@ -11,9 +11,11 @@
 #include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/broken.h"
+#include "plan/doubt.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
 #include "plan/relink.h"
+#include "plan/rules/choose.h"
 #include "plan/rules/head.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/ring.h"
@@ -21,7 +23,7 @@
 
 enum {
     DRAIN_MS = 300,     /* For the applier, within the plan. */
-    FETCHED_MS = 2000,  /* For the link of a failed fetch, before the next failover. */
+    AWAITED_MS = 2000,  /* For a link that a failover of another cluster waits for, before one of this cluster. */
     GIVE_UP_MS = 6000,  /* Of a step. */
     AGAIN_MS = 250,     /* After the first plan with the same aim; then it doubles, */
     DOUBLINGS_MAX = 8,  /* up to a minute. The group remembers a limited number of plans, failovers among them. */
@@ -129,6 +131,51 @@ void link_begin_after_fetch(struct work *w)
     }
 }
 
+/* R2: true when a failover of another cluster may be waiting for this channel to be cut. */
+static bool is_cut_awaited(const struct work *w, const struct fsm_channel *channel)
+{
+    const struct fsm_state *state = w->in->state;
+    const struct fsm_cluster *source = fsm_cluster_find(state, channel->source.cluster);
+    if (source == NULL || fsm_site_is_in_set(w->cluster)) return false; /* G5: a standby is passed over. */
+    RING_EACH(c, ring_others(state, w->in->cluster)) {
+        const struct fsm_plan *p = fsm_plan_running(state, c);
+        if (p == NULL || p->kind != PLAN_FAILOVER || p->step != STEP_PROMOTE) continue;
+        if (collect_awaits(state, &state->clusters[c], channel)) return true;
+        if (!fsm_cluster_feeds(source)) return true; /* The readers of a lost reader take its place. */
+    }
+    return false;
+}
+
+/* R2: a cut records what the master has, so no other server of its cluster may have got more from the ring. */
+static bool has_all_of_cluster(const struct work *w, const struct view_facts *master)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_reign *reign = fsm_reign_current(c);
+    if (fsm_has_unfinished_move(c)) return false;         /* Its candidate may have fetched more. */
+    if (choose_may_have_missed_failover(w)) return false; /* Another server may have been master since. */
+    if (reign != NULL && master->started_s == reign->started_s[c->master]) return true;
+    return master->durable && doubt_has_all_commits(w, c->master); /* Else its restart may have taken some. */
+}
+
+void link_begin_awaited_cut(struct work *w)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_facts *master = c->channels_n > 0 ? ring_master(w, w->in->cluster) : NULL;
+    if (master == NULL || w->update->diagnosis.row == DIAGNOSIS_PROMOTED) return;
+    if (c->paused || c->servers[c->master].maintenance || fsm_is_in_place(c)) return; /* S7 */
+    for (const struct fsm_channel *ch = c->channels; ch < c->channels + c->channels_n; ch++) {
+        struct fsm_link aim = {0};
+        struct link_choice choice;
+        if (!is_cut_awaited(w, ch) || !has_all_of_cluster(w, master)) continue;
+        link_choose(w, ch, &choice);
+        if (choice.verdict == NULL) continue; /* R1: its relay log may be the last copy. */
+        (void)TEXT_COPY(aim.channel, ch->spec.name);
+        if (!propose(w, c->master, &aim, "no-source")) continue;
+        MARK(link_is_cut_on_unready_master);
+        return;
+    }
+}
+
 bool link_begin_removal(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->channels_n && ring_master(w, w->in->cluster) != NULL; i++) {
@@ -170,8 +217,11 @@ static void give_up(struct work *w, const char *why)
 /* False where no other plan would begin in its place. */
 static bool may_yield(const struct work *w)
 {
-    /* That failover may be impossible, and one of another cluster waits for this link to be dropped. */
-    if (ring_is_fetching(w, w->plan->from) && work_step_ms(w) < FETCHED_MS) return false;
+    /* That failover may be impossible, and one of another cluster waits for this link to be dropped or cut. */
+    const struct fsm_channel *channel = fsm_channel_find(w->in->state, w->plan->link.channel, NULL);
+    bool may_cut = channel != NULL && w->update->diagnosis.acts && work_reads(w, w->plan->from);
+    bool is_awaited = ring_is_fetching(w, w->plan->from) || (may_cut && is_cut_awaited(w, channel));
+    if (is_awaited && work_step_ms(w) < AWAITED_MS) return false;
     return w->cluster->ring.absence == fsm_absence_none && fsm_cluster_invariant(w->in->state, w->cluster) == NULL;
 }
 

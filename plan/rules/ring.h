@@ -143,6 +143,8 @@ void link_choose(const struct work *w, const struct fsm_channel *channel, struct
 bool link_begin(struct work *w); /* True when it proposed. */
 /* While the master is lost, and no failover begins: drops the link of a candidate whose fetch has failed. */
 void link_begin_after_fetch(struct work *w);
+/* When no other plan begins: cuts a channel for a failover of another cluster, also on a closed or failing master. */
+void link_begin_awaited_cut(struct work *w);
 
 /* --- failover_collect.c --- */
 
