@@ -378,11 +378,19 @@ static const char *name_way(const struct reader *r, char way[FSM_TEXT_SIZE])
     return way;
 }
 
+/* S7: no plan of the reader begins against its brakes. */
+static const char *explain_uncut(const struct fsm_cluster *reader)
+{
+    if (!reader->paused && !fsm_is_in_place(reader)) return "it is not cut yet";
+    MARK(collect_awaits_braked_reader);
+    return "its channel is cut only when its pause or maintenance ends: end that";
+}
+
 /* The next failover there may wait for this one. Then nothing ends until the link of the failed one is dropped. */
 static const char *explain_wait(const struct work *w, const struct reader *r, char why[FSM_TEXT_SIZE])
 {
     const struct fsm_plan *p = r->fetch;
-    if (p == NULL) return "it is not cut yet";
+    if (p == NULL) return explain_uncut(&w->in->state->clusters[r->cluster]);
     if (p->state == PLAN_STATE_RUNNING || !fsm_plan_is_fetching(p) || p->to == FSM_SERVER_NONE)
         return "its failover has to end first";
     MARK(collect_awaits_failed_candidate);
