@@ -233,6 +233,21 @@ static bool has_all_of_reader(const struct work *w, const struct reader *r)
     return position_contains(w->cluster->flavour, executed, own);
 }
 
+/* For a reader that executes nothing more. Its relay log may still have them. */
+static const char *explain_lack(const struct work *w, const struct reader *r)
+{
+    const struct view_facts *master = ring_master(w, r->cluster);
+    const struct view_channel *link = ring_link(master, r->channel);
+    char has[FSM_GTID_SIZE];
+    ring_executed(w->cluster, master, has);
+    if (link == NULL || link->sql_errno == 0 || position_contains(w->cluster->flavour, has, link->received))
+        return "its master does not have them any more";
+    MARK(collect_reader_is_broken);
+    if (traits_of(w->cluster)->start_discards_relay_log)
+        return "a start of its broken channel discards them: save its relay log with mariadb-binlog";
+    return "they are in the relay log of its broken channel: repair that; Regent retries";
+}
+
 static bool is_failing_over(const struct work *w, uint8_t cluster)
 {
     return fsm_plan_holds_reigns(fsm_plan_running(w->in->state, cluster));
@@ -271,7 +286,7 @@ static const char *fetch(struct work *w, const struct reader *r)
         if (link != NULL && link->error[0] != '\0') return link->error;
         if (!is_reader_applying(w, r)) {
             bool is_over = work_step_ms(w) >= WORK_GIVE_UP_MS && has_all_of_reader(w, r);
-            return is_over ? "its master does not have them any more" : "they are on their way";
+            return is_over ? explain_lack(w, r) : "they are on their way";
         }
         MARK(collect_reader_lags);
         return "that cluster's master lags: end any session that locks it; Regent retries";
