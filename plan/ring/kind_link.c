@@ -307,6 +307,13 @@ static void cut(struct work *w, const struct fsm_channel *channel, const struct 
                 POSITION_PAIR(r->received, r->executed));
 }
 
+/* A catch-up that is set up again has the verdict of its repair. Only its source tells it from other links. */
+static bool is_catch_up(const struct work *w, uint8_t source)
+{
+    if (text_equal(w->plan->verdict, "catch-up")) return true;
+    return !fsm_site_is_in_set(w->cluster) && !ring_has(ring_upstream(w->in->state, w->in->cluster), source);
+}
+
 static void point(struct work *w, const struct fsm_channel *channel, const struct link_choice *choice)
 {
     uint8_t server = w->plan->from, cluster = ring_place(w->in->state, channel->source.cluster);
@@ -321,8 +328,9 @@ static void point(struct work *w, const struct fsm_channel *channel, const struc
         return;
     }
     /* A new leader first has to read the survivors: a catch-up must not begin without its end. */
-    if (text_equal(w->plan->verdict, "catch-up") && choice->until[0] == '\0' &&
-        work_outcome(w, server, VERB_LINK) == NULL) {
+    const struct verb_outcome *o = work_outcome(w, server, VERB_LINK);
+    bool is_to_send = o == NULL || o->state == VERB_STATE_UNKNOWN;
+    if (is_to_send && is_catch_up(w, cluster) && choice->until[0] == '\0') {
         if (work_step_ms(w) >= evidence_fresh_ms(w->cluster)) give_up(w, "there is nothing to catch up with any more");
         return;
     }

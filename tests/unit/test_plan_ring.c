@@ -10,6 +10,7 @@
  *     version N    merges READER (on_cluster_back)    silent CLUSTER MS    master-down CLUSTER    copied CLUSTER
  *     step CLUSTER                what the leader records, or the next stage of a return
  *     prepare CLUSTER             what a discard saves, now that it has closed the master
+ *     repoint CLUSTER VERDICT [unanswered]    what a plan for its first channel does once the source is committed
  *     collect CLUSTER             whether its readers let it fail over
  *     rejects CLUSTER MS          its master refuses the managers; its replicas lost it MS ago, or with 0 have not
  *     untried CLUSTER             no manager has a reading of its master, nor has tried to get one
@@ -244,6 +245,23 @@ static void prepare(uint8_t c)
     free(update);
 }
 
+static void repoint(uint8_t c, const char *verdict, bool is_unanswered)
+{
+    static const struct verb_outcome none[FSM_SERVERS_MAX], unanswered[FSM_SERVERS_MAX] = {
+        {.kind = VERB_LINK, .token = 1, .step = STEP_REPOINT, .state = VERB_STATE_UNKNOWN}};
+    const struct fsm_channel *channel = &x->state->clusters[c].channels[0];
+    struct fsm_plan plan = {.kind = PLAN_LINK, .step = STEP_REPOINT, .token = 1, .cluster = c};
+    struct plan_update *update = calloc(1, sizeof(*update));
+    struct work w = {.in = input(c), .cluster = &x->state->clusters[c], .plan = &plan, .update = update};
+    (void)TEXT_COPY(plan.link.channel, channel->spec.name);
+    (void)TEXT_COPY(plan.verdict, verdict);
+    in.outcomes = is_unanswered ? unanswered : none;
+    plan_kind_link.step(&w);
+    if (update->verbs_n > 0) text_addf(&out, "it reads until [%s]\n", update->verbs[0].until);
+    else text_add(&out, "it waits\n");
+    free(update);
+}
+
 static void collect(uint8_t c)
 {
     const struct work w = {.in = input(c), .cluster = &x->state->clusters[c]};
@@ -390,6 +408,7 @@ static void perform(char **words)
     else if (text_equal(words[0], "error")) stop_applier(c, (uint32_t)strtoul(words[2], NULL, 10), words[3] != NULL);
     else if (text_equal(words[0], "step")) step(c);
     else if (text_equal(words[0], "prepare")) prepare(c);
+    else if (text_equal(words[0], "repoint")) repoint(c, words[2], words[3] != NULL);
     else if (text_equal(words[0], "collect")) collect(c);
     else if (words[1] != NULL) command(c, words);
     for (c = 0; words[1] == NULL && c < clusters_n; c++) ask_cluster(words[0], c);
