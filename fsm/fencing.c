@@ -6,6 +6,7 @@
 #include "fsm/internal.h"
 #include "fsm/kind.h"
 #include "fsm/site.h"
+#include "lib/base/mark.h"
 
 const char *const fsm_fence_layers[FSM_LAYERS_N] = {"acks", "lease", "device"};
 
@@ -99,6 +100,16 @@ void fsm_lease_note_begun(const struct fsm_apply *a, struct fsm_cluster *cluster
 
     if (replaces || !fsm_lease_waits_for(a->state, cluster, plan) || stays_guarded(a, cluster, plan)) return;
     /* The host of a master that is opened again may have rebooted, and so lost the rules of its lease. */
+    fsm_lease_ask_again(a, cluster);
+}
+
+void fsm_lease_note_started(const struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_reign *reign,
+                            uint64_t started_s)
+{
+    if (a->state->version < 3) return; /* S4 */
+    if (started_s == 0 || started_s == reign->started_s[reign->master]) return;
+    /* It has booted open, or a person has opened it. After a reboot only a running agent puts the rules back. */
+    if (fsm_lease_phase(cluster) == LEASE_HELD) MARK(lease_lost_with_restart);
     fsm_lease_ask_again(a, cluster);
 }
 

@@ -214,6 +214,9 @@ enum fsm_code fsm_apply_lease(struct fsm_apply *a);
 void fsm_lease_ask_again(const struct fsm_apply *a, struct fsm_cluster *cluster);
 /* The same, if that plan may open a process which the lease does not guard. */
 void fsm_lease_note_begun(const struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_plan *plan);
+/* The same, before the present reign takes 'started_s' as the incarnation of its master, if that is another one. */
+void fsm_lease_note_started(const struct fsm_apply *a, struct fsm_cluster *cluster, const struct fsm_reign *reign,
+                            uint64_t started_s);
 /* Before the epoch changes: a master that a failover has not closed loses its lease, and so its process. */
 void fsm_lease_replace(struct fsm_cluster *cluster, enum fsm_fence fence);
 enum fsm_code fsm_apply_job(struct fsm_apply *a);

@@ -97,6 +97,7 @@ enum fsm_code fsm_apply_reign_proof(struct fsm_apply *a)
     was_lossless = reign->lossless;
     reign->lossless = c->lossless;
     FSM_TEXT_SET(reign->since, c->lossless ? c->since : "");
+    fsm_lease_note_started(a, cluster, reign, c->started_s[reign->master]);
     fsm_reign_started_set(reign, c->started_s, c->no_tx);
     if (c->lossless) {
         FSM_RECORD(a, cluster, proven, PHRASE_NUMBER(reign->epoch), fsm_server_name(cluster, reign->master), c->since);

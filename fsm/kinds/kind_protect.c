@@ -51,6 +51,7 @@ static void enact_establish(const struct fsm_step_context *s)
     MUST(reign != NULL);
     fsm_reign_release(reign, s->c->revoked);
     reign->k = 1;
+    fsm_lease_note_started(s->a, s->cluster, reign, s->c->started_s[reign->master]);
     fsm_reign_started_set(reign, s->c->started_s, s->c->no_tx);
     s->cluster->backup = s->plan->acker;
     fsm_roles_set(s->cluster);

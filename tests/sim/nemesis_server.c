@@ -96,6 +96,7 @@ void nemesis_power_server(struct nemesis *n)
     /* Its disk had confirmed writes that were only in its cache. */
     if (line_has(n->fault, "loses_writes"))
         mysqld_lose_writes(v.m, (unsigned)draw_number(n->fault, "loses_writes", 1, 1000));
+    if (line_has(n->fault, "boots_open") && nemesis_flag(n, "boots_open", 0)) mysqld_file(v.m)->read_only = false;
     start_later(&v);
 }
 
