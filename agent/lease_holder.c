@@ -121,7 +121,8 @@ static void ask_leader(struct holder *h, struct host_lease *answer, struct err *
 
 /* --- the lease --- */
 
-/* For the next agent, which may have to continue without a leader. It checks the token against that of the rules. */
+/* For the next agent, which may have to continue without a leader. It checks the token against that of the rules.
+ * A slow sync would hold up the next renewal, and none is needed: the lease does not outlast a reboot. */
 static void store(const struct holder *h)
 {
     void *data;
@@ -129,8 +130,8 @@ static void store(const struct holder *h)
     struct err e = {0};
     if (agent_lease_encode(&h->lease, &data, &size) != 0) return;
     const char *process = PROCESS_TEXT(h->guard.process);
-    if (file_write_atomic(LEASE_PATH(h), data, size, 0600, &e) != 0 ||
-        file_write_atomic(GUARDED_PATH(h), process, strlen(process), 0600, &e) != 0) {
+    if (file_write_unsynced(LEASE_PATH(h), data, size, 0600, &e) != 0 ||
+        file_write_unsynced(GUARDED_PATH(h), process, strlen(process), 0600, &e) != 0) {
         log_warn("agent.lease", "text=\"%s\"", e.text);
     }
     free(data);

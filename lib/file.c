@@ -22,6 +22,13 @@
 enum { FILE_PARENT_MODE = 0755 };
 #define NO_OWNER ((uid_t)-1)
 
+struct manner {
+    mode_t mode;
+    uid_t uid;
+    gid_t gid;
+    bool syncs;
+};
+
 static int sync_parent(const char *path)
 {
     char copy[PATH_MAX];
@@ -49,17 +56,17 @@ int file_write_all(int fd, const char *data, size_t size)
     return 0;
 }
 
-static int fill(int fd, const void *data, size_t size, const struct stat *like)
+static int fill(int fd, const void *data, size_t size, const struct manner *like)
 {
     int rv = file_write_all(fd, data, size);
 
-    if (rv == 0 && like->st_uid != NO_OWNER && fchown(fd, like->st_uid, like->st_gid) != 0) rv = -errno;
-    if (rv == 0 && fchmod(fd, like->st_mode) != 0) rv = -errno; /* The umask is not asked. */
-    if (rv == 0 && fsync(fd) != 0) rv = -errno;
+    if (rv == 0 && like->uid != NO_OWNER && fchown(fd, like->uid, like->gid) != 0) rv = -errno;
+    if (rv == 0 && fchmod(fd, like->mode) != 0) rv = -errno; /* The umask is not asked. */
+    if (rv == 0 && like->syncs && fsync(fd) != 0) rv = -errno;
     return rv;
 }
 
-static int write_like(const char *path, const void *data, size_t size, const struct stat *like, struct err *e)
+static int write_like(const char *path, const void *data, size_t size, const struct manner *like, struct err *e)
 {
     char neighbour[PATH_MAX];
     struct text t = TEXT_ON(neighbour);
@@ -68,12 +75,12 @@ static int write_like(const char *path, const void *data, size_t size, const str
     text_addf(&t, "%s.new", path);
     if (t.cut) return err_errno(e, -ENAMETOOLONG, "save %s", path);
     (void)unlink(neighbour); /* Left over from a crash. */
-    fd = open(neighbour, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, like->st_mode & S_IRWXU);
+    fd = open(neighbour, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, like->mode & S_IRWXU);
     if (fd < 0) return err_errno(e, -errno, "save %s: create %s", path, neighbour);
     rv = fill(fd, data, size, like);
     if (close(fd) != 0 && rv == 0) rv = -errno;
     if (rv == 0 && rename(neighbour, path) != 0) rv = -errno;
-    if (rv == 0) rv = sync_parent(path);
+    if (rv == 0 && like->syncs) rv = sync_parent(path);
     if (rv == 0) return 0;
     (void)unlink(neighbour);
     return err_errno(e, rv, "save %s", path);
@@ -81,7 +88,12 @@ static int write_like(const char *path, const void *data, size_t size, const str
 
 int file_write_atomic(const char *path, const void *data, size_t size, mode_t mode, struct err *e)
 {
-    return write_like(path, data, size, &(struct stat){.st_mode = mode, .st_uid = NO_OWNER}, e);
+    return write_like(path, data, size, &(struct manner){.mode = mode, .uid = NO_OWNER, .syncs = true}, e);
+}
+
+int file_write_unsynced(const char *path, const void *data, size_t size, mode_t mode, struct err *e)
+{
+    return write_like(path, data, size, &(struct manner){.mode = mode, .uid = NO_OWNER}, e);
 }
 
 int file_replace(const char *path, const void *data, size_t size, struct err *e)
@@ -92,7 +104,7 @@ int file_replace(const char *path, const void *data, size_t size, struct err *e)
     if (!S_ISREG(old.st_mode)) return err_set(e, -EINVAL, "%s is no regular file, so it is not replaced", path);
     old.st_mode &= ACCESSPERMS;
     if (geteuid() != 0) old.st_uid = NO_OWNER;
-    return write_like(path, data, size, &old, e);
+    return write_like(path, data, size, &(struct manner){old.st_mode, old.st_uid, old.st_gid, .syncs = true}, e);
 }
 
 static bool name_spare(const char *path, char spare[PATH_MAX])

@@ -14,6 +14,8 @@
 int file_write_atomic(const char *path, const void *data, size_t size, mode_t mode, struct err *e) MUST_CHECK;
 /* The same for a regular file that exists. It keeps its mode, and, when root does this, its owner. */
 int file_replace(const char *path, const void *data, size_t size, struct err *e) MUST_CHECK;
+/* As file_write_atomic(), but without fsync: after a crash of the host 'path' may be old or empty. */
+int file_write_unsynced(const char *path, const void *data, size_t size, mode_t mode, struct err *e) MUST_CHECK;
 
 /* As file_write_atomic(), for a few bytes that must be stored on a full disk too: path.spare holds a block for them.
  * That helps only where an overwrite needs no room, so not on btrfs or ZFS. One process writes 'path'. */

@@ -1,4 +1,5 @@
-/* Which mysqld agent/lease_holder.c ends before closed ports open again. This test plays nft and the processes. */
+/* Which mysqld agent/lease_holder.c ends before closed ports open again, and what it leaves for the next agent. This
+ * test plays nft, the processes and the disk. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +18,17 @@
 
 static const struct mysqld leased = {8, 1}, later = {9, 2};
 static struct mysqld running;
-static struct agent agent;
+static struct agent_config config;
+static struct shared shared;
+static struct agent agent = {.config = &config, .shared = &shared};
+static unsigned syncs_n;
+
+int fsync(int fd)
+{
+    (void)fd;
+    syncs_n++;
+    return 0;
+}
 
 int played_kill(pid_t pid, int number)
 {
@@ -47,8 +58,8 @@ int nft_read(const char *script, char *to, size_t size, struct err *e)
 
 int nft_run(const char *script, struct err *e)
 {
-    (void)script;
-    return err_set(e, -EIO, "no test asks the kernel");
+    (void)script, (void)e;
+    return 0;
 }
 
 uint32_t lease_confirm_ask(struct agent *a, const struct host_lease *lease, int64_t wait_ms, struct err *e)
@@ -83,9 +94,54 @@ static void the_mysqld_after_a_kill_behind_closed_ports_is_spared(void **state)
     assert_false(ends_later_mysqld(leased));
 }
 
+static const struct host_lease granted = {HOST_LEASE_GRANTED, "", 7, 10000, 1, {{"db2", "db2:7406"}}};
+static struct holder holder;
+
+static int begin(void **state)
+{
+    (void)state;
+    (void)TEXT_COPY(config.state_dir, "/tmp/regent-holder-XXXXXX");
+    running = leased;
+    holder = (struct holder){.a = &agent, .guard = {.token = granted.token, .process = leased, .ports = "3306"}};
+    holder.until = mono_add_ms(clock_mono(), granted.length_ms);
+    return mkdtemp(config.state_dir) == NULL;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    file_remove_tree(config.state_dir);
+    return 0;
+}
+
+static void take(const struct host_lease *lease)
+{
+    assert_true(enforce(&holder, lease, clock_mono(), NULL));
+}
+
+static void assert_next_agent_asks(const char *address)
+{
+    struct holder next = {.a = &agent, .guard = holder.guard};
+    load(&next);
+    assert_string_equal(next.lease.confirmers[0].address, address);
+}
+
+/* A disk that takes seconds for each sync would keep the holder from the next renewal. */
+static void a_new_lease_waits_for_no_disk(void **state)
+{
+    (void)state;
+    syncs_n = 0;
+    take(&granted);
+    assert_int_equal(syncs_n, 0);
+    assert_next_agent_asks("db2:7406");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_mysqld_that_was_gone_counts_as_no_kill),
-                                       cmocka_unit_test(the_mysqld_after_a_kill_behind_closed_ports_is_spared)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_mysqld_that_was_gone_counts_as_no_kill),
+        cmocka_unit_test(the_mysqld_after_a_kill_behind_closed_ports_is_spared),
+        cmocka_unit_test_setup_teardown(a_new_lease_waits_for_no_disk, begin, end),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
