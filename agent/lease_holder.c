@@ -215,6 +215,7 @@ static bool enforce(struct holder *h, const struct host_lease *lease, struct mon
 {
     struct mono until = mono_add_ms(began, lease->length_ms);
     bool is_new = lease->token != h->lease.token;
+    bool has_other_confirmers = memcmp(lease->confirmers, h->lease.confirmers, sizeof(lease->confirmers)) != 0;
     if (!is_guarded(h)) h->guard.process = mysqld_find(&h->a->site);
     if (!mysqld_runs(h->guard.process)) return err_set(e, -ESRCH, "its agent finds no mysqld") == 0;
     /* Confirmers do not know that a leader has dropped the lease, and may have taken mysqld for dead since. */
@@ -231,8 +232,8 @@ static bool enforce(struct holder *h, const struct host_lease *lease, struct mon
     if (is_new) {
         log_info("agent.lease", "token=%llu length_ms=%u confirmers=%u ports=\"%s\"", (unsigned long long)lease->token,
                  lease->length_ms, lease->confirmers_n, h->guard.ports);
-        store(h);
     }
+    if (is_new || has_other_confirmers) store(h); /* The move or the new name of a confirmer keeps the token. */
     return true;
 }
 

@@ -136,12 +136,24 @@ static void a_new_lease_waits_for_no_disk(void **state)
     assert_next_agent_asks("db2:7406");
 }
 
+/* `regent server move` and `rename` of a confirmer give the lease no new token. */
+static void the_next_agent_knows_that_a_confirmer_has_moved(void **state)
+{
+    struct host_lease moved = granted;
+    (void)state;
+    take(&granted);
+    (void)TEXT_COPY(moved.confirmers[0].address, "elsewhere:7406");
+    take(&moved);
+    assert_next_agent_asks("elsewhere:7406");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_mysqld_that_was_gone_counts_as_no_kill),
         cmocka_unit_test(the_mysqld_after_a_kill_behind_closed_ports_is_spared),
         cmocka_unit_test_setup_teardown(a_new_lease_waits_for_no_disk, begin, end),
+        cmocka_unit_test_setup_teardown(the_next_agent_knows_that_a_confirmer_has_moved, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
