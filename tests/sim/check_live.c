@@ -876,5 +876,5 @@ void check_live_end(struct check_site *cs)
               word.why);
     if (word.cluster->epoch == 0 && cs->stays_closed) return; /* The whole site is being rebuilt. */
     check_cluster_told(cs, &word);
-    for (uint8_t i = 0; i < cs->site->servers_n; i++) check_server_told(cs, &word, i);
+    for (uint8_t i = 0; i < word.cluster->servers_n; i++) check_server_told(cs, &word, i);
 }
