@@ -174,7 +174,7 @@ void check_kept_follow(struct check_site *cs, const struct fsm_state *state, con
         judge_demoted(cs, plan->from);
         cs->was_master[plan->from] = false;
     }
-    for (unsigned i = 0; i < cs->site->servers_n && c->master < cs->site->servers_n; i++) {
+    for (unsigned i = 0; i < c->servers_n && c->master < c->servers_n; i++) { /* A removal ends no quarantine. */
         const struct fsm_salvage *s = fsm_salvage_newest(state, c, (uint8_t)i);
         if (s && s->tail.size > 0 && fsm_salvage_is_whole(s)) (void)TEXT_COPY(cs->saved[i], s->tail.until);
         bool was_out = cs->is_out[i] || cs->is_new[i]; /* Those of a site that is rebuilt wait for their copies. */

@@ -131,6 +131,7 @@ static const struct {
     {"fault rebuild", nemesis_rebuild},
     {"fault switchover", nemesis_switchover},
     {"fault maintenance", nemesis_maintenance},
+    {"fault remove-last", nemesis_remove_last},
     {"fault kill-masters", nemesis_kill_masters},
     {"fault agent", nemesis_agent},
     {"fault lease", nemesis_lease},

@@ -7,6 +7,7 @@
 
 #include "plan/evidence.h"
 #include "plan/maintenance.h"
+#include "plan/servers.h"
 #include "tests/sim/nemesis_private.h"
 #include "tests/sim/site.h"
 #include "tests/sim/topology.h"
@@ -37,6 +38,11 @@ static void send_command(void *arg)
     if (!driver_input(m->driver, fsm_cluster_index(state, fsm_cluster_find(state, o->site->name)), &input)) return;
     bool is_on = o->command.kind == CMD_MAINTENANCE && o->command.u.maintenance.act == MAINTENANCE_ON;
     if (is_on && maintenance_judge(&input, &o->command.u.maintenance) != NULL) return;
+    if (o->command.kind == CMD_SERVER_CHANGE) {
+        const char *problem = servers_judge(&input, (uint8_t)(o->site->servers_n - 1), &o->command.u.server_change);
+        SIM_TRACE(m->sim, m->node, "an operator asks for a removal: %s", problem ? problem : "ok");
+        if (problem) return;
+    }
     o->command.id = driver_request_id(m->driver);
     o->command.time = input.wall;
     (void)manager_propose(m, &o->command, ignore_result, NULL);
@@ -106,6 +112,21 @@ void nemesis_maintenance(struct nemesis *n)
     o->server = site_server_at(site, nemesis_who(n, site, "who", drawn).node);
     o->has_restarted = false;
     ask_maintenance(o, MAINTENANCE_ON, nemesis_flag(n, "whole_cluster", 150000) ? "" : c->servers[o->server].name);
+}
+
+/* The checks know a server by its place, which only the removal of the last one leaves as it is. */
+void nemesis_remove_last(struct nemesis *n)
+{
+    struct on_call *o = &n->operators[nemesis_site(n)->index];
+    const struct fsm_cluster *c = find_cluster(o);
+    struct fsm_cmd_server_change *change = &o->command.u.server_change;
+    if (!c || c->servers_n != o->site->servers_n) return;
+    o->command.kind = CMD_SERVER_CHANGE;
+    *change = (struct fsm_cmd_server_change){.act = SERVER_ACT_LEAVE, .leaving = FSM_LEAVE_ASKED};
+    if (nemesis_flag(n, "gone", 0)) change->leaving |= FSM_LEAVE_GONE;
+    (void)TEXT_COPY(change->cluster, c->name);
+    (void)TEXT_COPY(change->server, c->servers[c->servers_n - 1].name);
+    ask(o);
 }
 
 void nemesis_kill_masters(struct nemesis *n)

@@ -105,7 +105,7 @@ sim_fn nemesis_boot_manager, nemesis_resume_manager;
 
 /* Lets an operator look after each cluster, to the end of the world. */
 void nemesis_operators_start(struct nemesis *n);
-fault_fn nemesis_maintenance, nemesis_kill_masters;
+fault_fn nemesis_maintenance, nemesis_kill_masters, nemesis_remove_last;
 
 /* --- nemesis_server.c --- */
 

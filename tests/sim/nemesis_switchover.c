@@ -25,6 +25,7 @@ static void ask(void *arg)
     enum fsm_code code = plan_operator_switchover(&input, to, 0, &command, &dry);
     SIM_TRACE(m->sim, m->node, "an operator asks for a switchover of %s: %s", c->name, fsm_code_name(code));
     if (code != FSM_OK) return;
+    command.u.plan_begin.removals = c->removals;
     command.id = driver_request_id(m->driver);
     (void)manager_propose(m, &command, ignore_result, NULL);
 }
