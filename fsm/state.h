@@ -757,6 +757,8 @@ fsm_set fsm_reign_intact(const struct fsm_reign *reign, const uint64_t started_s
 fsm_set fsm_given_up_ackers(const struct fsm_cluster *cluster, const struct fsm_plan *plan, fsm_set revoked);
 /* Replicas that a switchover may have attached to its candidate (fsm_reign.is_prepared). */
 fsm_set fsm_prepared_ackers(const struct fsm_cluster *cluster);
+/* Ackers of former masters that were never seen stopped (fsm/strays.c). */
+fsm_set fsm_stray_ackers(const struct fsm_cluster *cluster);
 /* True when the plan may continue without its holder, and give up transactions that only the holder has: the candidate
  * itself has all acknowledged writes, because it was the only acker (A4); or loss is accepted. */
 bool fsm_holder_is_dispensable(const struct fsm_cluster *cluster, const struct fsm_plan *plan);

@@ -18,6 +18,14 @@ void fsm_strays_note(struct fsm_cluster *cluster, const struct fsm_plan *plan)
     fsm_strays_forget(cluster, stopped | fsm_set_one(plan->from));
 }
 
+fsm_set fsm_stray_ackers(const struct fsm_cluster *cluster)
+{
+    fsm_set strays = 0;
+
+    for (uint8_t i = 0; i < cluster->servers_n; i++) strays |= cluster->servers[i].stray_ackers;
+    return strays;
+}
+
 void fsm_strays_forget(struct fsm_cluster *cluster, fsm_set stopped)
 {
     for (uint8_t i = 0; i < cluster->servers_n; i++) cluster->servers[i].stray_ackers &= ~stopped;

@@ -28,9 +28,7 @@ enum { COUNT_MS = 60000 };
 static bool may_acknowledge_as_stray(const struct work *w, uint8_t server)
 {
     const struct view_observation *o = evidence_best(w->cluster, w->in->view, server);
-    fsm_set strays = 0;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) strays |= w->cluster->servers[i].stray_ackers;
-    if (!fsm_set_has(strays, server)) return false;
+    if (!fsm_set_has(fsm_stray_ackers(w->cluster), server)) return false;
     return o != NULL ? o->facts.replica_on : evidence_self(w->in->view, server)->outcome != VIEW_REFUSED;
 }
 

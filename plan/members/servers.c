@@ -5,6 +5,7 @@
  * Failure modes: the successor or the server itself is lost on the way: the server stays, and status says why. */
 #include "plan/servers.h"
 
+#include "lib/base/mark.h"
 #include "model/advice.h"
 #include "plan/due/repair.h"
 #include "plan/evidence.h"
@@ -75,6 +76,18 @@ static bool answers(const struct work *w, uint8_t server)
     return false;
 }
 
+/* A6: once it is deleted, no later reign of its former master lists it. */
+static bool is_stray(const struct work *w, uint8_t server)
+{
+    return fsm_set_has(fsm_stray_ackers(w->cluster), server);
+}
+
+static bool may_keep_flag_unseen(const struct work *w, uint8_t server)
+{
+    if (evidence_best(w->cluster, w->in->view, server) != NULL) return false;
+    return evidence_self(w->in->view, server)->outcome != VIEW_REFUSED; /* It starts with its flag off. */
+}
+
 static const char *absence_problem(const struct work *w, uint8_t server, uint32_t leaving)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
@@ -83,6 +96,11 @@ static const char *absence_problem(const struct work *w, uint8_t server, uint32_
     }
     if (is_acker(w, server) && !work_reads(w, server)) {
         return "it cannot be reached, and may still acknowledge: bring it back (if it will never run again: --gone)";
+    }
+    if (is_stray(w, server) && may_keep_flag_unseen(w, server)) {
+        MARK(removal_refused_for_stray);
+        return "it cannot be reached, and may still acknowledge for a former master: bring it back (if it will never "
+               "run again: --gone)";
     }
     if (s->state == SERVER_QUARANTINED && s->identity[0] != '\0' &&
         !evidence_reached(w->cluster, w->in->view, server)) {
@@ -140,7 +158,8 @@ static const char *find_wait(const struct work *w, uint8_t server)
     /* A member acknowledges without its row in regent.fence, too. */
     if (!text_equal(o->facts.identity, s->identity) && !repair_lacks_fence(w, server)) return NULL;
     if (!o->facts.read_only) return "it is writable, and is made read-only first";
-    if (!proof_may_acknowledge(w, &o->facts, w->cluster->master)) return NULL;
+    bool may_acknowledge_later = is_stray(w, server) && (o->facts.replica_on || o->facts.replica_enabled);
+    if (!may_acknowledge_later && !proof_may_acknowledge(w, &o->facts, w->cluster->master)) return NULL;
     return ADVICE_END_ACKS(&o->facts, "its semi-sync flag is on; if that stays so: ", " IO_THREAD");
 }
 

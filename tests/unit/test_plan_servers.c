@@ -9,7 +9,7 @@
 #include "plan/servers.h"
 #include "plan_world.h"
 
-enum { DB1, DB2, DB3 };
+enum { DB1, DB2, DB3, DB4 };
 
 static struct world *w;
 
@@ -116,6 +116,19 @@ static void server_without_its_fence_row_ends_the_proof_if_it_may_acknowledge(vo
     assert_false(fsm_reign_current(world_cluster(w))->lossless);
 }
 
+static void stray_acker_stays_while_it_may_have_its_flag(void **state)
+{
+    (void)state;
+    begin(4, DURABILITY_LOSSLESS);
+    world_cluster(w)->servers[DB3].stray_ackers = FSM_BIT(DB4);
+    w->servers[DB4].source = DB3;
+    w->servers[DB4].replica_flag = true;
+    w->servers[DB4].frozen = true;
+    w->servers[DB4].down_at = w->now - 5000;
+    assert_stays(DB4, 0, "for a former master");
+    assert_removed(DB4, FSM_LEAVE_GONE);
+}
+
 static void request_waits_for_a_late_probe_but_not_for_a_lost_server(void **state)
 {
     struct plan_input in;
@@ -144,6 +157,7 @@ int main(void)
         cmocka_unit_test_teardown(server_that_answers_is_not_gone, teardown),
         cmocka_unit_test_teardown(server_without_its_fence_row_stays_while_it_may_acknowledge, teardown),
         cmocka_unit_test_teardown(server_without_its_fence_row_ends_the_proof_if_it_may_acknowledge, teardown),
+        cmocka_unit_test_teardown(stray_acker_stays_while_it_may_have_its_flag, teardown),
         cmocka_unit_test_teardown(request_waits_for_a_late_probe_but_not_for_a_lost_server, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
