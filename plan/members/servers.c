@@ -5,6 +5,7 @@
  * Failure modes: the successor or the server itself is lost on the way: the server stays, and status says why. */
 #include "plan/servers.h"
 
+#include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "model/advice.h"
 #include "plan/due/repair.h"
@@ -140,6 +141,31 @@ static bool has_followers(const struct work *w, uint8_t server)
     return false;
 }
 
+static bool may_have_been_master(const struct work *w, uint8_t server)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (fsm_plan_is_promotion(p) && (p->from == server || p->to == server)) return true;
+    }
+    return false;
+}
+
+/* A replica that is away may also have a part of its tail. After the deletion no plan in the history would show that,
+ * and a failover could take the tail for the newest writes (A4). */
+static bool may_have_absent_followers(const struct work *w, uint8_t server)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        const struct view_facts *last = evidence_last_facts(w->in->view, i);
+        if (i == server || i == w->cluster->master || s->state != SERVER_MEMBER) continue;
+        if (evidence_best(w->cluster, w->in->view, i) != NULL) continue;
+        if (s->leaving != 0) continue; /* Else each of the two could wait for the other. */
+        if (evidence_channel_from(w->cluster, last, server) != NULL) return true;
+        /* The managers may never have read it, or have forgotten that. */
+        if (evidence_feed(w->cluster, last) == NULL && may_have_been_master(w, server)) return true;
+    }
+    return false;
+}
+
 /* What the deletion of a leaving server waits for; NULL: nothing. */
 static const char *find_wait(const struct work *w, uint8_t server)
 {
@@ -154,6 +180,10 @@ static const char *find_wait(const struct work *w, uint8_t server)
     if (is_needed(w, server)) return "commits still wait for its acknowledgement";
     if (is_acker(w, server) && (s->leaving & FSM_LEAVE_GONE) == 0) return "it is made unable to acknowledge first";
     if (has_followers(w, server)) return "another server still replicates from it, and must follow the master first";
+    if (may_have_absent_followers(w, server)) {
+        MARK(removal_waits_for_absent_follower);
+        return "a server that cannot be reached may still replicate from it: bring that one back, or remove it too";
+    }
     if (o == NULL || s->identity[0] == '\0') return NULL;
     /* A member acknowledges without its row in regent.fence, too. */
     if (!text_equal(o->facts.identity, s->identity) && !repair_lacks_fence(w, server)) return NULL;

@@ -129,6 +129,21 @@ static void stray_acker_stays_while_it_may_have_its_flag(void **state)
     assert_removed(DB4, FSM_LEAVE_GONE);
 }
 
+static void source_of_an_absent_replica_stays_unless_that_leaves_too(void **state)
+{
+    (void)state;
+    begin(4, DURABILITY_LOSSLESS);
+    w->servers[DB3].source = DB4;
+    world_run(w, 1000);
+    w->servers[DB3].alive = false;
+    w->servers[DB3].down_at = w->now;
+    world_run(w, 5000);
+    assert_stays(DB4, 0, "may still replicate from it");
+    world_cluster(w)->servers[DB3].leaving = FSM_LEAVE_ASKED;
+    for (int i = 0; i < 100 && world_cluster(w)->servers_n == 4; i++) world_tick(w);
+    assert_int_equal(world_cluster(w)->servers_n, 3);
+}
+
 static void request_waits_for_a_late_probe_but_not_for_a_lost_server(void **state)
 {
     struct plan_input in;
@@ -158,6 +173,7 @@ int main(void)
         cmocka_unit_test_teardown(server_without_its_fence_row_stays_while_it_may_acknowledge, teardown),
         cmocka_unit_test_teardown(server_without_its_fence_row_ends_the_proof_if_it_may_acknowledge, teardown),
         cmocka_unit_test_teardown(stray_acker_stays_while_it_may_have_its_flag, teardown),
+        cmocka_unit_test_teardown(source_of_an_absent_replica_stays_unless_that_leaves_too, teardown),
         cmocka_unit_test_teardown(request_waits_for_a_late_probe_but_not_for_a_lost_server, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
