@@ -75,6 +75,17 @@ static bool disturbs_options(const struct work *w, const struct fsm_cmd_roll *be
     return change->step == OPTIONS_UNDO && rest->current == FSM_SERVER_NONE;
 }
 
+static enum fsm_code check_quiet(const struct work *w, const struct rest *rest, struct text *why)
+{
+    const struct fsm_plan *plan = fsm_plan_running(w->in->state, w->in->cluster);
+    /* A failover may wait without end for the server that was left down. */
+    if (plan != NULL && plan->kind == PLAN_FAILOVER && rest->current != FSM_SERVER_NONE) return FSM_OK;
+    enum fsm_code code = operator_check_cluster(w, why);
+    if (code != FSM_OK || maintenance_can_judge(w->in)) return code;
+    text_addf(why, "the servers of %s were not read since its last plan: try again", w->cluster->name);
+    return FSM_BUSY;
+}
+
 enum fsm_code roll_judge(const struct plan_input *input, const struct fsm_cmd_roll *begin, struct text *why)
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
@@ -84,12 +95,8 @@ enum fsm_code roll_judge(const struct plan_input *input, const struct fsm_cmd_ro
         return FSM_UNSAFE;
     }
     if (fsm_roll_runs(w.cluster)) return FSM_OK; /* The state tells a repeated command from another one. */
-    enum fsm_code code = operator_check_cluster(&w, why);
+    enum fsm_code code = check_quiet(&w, &rest, why);
     if (code != FSM_OK) return code;
-    if (!maintenance_can_judge(input)) {
-        text_addf(why, "the servers of %s were not read since its last plan: try again", w.cluster->name);
-        return FSM_BUSY;
-    }
     /* A server keeps its step after the end of a roll, so the state takes any later stop for that of the roll. */
     if (rest.current != FSM_SERVER_NONE && !roll_owns_window(&w.cluster->servers[rest.current])) {
         const char *name = work_name(&w, rest.current);

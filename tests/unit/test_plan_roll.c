@@ -459,6 +459,26 @@ static void brings_a_server_back_while_a_failover_runs(void **state)
     RUN_UNTIL(shop->master != DB1);
 }
 
+static void resumes_for_a_failover_that_waits_for_the_server(void **state)
+{
+    (void)state;
+    begin(4, DURABILITY_LOSSLESS);
+    scene.failing = JOB_START;
+    (void)ASK(0);
+    assert_ends(PLAN_STATE_FAILED, "the start of db3 has failed", "3");
+    scene.failing = fsm_job_kind_none;
+    hosts[DB1].is_connected = hosts[DB4].is_connected = false;
+    kill_server(DB1);
+    RUN_UNTIL(shop->plan != 0 && fsm_plan_running(w->state, 0)->step == STEP_ESTABLISH);
+    uint64_t failover = shop->plan;
+    kill_server(DB4);
+    run(10000);
+    assert_int_equal(shop->plan, failover);
+    assert_has(ASK(0), "db3 is stopped, is started");
+    RUN_UNTIL(shop->master != DB1);
+    assert_string_equal(scene.stopped, "33");
+}
+
 static void gives_a_prepared_server_back_to_a_failover(void **state)
 {
     (void)state;
@@ -588,6 +608,7 @@ int main(void)
         TEST(waits_for_a_reboot_but_not_for_ever),
         TEST(survives_the_loss_of_the_master),
         TEST(brings_a_server_back_while_a_failover_runs),
+        TEST(resumes_for_a_failover_that_waits_for_the_server),
         TEST(gives_a_prepared_server_back_to_a_failover),
         TEST(an_upgrade_leaves_no_replica_behind),
         TEST(warns_of_an_upgrade_and_never_goes_back),
