@@ -141,6 +141,11 @@ void switchover_add_culprit(const struct work *w, struct text *t)
         WORK_SAY(w, t, failed_on, work_name(w, to), "it does not answer: bring it back");
         return;
     }
+    /* Nor is the new master, whose test write waits for its acker. */
+    if (w->plan->step == STEP_OPEN && server == to && failover_acks(w) > 0 && repair_is_lost(w, w->plan->acker)) {
+        WORK_SAY(w, t, failed_on, work_name(w, w->plan->acker), "it does not answer: bring it back");
+        return;
+    }
     if (server != FSM_SERVER_NONE) work_say_cause(w, server, t);
     if (server == FSM_SERVER_NONE) WORK_SAY(w, t, lags, work_name(w, w->plan->to));
     else if (has_failed(last_outcome(w, server)))

@@ -155,6 +155,15 @@ static void after_the_point_of_no_return_the_old_reign_stays_ended(void **state)
     }
 }
 
+static void a_lost_acker_is_named_when_the_new_master_cannot_open(void **state)
+{
+    (void)state;
+    const struct fsm_plan *plan = lose_at(ACKER, STEP_OPEN);
+    world_run(w, 4000);
+    assert_int_equal(plan->state, PLAN_STATE_FAILED);
+    assert_non_null(strstr(PHRASE_SHOWN(plan->reason), "db3: it does not answer"));
+}
+
 static void a_server_that_was_cut_off_follows_later(void **state)
 {
     (void)state;
@@ -372,6 +381,7 @@ int main(void)
         TEST(late_probes_of_a_master_that_feeds_its_replica_undo_nothing),
         TEST(a_lost_old_master_is_replaced),
         TEST(after_the_point_of_no_return_the_old_reign_stays_ended),
+        TEST(a_lost_acker_is_named_when_the_new_master_cannot_open),
         TEST(a_server_that_was_cut_off_follows_later),
         TEST(only_an_operator_undoes_a_late_write_on_the_old_master),
         TEST(a_write_during_the_freeze_undoes_it),
