@@ -11,6 +11,7 @@
  *
  * Failure modes: any failure before OPEN leads to UNDO (switchover_undo.c); a new master that cannot open is replaced
  * or opened by a failover; servers that are away are put in their places later (switchover_leftovers.c). */
+#include "fsm/brake.h"
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
@@ -57,6 +58,12 @@ static bool is_drain_late(const struct work *w)
     return frozen_ms >= patience_ms && facts_of(w, w->plan->to)->unmoved_ms >= patience_ms;
 }
 
+/* Under a brake no failover follows, so a master that answers before the deadline of the verb is the better end. */
+static bool holds_up_failover(const struct work *w)
+{
+    return switchover_has_lost_master(w) && fsm_brake_find(w->cluster) == BRAKE_NONE;
+}
+
 static void freeze(struct work *w)
 {
     uint8_t from = w->plan->from;
@@ -66,6 +73,9 @@ static void freeze(struct work *w)
         (void)TEXT_COPY(step->target, work_reading(w, w->plan->from, VERB_FREEZE)->executed);
     } else if (switchover_has_failed_verb(w) || (is_frozen && is_drain_late(w))) {
         switchover_blame(w);
+    } else if (holds_up_failover(w)) {
+        struct text reason = switchover_give_up(w);
+        WORK_SAY(w, &reason, failed_on, work_name(w, from), diagnosis_text(switchover_verdict(w)));
     }
 }
 
