@@ -378,6 +378,7 @@ static uint8_t find_head_beyond_fork(const struct work *w, uint8_t server)
 static bool has_row_in_backlog(const struct work *w, uint8_t server, const struct fsm_plan *p)
 {
     const struct fsm_cluster *c = w->cluster;
+    if (p->to == FSM_SERVER_NONE) return false; /* That master was removed. */
     const struct view_channel *ch = evidence_channel_from(c, facts_of(w, server), p->to);
     if (ch == NULL || !ch->applier || ch->delay_s > 0) return false;
     if (may_have_got_tail(w, server, p)) return false; /* It may be an old transaction of the same master. */
