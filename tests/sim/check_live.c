@@ -206,8 +206,37 @@ static bool is_spared(const struct check_site *cs, const struct fsm_cluster *c, 
     return false;
 }
 
-/* A lossless cluster waits at ESTABLISH until a server can acknowledge. It does not wait for a candidate outside the
- * core, which its acker may not reach, when two servers of the core could replace it. */
+/* True when enough members of the core could acknowledge for 'master', which is one too. The master that is being
+ * replaced cannot: it rejoins only beside a successor. */
+static bool has_followers(const struct check_site *cs, const struct fsm_cluster *c, uint8_t master)
+{
+    unsigned n = 0;
+    if (c->servers[master].state != SERVER_MEMBER || !is_up(cs, master)) return false;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        const struct mysqld *m = cs->site->servers[i];
+        if (i == master || i == c->master || c->servers[i].state != SERVER_MEMBER) continue;
+        if (!is_up(cs, i) || mysqld_is_open(m)) continue;
+        n += !fsm_set_has(fsm_given_up_ackers(c, NULL, 0), i) && mysqld_can_follow(m, cs->site->servers[master]);
+    }
+    return n >= cs->site->acks_n;
+}
+
+/* True when some server of the core has the target of the plan, and enough others could acknowledge for it. */
+static bool has_pair(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan)
+{
+    const struct mysqld *to = cs->site->servers[plan->to];
+    uint64_t n = mysqld_trx_n(to);
+    while (n > 0 && !mysqld_is_within(to, plan->target, mysqld_trx(to, n - 1, NULL))) n--; /* The row of its reign. */
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        bool has_target = n == 0 || mysqld_holds(cs->site->servers[i], mysqld_trx(to, n - 1, NULL));
+        if (has_target && has_followers(cs, c, i)) return true;
+    }
+    return false;
+}
+
+/* A lossless cluster waits at ESTABLISH until a server can acknowledge, for the candidate or for another one. It does
+ * not wait for a candidate outside the core, which its acker may not reach, when two servers of the core could replace
+ * it. */
 static bool waits_for_acker(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan)
 {
     unsigned others_n = 0;
@@ -215,7 +244,8 @@ static bool waits_for_acker(const struct check_site *cs, const struct fsm_cluste
     for (uint8_t i = 0; i < c->servers_n; i++) {
         others_n += is_other(cs, c, plan, i) && mysqld_can_follow(cs->site->servers[i], cs->site->servers[plan->to]);
     }
-    return is_up(cs, plan->to) ? others_n < cs->site->acks_n : others_n <= cs->site->acks_n || !is_spared(cs, c, plan);
+    if (is_up(cs, plan->to)) return others_n < cs->site->acks_n && !has_pair(cs, c, plan);
+    return others_n <= cs->site->acks_n || !is_spared(cs, c, plan);
 }
 
 /* True for a candidate outside the core whose applier is blocked, when no server of the core has, or will have, what it
