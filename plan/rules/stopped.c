@@ -93,10 +93,22 @@ static const struct fsm_plan *find_previous(const struct work *w, const struct f
     return previous;
 }
 
+/* PROTECT stops no applier. One that is stopped may be that of a failed candidate, whose flag it has switched off. */
+static bool hides_stopped_applier(const struct work *w, const struct fsm_plan *p, uint8_t server)
+{
+    if (p->kind != PLAN_PROTECT || facts_of(w, server)->channels[0].applier) return false;
+    const struct fsm_plan *previous = find_previous(w, p, server);
+    if (previous == NULL || previous->to != server || !fsm_plan_moves_master(previous)) return false;
+    if (previous->state == PLAN_STATE_FINISHED) return false;
+    MARK(protect_hides_failed_candidate);
+    return true;
+}
+
 /* The last plan that had to do with its receiver: that of its token, or one that this token hides. NULL: not kept. */
 static const struct fsm_plan *find_last_plan(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *p = work_find_plan(w, facts_of(w, server)->token), *previous = NULL;
+    if (p != NULL && hides_stopped_applier(w, p, server)) return find_previous(w, p, server);
     while (p != NULL && leaves_receiver_alone(p, server) && (previous = find_previous(w, p, server)) != NULL) {
         MARK(token_hides_plan);
         p = previous;
