@@ -313,7 +313,10 @@ static void check_plan(struct check_site *cs, const struct fsm_state *state, con
     const struct fsm_plan *plan = fsm_plan_find(state, c->plan);
     int64_t healed_us = cs->check->healed_us, since_us = cs->step_since_us;
     if (since_us < healed_us) since_us = healed_us;
-    if (!plan || sim_now_us(sim_of(cs)) - since_us < STEP_US || is_excused(cs, c, plan)) return;
+    if (!plan) return;
+    if (is_excused(cs, c, plan)) cs->excused_us = sim_now_us(sim_of(cs));
+    if (sim_now_us(sim_of(cs)) - since_us < STEP_US) return;
+    if (sim_now_us(sim_of(cs)) - cs->excused_us < TRY_US) return; /* What it waited for was just repaired. */
     if (is_young_leader(cs)) return;
     if (sim_now_us(sim_of(cs)) - since_us < BACKLOG_US && waits_for_head(cs, plan)) return;
     struct word word;

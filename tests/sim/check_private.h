@@ -111,6 +111,7 @@ struct check_site {
     bool awaits_copy[CLUSTER_SERVERS_MAX]; /* Not enrolled since its site has got new data. */
     bool has_returned[CLUSTER_SERVERS_MAX]; /* It has been a member since its agent last replaced its data. */
     int64_t step_since_us; /* L3: the running plan stands at its step since. */
+    int64_t excused_us; /* When a plan last had a reason to wait (L3). */
     /* L1, L2: since when commits wait, there is no open master, a server is out of its place; 0: it is not so. */
     int64_t stalled_since_us, no_master_since_us, astray_since_us[CLUSTER_SERVERS_MAX];
     int64_t behind_since_us[CLUSTER_SERVERS_MAX]; /* L2: a member could replicate, and has not, since. */
