@@ -493,6 +493,20 @@ static int64_t unfollowed_ms(const struct work *w)
     return is_own || wall_ms < w->in->step_ms ? w->in->step_ms : wall_ms;
 }
 
+/* True while a replica that has come back is still to have its turn. The next plan could need the lost acker, to show
+ * that this candidate has written no row. */
+static bool has_acker_to_try(const struct work *w)
+{
+    const struct fsm_reign *reign = &w->cluster->reigns[0];
+    uint8_t acker = awaited_acker(w);
+    if (acker == FSM_SERVER_NONE || reign->epoch != w->plan->epoch) return false;
+    if (work_select(w, reign->ackers, work_reads) == reign->ackers) return false; /* None is lost. */
+    uint8_t untried = choose_acker(w, w->plan->to, reign->ackers | choose_given_up(w));
+    if (!work_reads(w, acker)) return untried != FSM_SERVER_NONE;
+    const struct verb_outcome *o = work_outcome(w, acker, attaching_verb(w, acker));
+    return work_step_ms(w) < FAILOVER_ACKER_MS && (o == NULL || o->error[0] == '\0');
+}
+
 /* A lossless cluster waits until an acker acknowledges. But perhaps no acker ever reaches this candidate, though the
  * leader does: then the next plan tries another candidate (choose_candidate). */
 static bool fail_unfollowed(struct work *w)
@@ -503,6 +517,10 @@ static bool fail_unfollowed(struct work *w)
     if (w->plan->step_at[STEP_PROMOTE].us == 0 || !has_other_way(w)) return false;
     /* This leader may reach ackers that the last one did not (L3). */
     if (w->in->led_ms < 2 * FAILOVER_ACKER_MS) return false;
+    if (has_acker_to_try(w)) {
+        MARK(candidate_tries_returned_acker);
+        return false;
+    }
     MARK(candidate_unfollowed);
     if (w->plan->by_operator) MARK(operator_candidate_unfollowed);
     uint8_t acker = awaited_acker(w);
@@ -584,6 +602,16 @@ static bool fail_acker_with_tail(struct work *w)
     return false;
 }
 
+/* A member that could acknowledge when its maintenance has ended; FSM_SERVER_NONE: there is none. */
+static uint8_t find_in_maintenance(const struct work *w)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        if (s->state == SERVER_MEMBER && s->maintenance && i != w->plan->from && i != w->plan->to) return i;
+    }
+    return FSM_SERVER_NONE;
+}
+
 /* Also says why its acker does not attach: an operator needs the cause to repair it. */
 static void wait_for_acker(struct work *w, enum verb_kind kind)
 {
@@ -591,6 +619,13 @@ static void wait_for_acker(struct work *w, enum verb_kind kind)
     work_wait_for(w, to, kind);
     if (needs_acker(w) && acker != FSM_SERVER_NONE && work_is_lost(w, acker, UNFOLLOWED_MS)) {
         MARK(candidate_stays_alone);
+        uint8_t spare = find_in_maintenance(w);
+        if (spare != FSM_SERVER_NONE) {
+            MARK(candidate_needs_server_in_maintenance);
+            WORK_WHY(w, "%s needs a semi-sync replica: bring %s back, or end the maintenance of %s", work_name(w, to),
+                     work_name(w, acker), work_name(w, spare));
+            return;
+        }
         WORK_WHY(w, "%s needs %s as semi-sync replica: bring it back. If it cannot return, apply prefer-lossless: "
                     "commits are then unprotected", work_name(w, to), work_name(w, acker));
         return;
