@@ -414,6 +414,19 @@ static bool passes_echoes(struct choosing *c)
     return true;
 }
 
+/* N2. True when a move that is due anyway also leaves a source that has failed, so that it counts as that failure. */
+static bool leaves_failed_source(const struct choosing *c, const char *verdict)
+{
+    if (ndb_is_retry(verdict) || c->link == NULL) return false;
+    if (c->cluster != c->aim.cluster) return false; /* N5: a detour ends behind an epoch. */
+    if (c->channel->linked_s != c->facts->ndb.incarnation) return false; /* The sink was restarted. */
+    if (!reads_its_source(c)) return false;
+    if (c->link->sql_errno != 0) return false; /* Its relay log cannot be executed. */
+    bool answers = ndb_facts(c->w, c->cluster, c->source) != NULL;
+    if (answers && is_spared(c, c->cluster, c->source)) return false; /* It only leaves. */
+    return is_source_down(c);
+}
+
 static void choose_route(struct choosing *c)
 {
     struct fsm_route *route = &c->choice->link.route;
@@ -427,7 +440,8 @@ static void choose_route(struct choosing *c)
     if (verdict == NULL || is_misled(c)) return;
     bool at_gap = text_equal(verdict, "gap");
     if (at_gap) route->has = ndb_has(c->w, c->facts, c->cluster);
-    if (choose_ends(c, verdict, at_gap)) c->choice->verdict = verdict;
+    if (choose_ends(c, verdict, at_gap))
+        c->choice->verdict = leaves_failed_source(c, verdict) ? NDB_SOURCE_DOWN : verdict;
     else if (at_gap) stop_at_gap(c);
     else if (!text_equal(verdict, NDB_SOURCE_DOWN) || !may_bring_all(c)) explain_ends(c);
 }

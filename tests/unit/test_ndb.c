@@ -507,6 +507,24 @@ static void the_relay_log_of_a_failed_source_is_executed_before_the_move(void **
     assert_false(asks_to_drain());
 }
 
+static void a_planned_move_executes_the_relay_log_of_a_failed_source_too(void **state)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        set_up_ring("ab", false);
+        route("ab", "no-link", 0);
+        if (i == 0) x->state->clusters[1].channels[0].route.ids_mark++; /* As after a new SQL node. */
+        else x->state->clusters[1].servers[0].window.phase = WINDOW_ASKED;
+        assert_string_equal(choose("ab").verdict, i == 0 ? NDB_ROUTE_CHANGED : "node-leaves");
+        seen(0, 0)->outcome = VIEW_REFUSED;
+        seen(0, 0)->failing_ms = 5000;
+        struct ndb_choice choice = choose("ab");
+        x->state->clusters[1].servers[0].window.phase = fsm_window_phase_none;
+        begin(&choice);
+        assert_true(asks_to_drain());
+        assert_int_equal(tear_down(state) + set_up(state), 0);
+    }
+}
+
 /* --- settings of the ends --- */
 
 static void set_wrong(uint8_t cluster, uint8_t server, const char *setting)
@@ -722,6 +740,7 @@ int main(void)
         TEST(a_seeded_source_is_a_copy_only_of_a_cluster_whose_epoch_it_has),
         TEST(a_source_that_was_handed_over_during_the_plan_is_not_taken),
         TEST(the_relay_log_of_a_failed_source_is_executed_before_the_move),
+        TEST(a_planned_move_executes_the_relay_log_of_a_failed_source_too),
         TEST(echoes_are_passed_in_place),
         TEST(a_removed_sql_node_is_read_while_needed_and_leaves_its_id),
         TEST(a_missed_probe_drops_no_relay_log_of_a_lost_cluster),
