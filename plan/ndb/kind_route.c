@@ -359,6 +359,9 @@ static void revoke(struct work *w, const struct fsm_channel *channel)
     if (!counts || channel == NULL) return;
     struct text evidence = TEXT_ON(step->evidence);
     step->route.has = ndb_has(w, facts, ring_place(w->in->state, channel->spec.from));
+    /* N2: when a donor is lost, what was fetched before still counts, though ndb_apply_status does not show it. */
+    bool reads_other = !text_equal(channel->source.cluster, channel->spec.from);
+    if (reads_other && channel->route.has > step->route.has) step->route.has = channel->route.has;
     step->route.has_at = ndb_epoch(w, w->in->cluster) != 0 ? ndb_epoch(w, w->in->cluster) : 1;
     text_addf(&evidence, "%s has applied %s up to epoch ", w->cluster->name, channel->spec.from);
     ndb_add_epoch(&evidence, step->route.has);

@@ -525,6 +525,40 @@ static void a_planned_move_executes_the_relay_log_of_a_failed_source_too(void **
     }
 }
 
+/* c has fetched epochs 61 to 100 of a from b, and its ndb_apply_status does not count them. */
+static void the_loss_of_a_donor_lets_no_epoch_be_fetched_again(void **state)
+{
+    static struct plan_update update;
+    static struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    (void)state;
+    set_up_ring("ab ac ad bc", false);
+    applied(2, 11, 60);
+    lose("a");
+    route("ac", NDB_SOURCE_LOST, 60);
+    route("ab", NDB_SOURCE_LOST, 100);
+    route("bc", "catch-up", 0);
+    applied(2, 21, 70);
+    route("bc", FSM_CAUGHT_UP, 1);
+    route("bc", "no-link", 0);
+    route("ad", NDB_SOURCE_LOST, 120);
+    assert_string_equal(route("ac", "catch-up", 0).link.source.cluster, "d");
+
+    lose("d");
+    struct ndb_choice choice = choose("ac");
+    assert_string_equal(choice.verdict, NDB_SOURCE_LOST);
+    begin(&choice);
+    w.plan = fsm_plan_find(x->state, w.cluster->plan);
+    w.update = &update;
+    in.outcomes = outcomes;
+    outcomes[choice.from] = (struct verb_outcome){.kind = VERB_UNROUTE, .token = w.plan->token, .step = STEP_REVOKE,
+                                                  .state = VERB_STATE_DONE, .age_ms = 100};
+    plan_kind_route.step(&w);
+    x->command = update.command;
+    assert_int_equal(apply(), FSM_OK);
+    assert_int_equal(fsm_channel_find(x->state, "ac", NULL)->route.has, 100);
+    assert_true(ring_is_empty(choose("bc").link.route.fetches));
+}
+
 /* --- settings of the ends --- */
 
 static void set_wrong(uint8_t cluster, uint8_t server, const char *setting)
@@ -741,6 +775,7 @@ int main(void)
         TEST(a_source_that_was_handed_over_during_the_plan_is_not_taken),
         TEST(the_relay_log_of_a_failed_source_is_executed_before_the_move),
         TEST(a_planned_move_executes_the_relay_log_of_a_failed_source_too),
+        TEST(the_loss_of_a_donor_lets_no_epoch_be_fetched_again),
         TEST(echoes_are_passed_in_place),
         TEST(a_removed_sql_node_is_read_while_needed_and_leaves_its_id),
         TEST(a_missed_probe_drops_no_relay_log_of_a_lost_cluster),
