@@ -66,6 +66,8 @@ void switchover_hold(struct work *w);
 /* --- switchover_undo.c --- */
 /* Proposes step UNDO. The caller writes the reason. */
 struct text switchover_give_up(struct work *w);
+/* Likewise before the freeze, for a master that this plan has not closed and must not open. It may end the plan. */
+struct text switchover_leave_closed(struct work *w);
 void switchover_undo(struct work *w);
 /* True when the freeze is taken back; else it waits, or ends the plan. */
 bool switchover_thaw(struct work *w);

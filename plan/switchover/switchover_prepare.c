@@ -100,7 +100,7 @@ bool switchover_yield_to_repair(struct work *w)
                         evidence_is_serving(w->cluster, facts_of(w, w->plan->from));
     bool is_closed = switchover_is_seen_closed(w) && !is_read_open && !fsm_plan_switches_back(w->plan);
     if (switchover_has_lost_master(w) || is_closed || row == DIAGNOSIS_BLOCKED) {
-        struct text reason = switchover_give_up(w);
+        struct text reason = is_closed ? switchover_leave_closed(w) : switchover_give_up(w);
         WORK_SAY(w, &reason, failed_on, work_name(w, w->plan->from), diagnosis_text(row));
         return true;
     }

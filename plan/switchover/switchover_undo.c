@@ -68,11 +68,25 @@ bool switchover_is_to_retry(const struct work *w)
     return w->plan->kill_after_s > 0 && !switchover_is_second_try(w) && phrase_has(w->plan->reason, PHRASE_held_up);
 }
 
-void switchover_fail(struct work *w, enum phrase result)
+static struct text fail_with(struct work *w, enum phrase result)
 {
     struct text reason = work_fail(w);
     phrase_add(&reason, w->in->state->version, &(struct phrase_use){result, {work_name(w, w->plan->from)}});
+    return reason;
+}
+
+void switchover_fail(struct work *w, enum phrase result)
+{
+    struct text reason = fail_with(w, result);
     text_add(&reason, w->plan->reason);
+}
+
+/* The undo of a second try would take the freeze of the first for its own, and open the master. So the plan ends as
+ * after an abort. The times of the steps cannot tell the tries apart: they are from the clocks of several leaders. */
+struct text switchover_leave_closed(struct work *w)
+{
+    MUST(w->plan->step == STEP_VERIFY || w->plan->step == STEP_PREPARE || w->plan->step == STEP_HOLD);
+    return switchover_is_second_try(w) ? fail_with(w, PHRASE_stays_master) : switchover_give_up(w);
 }
 
 static enum verb_kind thaw_verb(const struct work *w)

@@ -373,6 +373,28 @@ static void an_old_master_without_its_plugin_is_no_acker(void **state)
     assert_refused(NEW, "plugin");
 }
 
+static void a_second_try_opens_no_master_that_was_closed_by_hand(void **state)
+{
+    (void)state;
+    set_up();
+    assert_int_equal(ask(FSM_SERVER_NONE), FSM_OK);
+    command.u.plan_begin.kill_after_s = 30;
+    assert_int_equal(world_propose(w, &command), FSM_OK);
+    const struct fsm_plan *plan = fsm_plan_find(w->state, world_cluster(w)->plan);
+    w->servers[OLD].never_closes = true;
+    world_run(w, 5000);
+    assert_true(plan->state == PLAN_STATE_RUNNING && plan->step == STEP_VERIFY && plan->step_at[STEP_FREEZE].us != 0);
+    assert_works();
+
+    world_lead(w, w->view->self == 0 ? 1 : 0); /* It does not know how the first undo has ended. */
+    world_run(w, 2000);
+    w->servers[OLD].read_only = true;
+    world_run(w, 15000);
+    assert_non_null(strstr(PHRASE_SHOWN(plan->reason), "db1 stays master"));
+    assert_true(w->servers[OLD].read_only);
+    assert_int_equal(w->update->diagnosis.row, DIAGNOSIS_CLOSED);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, teardown)
@@ -386,6 +408,7 @@ int main(void)
         TEST(only_an_operator_undoes_a_late_write_on_the_old_master),
         TEST(a_write_during_the_freeze_undoes_it),
         TEST(an_abort_brings_the_next_acker_back),
+        TEST(a_second_try_opens_no_master_that_was_closed_by_hand),
         TEST(the_state_refuses_an_unproven_opening_and_a_late_undo),
         TEST(an_acker_that_slept_through_a_failover_is_listed_when_its_master_returns),
         TEST(patience_with_a_backlog_goes_by_progress),
