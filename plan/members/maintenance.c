@@ -125,6 +125,14 @@ const char *maintenance_judge(const struct plan_input *input, struct fsm_cmd_mai
     return find_problem(&w, server);
 }
 
+/* True for the old master of a switchover whose successor is not open. It may have to acknowledge, or to take over. */
+static bool awaits_successor(const struct work *w, uint8_t server)
+{
+    const struct view_observation *master = evidence_best(w->cluster, w->in->view, w->cluster->master);
+    if (!fsm_has_unfinished_move(w->cluster) || work_demotion(w, server) == NULL) return false;
+    return master == NULL || master->facts.read_only;
+}
+
 static const char *find_duty(const struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
@@ -136,6 +144,10 @@ static const char *find_duty(const struct work *w, uint8_t server)
     }
     const char *problem = find_problem(w, server);
     if (problem != NULL || MUTANT(maintenance_at_once)) return problem;
+    if (awaits_successor(w, server)) {
+        MARK(maintenance_waits_for_successor);
+        return "its successor is not writable yet, and may need it: see regent status";
+    }
     if (leaves_no_acker(w, server) && !s->window.may_degrade) {
         return "no other replica can acknowledge now: repair one, or repeat the command to do without a semi-sync "
                "replica";

@@ -441,6 +441,29 @@ static void opened_successor_passes_the_brake(void **state)
     assert_int_equal(shop->master, DB2);
 }
 
+/* The old master is the only server that can acknowledge in place of the lost one. */
+static void old_master_stays_until_its_successor_is_open(void **state)
+{
+    static struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    char said[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(said);
+    struct plan_input in;
+    (void)state;
+    begin(3, DURABILITY_LOSSLESS);
+    assert_null(ask("db1", HOUR_S, false));
+    world_input(w, &in, outcomes);
+    assert_int_equal(plan_operator_switchover(&in, FSM_SERVER_NONE, 0, &command, &t), FSM_OK);
+    assert_applied();
+    const struct fsm_plan *plan = fsm_plan_find(w->state, shop->plan);
+    for (int i = 0; i < 200 && plan->step != STEP_OPEN; i++) world_tick(w);
+    kill_server(plan->acker);
+    world_run(w, 20000);
+    assert_int_equal(plan->state, PLAN_STATE_FAILED);
+    assert_false(w->servers[shop->master].read_only);
+    assert_int_equal(world_clients(w, shop->master), 1);
+    assert_false(shop->servers[DB1].maintenance);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, teardown)
@@ -449,6 +472,7 @@ int main(void)
         TEST(last_acker_costs_the_protection),
         TEST(lost_successor_costs_no_protection),
         TEST(followers_move_first),
+        TEST(old_master_stays_until_its_successor_is_open),
         TEST(failover_passes_it_over),
         TEST(server_that_a_new_leader_has_never_read_is_granted),
         TEST(changed_server_says_why_it_stays_away),
