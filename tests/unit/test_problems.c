@@ -329,6 +329,18 @@ static void rebuilding(void)
                                               .state = PLAN_STATE_RUNNING, .tries_n = 1, .server_id = 14};
 }
 
+static void replicates_only_from_outside(void)
+{
+    HANDMADE_FACTS(h, DB3, (f->channels_n = 0, f->outside_n = 1));
+    HANDMADE_FACTS(h, DB3, (f->channels[0].source_port = 3399, f->channels[0].source_server_id = 99));
+}
+
+static void replicates_only_from_outside_and_master_down(void)
+{
+    master_down();
+    replicates_only_from_outside();
+}
+
 static void rebuilt_by_hand(void)
 {
     quarantine_db4(PHRASE_OF(being_rebuilt));
@@ -647,6 +659,7 @@ static void situations(void **unused)
         ROW(agent_lacks_a_moved_manager), ROW(quarantined_under_a_master_that_differs),
         ROW(master_with_wrong_data_from_its_source), ROW(binlog_failed), ROW(binlog_failed_at_version_2),
         ROW(copy_by_hand_never_catches_up),
+        ROW(replicates_only_from_outside), ROW(replicates_only_from_outside_and_master_down),
     };
     char *text;
     size_t size;

@@ -8,6 +8,7 @@
 #include "model/relay_log.h"
 #include "plan/evidence.h"
 #include "plan/jobs.h"
+#include "plan/outside.h"
 #include "plan/series.h"
 
 /* True when all that the replica lacks is a master that answers. */
@@ -35,7 +36,7 @@ static const char *judge_threads(const struct view_facts *f, struct text *text)
 {
     const struct view_channel *ch = &f->channels[0];
     if (f->channels_n == 0) {
-        text_add(text, "it has no channel");
+        text_add(text, outside_is_unmanaged(f) ? "it has no channel from its cluster" : "it has no channel");
         return "stopped";
     }
     if (ch->sql_errno != 0 || ch->io_errno != 0) {
@@ -51,6 +52,18 @@ static const char *judge_threads(const struct view_facts *f, struct text *text)
     if (ch->io != VIEW_IO_CONNECTING) return NULL;
     text_addf(text, "IO thread cannot connect to %s:%u", ch->source_host, ch->source_port);
     return "broken";
+}
+
+/* Only beside a healthy master: otherwise the relay log, which a new source discards, may have a last copy. */
+static void advise_own_channel(const struct report_cluster *c, struct problem *p)
+{
+    problem_doing(p, "Regent does not change a channel from outside of the cluster.");
+    if (!observed_is(c, DIAGNOSIS_OK) || observed_running_plan(c) != NULL) {
+        problem_next(p, "Leave its replication as it is until the master is writable and no plan runs.");
+        return;
+    }
+    problem_next(p, "Let %s replicate from %s again. The other source may stay, on a named channel of its own.",
+                 p->subject, name_of(c->cluster, c->cluster->master));
 }
 
 const char *problem_of_threads(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
@@ -69,6 +82,7 @@ const char *problem_of_threads(const struct report_cluster *c, uint8_t server, s
         problem_is(p, PROBLEM_STOPPED, "%s does not replicate (%s).", p->subject, detail->base);
         problem_doing(p, "Regent keeps watching it.");
         problem_next(p, "If that lasts, look for the cause in the error log of %s.", p->subject);
+        if (f->channels_n == 0 && outside_is_unmanaged(f) && !c->cluster->watch_only) advise_own_channel(c, p);
         return health;
     }
     if (f->read_only || c->cluster->watch_only) return "ok";
