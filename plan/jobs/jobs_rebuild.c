@@ -133,8 +133,9 @@ static const char *find_cause_of_quarantined(const struct work *w, uint8_t serve
     if (errant_wants_rebuild(w, server)) return "it has transactions that its master never had";
     const struct fsm_server *s = &w->cluster->servers[server];
     if (fsm_doubt_is_final(&s->doubt) && !fsm_server_is_replaced(s)) {
-        /* The master may be the server that is wrong. */
-        return verify_policy_hindrance(w->cluster) == NULL ? "its data cannot be trusted" : NULL;
+        /* A mere doubt of the master does not count: its comparison may wait for this very server. */
+        bool may_master_be_wrong = w->cluster->servers[w->cluster->master].difference.is_found;
+        return w->cluster->paused || may_master_be_wrong ? NULL : "its data cannot be trusted";
     }
     if (phrase_has(s->reason, PHRASE_skipped_own)) return "it has skipped transactions of the master";
     if (is_to_continue(w, server)) {

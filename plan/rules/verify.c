@@ -118,8 +118,12 @@ const char *verify_source_problem(const struct plan_input *input, const struct f
 const char *verify_policy_hindrance(const struct fsm_cluster *cluster)
 {
     if (cluster->paused) return "the cluster is paused";
-    bool is_doubted = cluster->master < cluster->servers_n && cluster->servers[cluster->master].difference.is_found;
-    return is_doubted ? "the master's own data differed when it was a replica" : NULL;
+    if (cluster->master >= cluster->servers_n) return NULL;
+    const struct fsm_server *master = &cluster->servers[cluster->master];
+    if (master->difference.is_found) return "the master's own data differed when it was a replica";
+    if (master->doubt.state == fsm_doubt_state_none || master->doubt.state == DOUBT_NOT_COMPARED) return NULL;
+    /* S9: its replicas may have the rows that it lacks. A mere restart harms no table that can be repaired. */
+    return master->doubt.causes != DOUBT_BY_RESTART ? "the master's own data is in doubt" : NULL;
 }
 
 enum fsm_remedy verify_remedy(const struct fsm_cluster *cluster)

@@ -156,6 +156,27 @@ static void a_policy_rests_while_the_master_is_in_doubt(void **state)
     assert_int_equal(verify_remedy(shop), REMEDY_REPAIR);
 }
 
+/* Its replicas may have the rows that it lacks, and status advises a verification to find them. */
+static void a_policy_rests_until_the_master_is_compared(void **state)
+{
+    static const struct fsm_doubt doubts[] = {{.state = DOUBT_COUNTS, .causes = DOUBT_BY_ERROR | DOUBT_BY_RESTART},
+                                              {.state = DOUBT_COUNTS, .causes = DOUBT_BY_COPY},
+                                              {.state = DOUBT_OPEN, .causes = DOUBT_BY_SOURCE}};
+    (void)state;
+    shop->servers[DB3].difference = (struct fsm_difference){.is_found = true, .needs_rebuild = true};
+    for (size_t i = 0; i < ARRAY_LEN(doubts); i++) {
+        shop->servers[DB1].doubt = doubts[i];
+        shop->verify_spec.policy = REMEDY_REPAIR;
+        assert_int_equal(verify_remedy(shop), REMEDY_REPORT);
+        assert_non_null(verify_repair_problem(&in, DB3));
+        shop->verify_spec.policy = REMEDY_REBUILD;
+        assert_false(verify_wants_rebuild(shop, DB3));
+    }
+    shop->servers[DB1].doubt = (struct fsm_doubt){.state = DOUBT_COUNTS, .causes = DOUBT_BY_RESTART};
+    assert_true(verify_wants_rebuild(shop, DB3));
+    shop->servers[DB1].doubt = (struct fsm_doubt){0};
+}
+
 static void a_backup_that_differs_gives_way_to_a_replica_that_is_near(void **state)
 {
     const struct work work = {.in = &in, .cluster = shop};
@@ -194,6 +215,7 @@ int main(void)
         TEST(the_schedule_counts_from_the_last_run_over_all_tables),
         TEST(servers_that_are_left_out_or_not_repaired),
         TEST(a_policy_rests_while_the_master_is_in_doubt),
+        TEST(a_policy_rests_until_the_master_is_compared),
         TEST(a_backup_that_differs_gives_way_to_a_replica_that_is_near),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
