@@ -35,6 +35,8 @@ enum {
     PLACES_N = FIRST_CHANNEL + FSM_CHANNELS_MAX,
 };
 
+#define BEGINS_AGAIN "begins again after a change of the master or the leader, or a new difference"
+
 /* The verification of one cluster or channel, the check of one server, or a proof; made when it is first needed. */
 struct task {
     struct verifier *owner;
@@ -155,8 +157,16 @@ static void propose(struct task *t)
     t->is_proposing = p->consensus.propose(p->ctx, &t->owner->command, proposed, t) == 0;
 }
 
+/* It may have passed that table before the fault came, or leave it out. Its end would then clear the server. */
+static void repeat_verification(const struct task *check)
+{
+    struct task *whole = check->owner->tasks[check->cluster][WHOLE];
+    if (whole != NULL) whole->term = 0; /* run_task() ends the worker of another term, and begins again. */
+}
+
 static void propose_outcome(struct task *t, enum fsm_outcome outcome, const char *text, const char *table)
 {
+    if (outcome == OUTCOME_DIFFERS) repeat_verification(t);
     struct fsm_cmd_doubt *c = &new_command(t, CMD_DOUBT)->u.doubt;
     *c = (struct fsm_cmd_doubt){.act = DOUBT_ACT_RESULT, .id = t->id, .epoch = t->epoch, .check = t->check,
                                 .outcome = outcome};
@@ -402,7 +412,7 @@ static bool run_task(struct task *t, uint64_t term, bool is_due)
     t->id = verify_of(t)->id;
     t->epoch = epoch;
     t->term = term;
-    (void)TEXT_COPY(t->progress, is_settled ? "begins" : "begins again after a change of the master or the leader");
+    (void)TEXT_COPY(t->progress, is_settled ? "begins" : BEGINS_AGAIN);
     return true;
 }
 

@@ -1,8 +1,10 @@
 """A server whose rows were changed by anything but replication is used only after it was compared with the master.
 
 The differences are made outside the binary log, where no check of a method or of a position can see them."""
+import contextlib
 import os
 import signal
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from fixtures import variant
@@ -104,6 +106,27 @@ def test_another_error_voids_a_pass_and_no_difference(scene, differs):
     assert bool(wait_doubt(stage, replica, None, "attention" if differs else "ok")["differs"]) == differs
     repeated = [line for line in stage.group.wait_leader().lines("check.failed") if "another error" in str(line)]
     assert len(repeated) == (0 if differs else 1)
+
+
+@pytest.mark.only_in_full
+def test_a_verification_does_not_clear_what_a_check_has_found_meanwhile(scene):
+    stage = set_up(scene, GRANT, *(f"CREATE TABLE shop.{name} (id INT PRIMARY KEY)" for name in ("a", "orders")))
+    master, _, replica = stage.cluster.servers
+    replica.force("INSERT INTO shop.orders VALUES (1)", "INSERT INTO shop.a VALUES (1)", logged=False)
+    assert stage.group.regent("verify", "shop", "--table", "shop.a", check=False)[0] == 1
+    replica.force("DELETE FROM shop.a", logged=False)
+    with ThreadPoolExecutor() as pool:
+        run = pool.submit(stage.group.regent, "verify", "shop", "--table", "shop.a", seconds=60)
+        worker = wait_for("a worker runs", 20, lambda: workers_of(stage), pause=0.001)[0]
+        os.kill(worker, signal.SIGSTOP)
+        master.sql("INSERT INTO shop.orders VALUES (1), (2)")
+        wait_doubt(stage, replica, "counts", "broken")
+        skip_last_transaction(scene, master, replica)
+        wait_doubt(stage, replica, None, "attention")
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(worker, signal.SIGCONT)
+        run.result()
+    assert server_of(stage.group.status_now(), replica)["differs"]
 
 
 # --- an undo
