@@ -206,8 +206,7 @@ static void add_mark(const struct task *t, json_t *mark, struct fsm_cmd_verify *
     const struct fsm_cluster *cluster = cluster_of(t);
     uint8_t server = channel_of(t) != NULL ? cluster->master : fsm_server_find(cluster, text_at(mark, "server"));
     if (server == FSM_SERVER_NONE || c->servers_n == FSM_SERVERS_MAX) return;
-    const struct fsm_job *job = &cluster->servers[server].job;
-    if (job->rebuilt.us >= t->began.us && job->state != PLAN_STATE_FAILED) return; /* It has other data now. */
+    if (verify_has_other_data(&cluster->servers[server], t->began)) return;
     struct fsm_difference *d = &c->servers[c->servers_n].difference;
     (void)TEXT_COPY(c->servers[c->servers_n++].name, cluster->servers[server].name);
     d->is_found = flag_at(mark, "differs");

@@ -43,6 +43,13 @@ bool verify_has_new_master(const struct fsm_state *state, const struct fsm_clust
     return plan != NULL && plan->step_at[STEP_OPEN].us > cluster->verify.began.us;
 }
 
+bool verify_has_other_data(const struct fsm_server *server, struct wall since)
+{
+    const struct fsm_job *job = &server->job;
+    if (job->kind == JOB_REBUILD && job->step < JOB_STEP_SWAP) return false; /* Its cancellation sets that time too. */
+    return job->rebuilt.us >= since.us && job->state != PLAN_STATE_FAILED;
+}
+
 const char *verify_problem(const struct plan_input *input, uint8_t server)
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};

@@ -13,6 +13,7 @@
 #include "plan/jobs.h"
 #include "plan/prove.h"
 #include "plan/traffic.h"
+#include "plan/verify.h"
 
 /* The survivor of a lost majority lacks the last job that the agent has done. */
 static void recover_behind(uint8_t server)
@@ -908,6 +909,25 @@ static void the_virtual_ip_is_recorded_for_the_next_leader(void **state)
     assert_true(world_cluster(w)->has_vip);
 }
 
+/* Else a verification that ran meanwhile would not mark the server, and status would call it ok. */
+static void a_cancelled_rebuild_leaves_the_data_that_was_compared(void **state)
+{
+    const struct fsm_cmd_job begin = {.act = JOB_ACT_BEGIN, .kind = JOB_REBUILD, .peer = "db3",
+                                      .flags = JOB_BY_OPERATOR};
+    const struct fsm_cmd_job cancel = {.act = JOB_ACT_END, .state = PLAN_STATE_ABORTED, .flags = JOB_BY_OPERATOR};
+    const struct fsm_server *db4 = &world_cluster(w)->servers[DB4];
+    const struct wall began = {w->now * 1000};
+    (void)state;
+    assert_int_equal(ask(DB4, begin), FSM_OK);
+    assert_int_equal(ask(DB4, cancel), FSM_OK);
+    assert_false(verify_has_other_data(db4, began));
+    run(1000);
+    report(DB3, PLAN_STATE_FINISHED);
+    assert_int_equal(ask(DB4, begin), FSM_OK);
+    for (unsigned i = 0; i < 100 && db4->job.step != JOB_STEP_FOLLOW; i++) report(DB4, PLAN_STATE_FINISHED);
+    assert_true(verify_has_other_data(db4, began));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -965,6 +985,7 @@ int main(void)
         TEST(an_agent_that_is_ahead_of_a_recovered_group_is_still_used),
         TEST(a_job_that_lost_managers_have_taken_further_is_not_repeated),
         TEST(the_virtual_ip_is_recorded_for_the_next_leader),
+        TEST(a_cancelled_rebuild_leaves_the_data_that_was_compared),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
