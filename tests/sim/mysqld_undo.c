@@ -2,6 +2,7 @@
  * mysqld_private.h. */
 #include <string.h>
 
+#include "model/verb.h"
 #include "mysql/binlog/undo.h"
 #include "tests/sim/mysqld_program.h"
 
@@ -61,13 +62,17 @@ static const char *find_tail_of_set(const struct log *log, const char *gtids, si
     return *first < log->purged_n || *first == log->n ? "its binary log no longer has them" : NULL;
 }
 
-/* As mysql/conn/db_tail.c; here every new file counts as a restart. */
-static bool is_doubtful(const struct mysqld *m, size_t first)
+/* As mysql/binlog/tail_copy.c; here every new file counts as a restart. NULL: there is no doubt. */
+static const char *find_doubt(const struct mysqld *m, size_t first)
 {
     const struct log *log = &m->log;
-    for (size_t i = first; is_mysql(m) && i < log->n; i++)
-        if (log->e[i].t.server != m->now.server_id || log->e[i].file_n == m->shut_down_file_n) return true;
-    return first == 0 || log->e[first - 1].file_n != log->e[log->n - 1].file_n;
+    const char *weakest = NULL;
+    for (size_t i = first; is_mysql(m) && i < log->n; i++) {
+        if (log->e[i].file_n == m->shut_down_file_n) return "the server was shut down";
+        if (log->e[i].t.server != m->now.server_id) weakest = VERB_FROM_ELSEWHERE;
+    }
+    bool has_new_file = first == 0 || log->e[first - 1].file_n != log->e[log->n - 1].file_n;
+    return has_new_file ? "they were written after a restart of the server" : weakest;
 }
 
 /* The bytes are not modelled. Transactions count as large, so that most tails have several pieces. */
@@ -87,7 +92,7 @@ static void fetch(struct session *s, size_t first, const char *obstacle)
     a->cells[UNDO_SIZE] = a->size;
     a->cells[UNDO_TRANSACTIONS] = a->transactions;
     a->cells[UNDO_OBSTACLE] = is_cut ? "they are too long" : obstacle;
-    if (is_doubtful(s->m, first)) a->cells[UNDO_DOUBT] = "they were written after a restart of the server";
+    a->cells[UNDO_DOUBT] = find_doubt(s->m, first);
     for (size_t i = 0; i < FSM_PIECES_MAX; i++) a->cells[i * UNDO_COLUMNS_N + UNDO_PIECE] = "dGFpbA==";
     *reply_set(s) = (struct db_set){FSM_PIECES_MAX, UNDO_COLUMNS_N, undo_columns, a->cells, 0};
 }
