@@ -166,7 +166,8 @@ json_t *check_line(const struct run *run)
     struct text text = TEXT_ON(buffer);
     enum fsm_outcome outcome = judge(run, &text);
     const struct table *first = s->differences_n > 0 ? s->differences[0].table : NULL;
-    bool is_one = first != NULL && first == s->differences[s->differences_n - 1].table &&
+    bool is_cut_short = s->is_out || run->failure[0] != '\0'; /* Other tables may differ too. */
+    bool is_one = first != NULL && first == s->differences[s->differences_n - 1].table && !is_cut_short &&
                   strlen(first->label) < FSM_TEXT_SIZE;
     return json_pack("{s:s, s:o, s:o}", "outcome", fsm_outcome_name(outcome), "text", leader_string(buffer), "table",
                      leader_string(is_one ? first->label : ""));

@@ -61,11 +61,30 @@ static void a_run_that_has_failed_calls_no_replica_the_same(void **state)
     assert_string_equal(state_of_replica(DB3), "left_out");
 }
 
+/* The doubt ends there, and a verification of the table that is named would clear the server. */
+static void a_check_that_was_cut_short_names_no_single_table(void **state)
+{
+    static struct table orders = {.label = "shop.orders"};
+    struct difference found = {.table = &orders, .kind = DIFFERENCE_NO_TABLE, .text = (char[]){""}};
+    (void)state;
+    run.check = CHECK_ALL;
+    run.servers[DB3].differences = &found;
+    run.servers[DB3].differences_n = 1;
+    line = check_line(&run);
+    assert_string_equal(json_string_value(json_object_get(line, "table")), "shop.orders");
+    json_decref(line);
+    run.servers[DB3].is_out = true;
+    line = check_line(&run);
+    assert_string_equal(json_string_value(json_object_get(line, "outcome")), "differs");
+    assert_string_equal(json_string_value(json_object_get(line, "table")), "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(it_clears_only_a_difference_that_it_began_with, setup, teardown),
         cmocka_unit_test_setup_teardown(a_run_that_has_failed_calls_no_replica_the_same, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_check_that_was_cut_short_names_no_single_table, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
