@@ -4,9 +4,9 @@
  *
  *   none -> ASKED -> HELD -> ENDED
  *
- * Each change of its length or its confirmers, each plan that may open a restarted master, and each restarted master
- * that is found open, makes it ASKED again, under a new token. So HELD and ENDED mean: the master is closed, or its
- * ports close when the renewals end. */
+ * Each change of its length or its confirmers, each plan that may open a restarted master, each restarted master that
+ * is found open, and a recovery of the group, makes it ASKED again, under a new token. So HELD and ENDED mean: the
+ * master is closed, or its ports close when the renewals end. */
 #ifndef REGENT_FSM_FENCING_H
 #define REGENT_FSM_FENCING_H
 

@@ -74,6 +74,8 @@ static void doubt_cluster(struct fsm_apply *a, struct fsm_cluster *cluster)
     if (cluster->epoch != 0) cluster->epoch_used = highest + EPOCHS_LEFT_BEHIND;
     /* The skipped epochs are no failover that did not finish. */
     if (!is_unfinished && a->state->version >= FSM_VERSION_RECOVERY) cluster->epoch_undone = cluster->epoch_used;
+    /* F3: the lost managers may have lifted the lease, or given it another length or other confirmers. */
+    if (a->state->version >= FSM_VERSION_RECOVERY) fsm_lease_ask_again(a, cluster);
     FSM_RECORD(a, cluster, paused_by_recovery, cluster->name);
 }
 

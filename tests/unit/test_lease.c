@@ -10,6 +10,7 @@
 #include "config/config.h"
 #include "fsm/fencing.h"
 #include "fsm/internal.h"
+#include "fsm/version.h"
 #include "plan/jobs.h"
 #include "plan/lease.h"
 #include "proto/convert.h"
@@ -676,6 +677,44 @@ static void the_lease_of_a_renamed_master_does_not_count(void **state)
     assert_int_equal(fsm_lease_phase(c), LEASE_ASKED);
 }
 
+static void recover_group(void)
+{
+    static struct fsm_command first = {
+        .kind = CMD_MEMBER,
+        .u.member = {.act = MEMBER_ACT_FIRST, .members_n = 1, .members = {{1, "m1", "127.0.0.1:7401"}}}};
+    static struct fsm_command recovered = {.kind = CMD_RECOVERED, .u.recovered = {.survivor = 1, .generation = 1}};
+    assert_int_equal(world_propose(w, &first), FSM_OK);
+    assert_int_equal(world_propose(w, &recovered), FSM_OK);
+}
+
+/* The lost managers may have lifted it, so the master may be serving its clients behind a partition. */
+static void a_lease_from_before_a_recovery_does_not_count(void **state)
+{
+    (void)state;
+    begin_held(DURABILITY_ASYNC);
+    w->state->version = FSM_VERSION_MAX;
+    lose_master(false);
+    w->now += LONG_MS;
+    recover_group();
+    run(1000);
+    pause_cluster(false);
+    run(LONG_MS);
+    assert_int_equal(c->master, DB1);
+}
+
+static void a_recovered_group_gets_a_lease_of_its_own(void **state)
+{
+    (void)state;
+    begin_held(DURABILITY_ASYNC);
+    w->state->version = FSM_VERSION_MAX;
+    recover_group();
+    pause_cluster(false);
+    run(1000);
+    lose_master(false);
+    AWAIT(has_fence());
+    assert_int_equal(plan()->fence, FENCE_F3_LEASE);
+}
+
 static void a_dry_run_names_the_lease(void **state)
 {
     static struct fsm_command command;
@@ -725,6 +764,8 @@ int main(void)
         IN_WORLD(status_says_why_there_is_no_lease),
         IN_WORLD(status_says_what_puts_it_at_risk),
         IN_WORLD(the_lease_of_a_renamed_master_does_not_count),
+        IN_WORLD(a_lease_from_before_a_recovery_does_not_count),
+        IN_WORLD(a_recovered_group_gets_a_lease_of_its_own),
         IN_WORLD(a_dry_run_names_the_lease),
         cmocka_unit_test(the_file_gives_the_policy),
         cmocka_unit_test(a_wrong_policy_is_explained),
