@@ -4,7 +4,7 @@
 
 #include "fsm/state.h"
 
-/* True when a master with this 'fence_epoch' has obeyed a failover or switchover from before the recovery, which may
+/* True when a server with this 'fence_epoch' has obeyed a failover or switchover from before the recovery, which may
  * have finished without the survivor. After very many failed failovers it is true without a recovery, too. */
 bool fsm_may_have_missed_move(const struct fsm_cluster *cluster, uint64_t fence_epoch);
 

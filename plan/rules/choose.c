@@ -874,12 +874,18 @@ static bool may_rest_on_acks(const struct work *w)
     return fsm_fence_suffices(w->cluster, FENCE_F1_ACKS_REVOKED) || stop_is_gone(w) || stop_is_possible(w);
 }
 
-bool choose_may_have_missed_failover(const struct work *w)
+static bool shows_missed_move(const struct work *w, uint8_t server)
 {
-    const struct view_facts *f = facts_of(w, w->cluster->master);
-    if (!f->read_only || !fsm_may_have_missed_move(w->cluster, f->fence_epoch)) return false;
+    const struct view_facts *f = facts_of(w, server);
+    if (!fsm_may_have_missed_move(w->cluster, f->fence_epoch)) return false;
     /* Failed failovers of this group use up epochs, too. */
     return !fsm_has_unfinished_move(w->cluster) || f->token < fsm_token_at(w->in->state, 0);
+}
+
+/* A failover that did not reach the master has left its epoch only on the other servers. */
+bool choose_may_have_missed_failover(const struct work *w)
+{
+    return facts_of(w, w->cluster->master)->read_only && work_select(w, ~(fsm_set)0, shows_missed_move) != 0;
 }
 
 bool choose_is_provable(const struct work *w, uint8_t to, bool may_close, struct text *t)

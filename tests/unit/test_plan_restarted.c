@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "fsm/version.h"
 #include "plan/restarted.h"
 #include "plan_world.h"
 
@@ -316,6 +317,40 @@ static void test_repeated_detach_starts_no_receiver_in_quarantine(void **state)
     assert_false(is_resumed_by_detach(SERVER_QUARANTINED));
 }
 
+static void recover_and_resume(void)
+{
+    static struct fsm_command commands[] = {
+        {.kind = CMD_MEMBER,
+         .u.member = {.act = MEMBER_ACT_FIRST, .members_n = 1, .members = {{1, "m1", "127.0.0.1:7401"}}}},
+        {.kind = CMD_RECOVERED, .u.recovered = {.survivor = 1, .generation = 1}},
+        {.kind = CMD_CLUSTER_PAUSE, .u.cluster_pause.cluster = "shop"},
+    };
+    w->state->version = FSM_VERSION_MAX;
+    for (size_t i = 0; i < ARRAY_LEN(commands); i++) assert_int_equal(world_propose(w, &commands[i]), FSM_OK);
+}
+
+/* It was down then, so only its replicas have the later epoch. Its tail may hide the writes of its successor. */
+static void test_master_that_the_lost_managers_did_not_reach_stays_closed(void **state)
+{
+    (void)state;
+    begin(3, DURABILITY_PREFER_LOSSLESS);
+    w->servers[DB2].epoch = w->servers[DB3].epoch = 2;
+    recover_and_resume();
+    restart();
+    assert_stays_closed("the lost managers may have replaced it");
+    assert_int_equal(c->master, DB1);
+    assert_int_equal(c->plan, 0);
+}
+
+static void test_recovered_group_opens_a_master_that_had_no_successor(void **state)
+{
+    (void)state;
+    begin(3, DURABILITY_PREFER_LOSSLESS);
+    recover_and_resume();
+    restart();
+    assert_false(w->servers[DB1].read_only);
+}
+
 int main(void)
 {
 #define T(test) cmocka_unit_test_teardown(test, teardown)
@@ -329,6 +364,8 @@ int main(void)
         T(test_third_restart_with_the_last_writes_is_a_failover), T(test_untried_acker_is_awaited),
         T(test_repeated_detach_starts_the_receiver_of_a_member),
         T(test_repeated_detach_starts_no_receiver_in_quarantine),
+        T(test_master_that_the_lost_managers_did_not_reach_stays_closed),
+        T(test_recovered_group_opens_a_master_that_had_no_successor),
     };
     return cmocka_run_group_tests_name("plan_restarted", tests, NULL, NULL);
 }
