@@ -10,7 +10,8 @@ enum { CONNECT_MS = 5000, TICK_MS = 200 };
 static const char session_settings[] =
     "SET NAMES utf8mb4, SESSION sql_mode = '', autocommit = 1, sql_safe_updates = 0, sql_big_selects = 1,"
     " sql_select_limit = 18446744073709551615, wait_timeout = 28800"
-    " /*M! , max_statement_time = 0 */ /*!80000 , max_execution_time = 0 */";
+    " /*M! , max_statement_time = 0, max_session_mem_used = 9223372036854775807,"
+    " tmp_disk_table_size = 18446744073709551615 */ /*!80000 , max_execution_time = 0 */";
 
 static struct session last; /* Closed; it has the last answer. */
 

@@ -13,7 +13,8 @@ static const char session_settings[] =
     " character_set_results = 'utf8mb4', collation_connection = 'utf8mb4_general_ci', sql_select_limit ="
     " 18446744073709551615, sql_big_selects = 1, sql_safe_updates = 0, group_concat_max_len = 65536, max_error_count ="
     " 64, max_statement_time = 0, lock_wait_timeout = 2, innodb_lock_wait_timeout = 2, wait_timeout = 600,"
-    " net_read_timeout = 30, net_write_timeout = 60, completion_type = 0";
+    " net_read_timeout = 30, net_write_timeout = 60, completion_type = 0,"
+    " max_session_mem_used = 9223372036854775807, tmp_disk_table_size = 18446744073709551615";
 
 static bool begins(const char *version, const char *series)
 {

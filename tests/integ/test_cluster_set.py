@@ -1,4 +1,5 @@
 """`regent cluster set`, judged by the variables of the servers."""
+import functools
 import json
 import os
 import time
@@ -11,6 +12,7 @@ from checked_api import Api
 from jepsen.nemesis.faults import Stage
 from jepsen.stage import mysql
 from jepsen.stage.scene import Scene, tail, wait_for
+from test_accounts import end_sessions
 
 SECONDS = 300
 
@@ -88,6 +90,23 @@ def test_option_is_set_at_run_time_and_taken_away(scene: Scene) -> None:
 
     change(stage, "max_connections=default")
     assert (values(stage, "max_connections"), declared(stage), pids(stage)) == (before, {}, processes)
+    finish(stage)
+
+
+@pytest.mark.mariadb_in_full
+def test_limits_for_sessions_lock_out_neither_managers_nor_agents(scene: Scene) -> None:
+    stage = set_up(Stage(scene, servers_n=2))
+    for server in stage.cluster.servers:
+        server.connect = functools.partial(server.connect, init_command=(
+            "SET max_session_mem_used = 1 << 40, tmp_disk_table_size = 1 << 40"))
+    for limits in ({"max_session_mem_used": "1M"}, {"tmp_memory_table_size": "0", "tmp_disk_table_size": "1K"}):
+        change(stage, *map("=".join, limits.items()))
+        for server in stage.cluster.servers:
+            for user in ("regent", "regent-control"):
+                end_sessions(server, user)  # Only new sessions get the limit.
+        time.sleep(2)  # For the probes of those.
+        stage.group.wait_ok("db1")
+        change(stage, *(f"{name}=default" for name in limits))
     finish(stage)
 
 

@@ -63,7 +63,7 @@ bool system_find(const char *name, enum system *system, enum speaker *speaker)
         "sql_mode", "time_zone", "autocommit", "innodb_lock_wait_timeout", "character_set_client",
         "character_set_results", "collation_connection", "sql_select_limit", "sql_big_selects", "sql_safe_updates",
         "group_concat_max_len", "max_error_count", "max_statement_time", "net_read_timeout", "net_write_timeout",
-        "binlog_format", "max_execution_time", "completion_type"};
+        "binlog_format", "max_execution_time", "completion_type", "max_session_mem_used", "tmp_disk_table_size"};
     for (unsigned i = 0; i < SYSTEM_IGNORED; i++) {
         bool is_mariadbs = strcasecmp(names[i][OF_MARIADB], name) == 0;
         bool is_mysqls = strcasecmp(names[i][OF_MYSQL], name) == 0;
