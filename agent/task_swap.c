@@ -192,7 +192,7 @@ static int make_own(const struct task *task, const struct manifest *m, struct er
                   m->position, m->position);
     }
     int rv = site_sql(site, sql, e);
-    if (rv == 0 && restores_cluster(task)) passwords_restore(site, task->order->accounts);
+    if (rv == 0) passwords_restore(site, task->order->accounts);
     if (rv == 0 && restores_cluster(task)) rv = copied_events_disable(site, task->order, m, e);
     return rv != 0 ? rv : copied_events_park(site, e);
 }

@@ -379,6 +379,15 @@ static enum traffic_answer judge_undeclared(struct agents *a, const struct fsm_c
     return (int64_t)master->report.vip_left_ms > master->age_ms ? TRAFFIC_NO : TRAFFIC_UNSURE;
 }
 
+/* A restore sets the passwords outside the binary log, so an earlier backup does not get them by catching up. */
+static bool needs_passwords(const struct fsm_cluster *c, const struct host_order *order)
+{
+    if (order->step != JOB_STEP_SWAP) return false;
+    if ((order->flags & JOB_RESTORES_CLUSTER) != 0) return true;
+    if (order->backup[0] == '\0' || c->restore.since == 0) return false;
+    return !credentials_are_rotating(c->defaults_file, c->group); /* The backup may have two, and would lose one. */
+}
+
 /* False when the order has to wait. After a new declaration the old probes must end, and the server be probed again.
  * Until then an order would tell the agent that its server is not declared, or has no duties. */
 static bool make_order(struct agent *agent, struct host_order *order)
@@ -404,7 +413,7 @@ static bool make_order(struct agent *agent, struct host_order *order)
     bool is_asked = mono_before(clock_mono(), a->positions_until) || mono_before(clock_mono(), agent->positions_until);
     order->wants_positions = has_failed || is_asked;
     struct text accounts = TEXT_ON(order->accounts);
-    if (order->step == JOB_STEP_SWAP && (order->flags & JOB_RESTORES_CLUSTER) != 0) credentials_list(c, &accounts);
+    if (needs_passwords(c, order)) credentials_list(c, &accounts);
     if (!order->needs_account) return true;
     /* Without it the job fails, and says why. */
     const struct fsm_cluster *from = order->peer_site[0] != '\0' ? fsm_cluster_find(input.state, order->peer_site) : c;

@@ -225,7 +225,7 @@ struct host_order {
     bool needs_account;         /* The next two are the replication account. Never logged. */
     char user[VIEW_USER_SIZE];
     char password[HOST_PASSWORD_SIZE];
-    char accounts[HOST_ACCOUNTS_SIZE]; /* For the swap that restores a cluster: credentials_list(). Never logged. */
+    char accounts[HOST_ACCOUNTS_SIZE]; /* For a swap in or after a restore: credentials_list(). Never logged. */
 };
 
 enum { HOST_POSITION_SIZE = (48 << 10) + 1 }; /* For the whole text of the longest one. */

@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import subprocess
+import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -11,7 +12,7 @@ from typing import Any
 import pymysql
 import pytest
 from jepsen.nemesis.faults import Stage
-from jepsen.stage.backups import PATIENCE_S, BackupStage
+from jepsen.stage.backups import PATIENCE_S, BackupStage, time_text
 from jepsen.stage.managers import Group
 from jepsen.stage.ring import Ring
 from jepsen.stage.scene import Scene, binary, wait_for
@@ -279,6 +280,21 @@ def test_a_backup_from_before_rebuilds_a_replica_and_restores_the_cluster(scene:
     assert stage.cluster.server("db3").value("COUNT(*) FROM shop.orders") == 3
     stage.run("restore", "shop", "--yes", "--to-time", moment)
     assert_all_have(stage, "1,2")
+    assert_changed(stage.group, stage.cluster.servers, old, passwords(stage.cluster.defaults_file))
+
+
+def test_the_backup_of_a_restore_rebuilds_a_replica(scene: Scene) -> None:
+    stage = set_up(BackupStage(scene, 3), "lossless")
+    stage.run("backup", "take", "shop", "db3", "--name", "before")
+    time.sleep(1.1)
+    old, moment = passwords(stage.cluster.defaults_file), time_text(time.time())
+    time.sleep(1.1)
+    rotate(stage.group)
+    order(stage, 2)
+    stage.run("restore", "shop", "--yes", "--to-time", moment)  # The new history has no change of passwords.
+    assert_all_have(stage, "1")
+    stage.run("backup", "restore", "shop", "db3", "before", "--yes")
+    assert_all_have(stage, "1")
     assert_changed(stage.group, stage.cluster.servers, old, passwords(stage.cluster.defaults_file))
 
 
