@@ -120,6 +120,30 @@ void fsm_doubt_replace(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t
     fsm_doubt_add(a, cluster, server, cause);
 }
 
+/* True in a chain, while an operator may have skipped a transaction on a server that was not compared since. It may
+ * have been the source of all other replicas. */
+static bool may_share_skip(const struct fsm_cluster *cluster, uint8_t old)
+{
+    for (uint8_t i = 0; cluster->replicas_from_backup && i < cluster->servers_n; i++) {
+        const struct fsm_doubt *doubt = &cluster->servers[i].doubt;
+
+        if (i != old && doubt->state == DOUBT_COUNTS && (doubt->causes & DOUBT_BY_ERROR) != 0) return true;
+    }
+    return false;
+}
+
+/* Only the old master can show the difference. Both stay in use: mostly nothing was skipped. */
+static void doubt_shared_skip(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t old)
+{
+    struct fsm_doubt *of_old = &cluster->servers[old].doubt, *of_new = &cluster->servers[cluster->master].doubt;
+
+    if (!fsm_doubt_is_final(of_old)) add_routine(a, of_old, DOUBT_BY_ERROR);
+    if (fsm_doubt_is_final(of_new)) return;
+    bool awaits_check = fsm_doubt_next_check(of_new) != fsm_check_none;
+    add_routine(a, of_new, DOUBT_BY_SOURCE);
+    if (!awaits_check) of_new->state = DOUBT_NOT_COMPARED; /* A comparison with a replica would prove nothing. */
+}
+
 void fsm_doubt_note_new_master(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t old)
 {
     if (old == FSM_SERVER_NONE || old == cluster->master) return;
@@ -128,6 +152,7 @@ void fsm_doubt_note_new_master(struct fsm_apply *a, struct fsm_cluster *cluster,
 
     if (!fsm_site_is_standby(cluster)) {
         if (fsm_doubt_is_by_source(its)) fsm_doubt_add(a, cluster, old, DOUBT_BY_SOURCE);
+        else if (may_share_skip(cluster, old)) doubt_shared_skip(a, cluster, old);
         return;
     }
     if (!fsm_doubt_is_replicated(doubt)) return;

@@ -1,6 +1,7 @@
 /* Decisions about verifications: verify.h. PURE. */
 #include "plan/verify.h"
 
+#include "fsm/doubt.h"
 #include "fsm/job.h"
 #include "fsm/kind.h"
 #include "fsm/verify.h"
@@ -128,7 +129,8 @@ const char *verify_policy_hindrance(const struct fsm_cluster *cluster)
     if (cluster->master >= cluster->servers_n) return NULL;
     const struct fsm_server *master = &cluster->servers[cluster->master];
     if (master->difference.is_found) return "the master's own data differed when it was a replica";
-    if (master->doubt.state == fsm_doubt_state_none || master->doubt.state == DOUBT_NOT_COMPARED) return NULL;
+    if (master->doubt.state == fsm_doubt_state_none) return NULL;
+    if (master->doubt.state == DOUBT_NOT_COMPARED && !fsm_doubt_is_replicated(&master->doubt)) return NULL;
     /* S9: its replicas may have the rows that it lacks. A mere restart harms no table that can be repaired. */
     return master->doubt.causes != DOUBT_BY_RESTART ? "the master's own data is in doubt" : NULL;
 }

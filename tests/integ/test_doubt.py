@@ -404,3 +404,30 @@ def test_a_rebuild_by_hand_warns_of_the_stall_and_ends_a_difference(scene):
     assert "the cluster takes no writes until" in regent(stage, "server", "rejoin", "shop", "db2", "--rebuild")
     db2.force("DELETE FROM shop.orders", "DROP TABLE regent.fence", logged=False)  # As after a copy.
     wait_doubt(stage, db2, None, "ok")
+
+
+@pytest.mark.only_in_full
+def test_a_skip_on_the_backup_is_found_after_a_failover(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.set_up(durability="lossless", replicas_from="backup")
+    master, backup, replica = stage.cluster.servers
+    wait_for("the chain", 30, lambda: stage.cluster.follows(replica, backup))
+    on_all(stage, GRANT, "CREATE TABLE shop.orders (id INT PRIMARY KEY)")
+    regent(stage, "cluster", "pause", "shop")  # Else the replica may leave the broken backup, and get the rows.
+    backup.force("INSERT INTO shop.orders VALUES (1)", logged=False)
+    master.sql("INSERT INTO shop.orders VALUES (1), (2)")
+    wait_doubt(stage, backup, "counts", "broken")
+    backup.force("DELETE FROM shop.orders", logged=False)
+    skip_last_transaction(scene, master, backup)
+    worker = wait_for("a worker runs", 20, lambda: workers_of(stage), pause=0.001)[0]
+    os.kill(worker, signal.SIGSTOP)
+    on_all(stage, "INSERT INTO shop.orders VALUES (3)")
+    regent(stage, "cluster", "resume", "shop")
+    master.kill()
+    stage.group.wait_cluster(lambda c: c["master"] != master.name and not c["plan"], "a failover", 30)
+    master.start()
+    master.wait_ready()
+    wait_server(stage, master, "differs", lambda s: s["differs"])
+    assert [int(s.value("(SELECT COUNT(*) FROM shop.orders)")) for s in stage.cluster.servers] == [3, 1, 1]
+    wait_for("the note on the new master", 60,
+             lambda: "compare it with the former master" in stage.group.regent("status", check=False)[1])

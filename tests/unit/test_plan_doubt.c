@@ -10,6 +10,7 @@
 #include "plan/doubt.h"
 #include "plan/rules/choose.h"
 #include "plan/traffic.h"
+#include "plan/verify.h"
 #include "plan_world.h"
 #include "proto/convert.h"
 
@@ -164,6 +165,21 @@ static void a_copy_that_is_promoted_early_is_still_compared(void **state)
     assert_null(doubt_check_problem(&in, DB2, CHECK_ALL, &is_lasting));
     end_check(DB2, CHECK_ALL, OUTCOME_DIFFERS);
     assert_true(shop->servers[DB2].difference.is_found);
+}
+
+static void a_skip_in_a_chain_is_not_hidden_by_a_failover(void **state)
+{
+    (void)state;
+    shop->replicas_from_backup = true;
+    assert_int_equal(ASK(DB2, .act = DOUBT_ACT_ERROR), FSM_OK);
+    kill_master();
+    uint8_t master = shop->master;
+    assert_int_not_equal(master, DB1);
+    assert_int_equal(fsm_doubt_next_check(&shop->servers[DB1].doubt), CHECK_ALL);
+    assert_false(fsm_doubt_keeps_out(&shop->servers[DB1].doubt));
+    if (master == DB2) end_check(master, CHECK_ALL, OUTCOME_PASSED); /* Its replicas lack the same transaction. */
+    assert_true(fsm_doubt_lacks_reference(shop, master));
+    assert_non_null(verify_policy_hindrance(shop));
 }
 
 static void a_copy_displaces_no_backup_before_all_is_compared(void **state)
@@ -435,6 +451,7 @@ int main(void)
         TEST(a_copy_counts_after_its_first_part_and_a_dump_after_all),
         TEST(a_backup_in_doubt_gives_way_and_returns),
         TEST(a_copy_that_is_promoted_early_is_still_compared),
+        TEST(a_skip_in_a_chain_is_not_hidden_by_a_failover),
         TEST(a_copy_displaces_no_backup_before_all_is_compared),
         TEST(only_an_operator_promotes_a_server_in_doubt),
         TEST(one_that_read_wrong_data_stays_out_until_all_is_compared),
