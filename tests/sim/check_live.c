@@ -228,6 +228,7 @@ static bool has_pair(const struct check_site *cs, const struct fsm_cluster *c, c
     uint64_t n = mysqld_trx_n(to);
     while (n > 0 && !mysqld_is_within(to, plan->target, mysqld_trx(to, n - 1, NULL))) n--; /* The row of its reign. */
     for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (mysqld_applier_error(cs->site->servers[i]) != 0) continue; /* The target may be in its relay log. */
         bool has_target = n == 0 || mysqld_holds(cs->site->servers[i], mysqld_trx(to, n - 1, NULL));
         if (has_target && has_followers(cs, c, i)) return true;
     }
