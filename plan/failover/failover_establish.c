@@ -427,11 +427,35 @@ static bool would_have_proof(const struct work *w)
     return true;
 }
 
+/* True when the old master was only away, and is back with all its data: restarted, or still open. */
+static bool can_master_continue(const struct work *w)
+{
+    const struct fsm_plan *p = w->plan;
+    const struct view_facts *f = facts_of(w, p->from);
+    bool was_away = text_equal(p->verdict, diagnosis_name(DIAGNOSIS_GONE)) ||
+                    text_equal(p->verdict, diagnosis_name(DIAGNOSIS_SILENT));
+    if (!was_away || !work_reads(w, p->from)) return false;
+    if (!f->durable || !position_contains(w->cluster->flavour, f->binlog, p->target)) return false; /* A4 */
+    if (ackers_are_too_few(w, p->from, choose_given_up(w))) return false;
+    if (f->read_only) return reopen_is_fit(w, p->from);
+    return p->fence == FENCE_F1_ACKS_REVOKED && f->source_on; /* Its commits only wait for an acker. */
+}
+
+/* True when it was only cut off, and is still open. A former leader may have written the row that it would lack. */
+static bool is_master_open(const struct work *w)
+{
+    if (facts_of(w, w->plan->from)->read_only || w->cluster->paused || !can_master_continue(w)) return false;
+    if (!position_contains(w->cluster->flavour, w->plan->target, facts_of(w, w->plan->to)->binlog)) return false;
+    MARK(candidate_yields_to_open_master);
+    return true;
+}
+
 /* The old master is back, and could continue with this candidate as its acker. */
 static bool is_master_back(const struct work *w)
 {
     uint8_t from = w->plan->from;
-    if (!work_reads(w, from) || !facts_of(w, from)->read_only || !facts_of(w, from)->durable) return false;
+    if (!work_reads(w, from) || !facts_of(w, from)->durable) return false;
+    if (!facts_of(w, from)->read_only && !is_master_open(w)) return false;
     if (work_outcome(w, w->plan->to, VERB_REIGN_ROW) != NULL) return false; /* The old master would lack that row. */
     uint8_t acker = awaited_acker(w);
     if (acker != FSM_SERVER_NONE && failover_is_busy(w, acker)) return false;
@@ -535,20 +559,6 @@ static bool has_long_backlog(const struct work *w, uint8_t server)
     bool is_connecting = f->channels_n == 1 && f->channels[0].io == VIEW_IO_CONNECTING && failover_is_busy(w, server);
     if (!failover_is_applying(w, server) && !is_connecting) return false;
     return f->backlog.least_ms >= BACKLOG_MS || f->unmoved_ms >= BACKLOG_MS;
-}
-
-/* True when the old master was only away, and is back with all its data: restarted, or still open. */
-static bool can_master_continue(const struct work *w)
-{
-    const struct fsm_plan *p = w->plan;
-    const struct view_facts *f = facts_of(w, p->from);
-    bool was_away = text_equal(p->verdict, diagnosis_name(DIAGNOSIS_GONE)) ||
-                    text_equal(p->verdict, diagnosis_name(DIAGNOSIS_SILENT));
-    if (!was_away || !work_reads(w, p->from)) return false;
-    if (!f->durable || !position_contains(w->cluster->flavour, f->binlog, p->target)) return false; /* A4 */
-    if (ackers_are_too_few(w, p->from, choose_given_up(w))) return false;
-    if (f->read_only) return reopen_is_fit(w, p->from);
-    return p->fence == FENCE_F1_ACKS_REVOKED && f->source_on; /* Its commits only wait for an acker. */
 }
 
 /* A replica may acknowledge for a new source only after its backlog. The old master can have an acker at once. */
