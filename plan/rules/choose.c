@@ -779,6 +779,15 @@ static const char *find_weakness(const struct work *w, const struct fsm_reign *r
     return "is not durable: set sync_binlog and innodb_flush_log_at_trx_commit to 1 there";
 }
 
+/* True when that master is there, and its commits wait. It proves its reign once an operator's failover closes it. */
+static bool is_blocked_master(const struct work *w, const struct fsm_reign *r)
+{
+    if (w->update == NULL || w->update->diagnosis.row != DIAGNOSIS_BLOCKED) return false;
+    if (!work_reads(w, r->master) || !choose_master_proves(w, r)) return false;
+    MARK(unprovable_master_is_blocked);
+    return true;
+}
+
 static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_set reached, struct text *t)
 {
     const char *master = work_name(w, r->master);
@@ -811,8 +820,9 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
         work_names(t, w->cluster, missing & ~restarted);
         text_addf(t, " (semi-sync replica of epoch %llu: it has the acknowledged writes)",
                   (unsigned long long)r->epoch);
-        if (weakness == NULL) text_addf(t, " or %s", master);
-        else text_addf(t, "; %s %s", master, weakness);
+        if (weakness != NULL) text_addf(t, "; %s %s", master, weakness);
+        else if (is_blocked_master(w, r)) text_addf(t, " or run regent failover %s", w->cluster->name);
+        else text_addf(t, " or %s", master);
     } else if (weakness != NULL) {
         work_names(t, w->cluster, restarted);
         text_addf(t, " was restarted, and %s %s (last resort: regent failover %s --accept-loss)", master, weakness,
