@@ -31,6 +31,7 @@ struct comparison {
     json_t *notes, *rounded, *before, *pending;
     bool has_started_with_lines;
     bool is_first; /* Of this process. Later, what overrode an option at its start may be gone. */
+    bool has_set;  /* A value was sent to the server. */
     bool needs_restart;
     struct text text;
 };
@@ -161,7 +162,9 @@ static int set_one(struct comparison *c, const char *value, struct err *e)
     if (variable_needs_restart(&c->v, value))
         return c->has_started_with_lines && c->is_first ? note_result(c, value, e) : 0;
     int rv = check_memory(c->v.option, value, e);
-    if (rv == 0) rv = variable_set(&c->v, value, e);
+    if (rv != 0) return rv;
+    c->has_set = true;
+    rv = variable_set(&c->v, value, e);
     return rv != 0 ? rv : note_result(c, value, e);
 }
 
@@ -182,20 +185,36 @@ static void set_all(struct comparison *c, json_t *values, struct err *e)
 }
 
 /* Only those are left in 'before' that wait for a restart. */
-static void undo(struct comparison *c)
+static void undo(struct comparison *c, json_t *before)
 {
     struct err unused = {0};
     json_t *value;
     void *next;
     for (unsigned pass = 0; pass <= PASSES_N; pass++) {
-        json_object_foreach_safe(c->before, next, c->v.option, value)
+        json_object_foreach_safe(before, next, c->v.option, value)
         {
             const char *old = json_string_value(value);
             if (variable_read(&c->v, &unused) != 0) continue;
-            if (variable_is(&c->v, old)) (void)json_object_del(c->before, c->v.option);
+            if (variable_is(&c->v, old)) (void)json_object_del(before, c->v.option);
             else if (!variable_needs_restart(&c->v, old)) (void)!variable_set(&c->v, old, &unused);
         }
     }
+}
+
+/* A value may let no one in, as max_connections does below the number of clients. Only the session that has set it can
+ * take it back then, so that cannot wait for the leader's order. */
+static void undo_if_locked_out(struct comparison *c, struct err *e)
+{
+    struct session other;
+    struct err unused = {0};
+    if (local_open(&other, &c->v.site->login, &unused) != 0) {
+        json_t *before = json_copy(c->before); /* A restarted agent repeats the trial, and needs them again. */
+        (void)err_set(e, -EBUSY, "it takes no new session with these values: %s", other.error);
+        undo(c, before);
+        json_decref(before);
+    }
+    session_close(&other);
+    session_forget(&other);
 }
 
 static void find_differences(struct comparison *c, json_t *values)
@@ -216,13 +235,14 @@ static void set_kept(struct comparison *c, json_t *kept, struct err *e)
     bool has_tried = json_equal(json_object_get(c->notes, "change"), json_object_get(kept, "change"));
     if (c->is_first) json_object_clear(c->pending);
     if (phase == HOST_OPTIONS_UNDO && has_tried && !c->has_started_with_lines) {
-        undo(c);
+        undo(c, c->before);
         (void)json_object_update_missing(c->pending, c->before);
         return;
     }
     if (phase != HOST_OPTIONS_TRIAL) json_object_clear(c->before);
     else if (note_before(c, kept, e) != 0) return;
     set_all(c, json_object_get(kept, "values"), e);
+    if (phase == HOST_OPTIONS_TRIAL && c->has_set && mysqld_runs(c->mysqld)) undo_if_locked_out(c, e);
 }
 
 bool compare_kept(const struct site *site, struct mysqld mysqld, json_t *kept, struct host_options *found)

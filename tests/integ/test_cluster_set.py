@@ -1,4 +1,5 @@
 """`regent cluster set`, judged by the variables of the servers."""
+import contextlib
 import functools
 import json
 import os
@@ -107,6 +108,19 @@ def test_limits_for_sessions_lock_out_neither_managers_nor_agents(scene: Scene) 
         time.sleep(2)  # For the probes of those.
         stage.group.wait_ok("db1")
         change(stage, *(f"{name}=default" for name in limits))
+    finish(stage)
+
+
+@pytest.mark.only_in_full
+def test_value_that_lets_no_new_session_in_is_taken_back(scene: Scene) -> None:
+    stage = set_up(Stage(scene, servers_n=2))
+    before = values(stage, "max_connections")
+    for server in stage.cluster.servers:
+        with contextlib.ExitStack() as clients:
+            for _ in range(40):
+                clients.enter_context(server.connect())
+            assert f"{server.name}: it takes no new session" in change(stage, "max_connections=30", code=1)
+            assert (values(stage, "max_connections"), declared(stage)) == (before, {})
     finish(stage)
 
 
