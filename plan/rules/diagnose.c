@@ -622,6 +622,24 @@ const char *diagnose_circle(const struct view_facts *master)
     return NULL;
 }
 
+/* True when commits may stall without the acknowledgements of servers outside of A. */
+static bool may_need_strangers(const struct fsm_cluster *cluster, const struct view *view,
+                               const struct fsm_reign *reign)
+{
+    const struct view_observation *master = reign != NULL ? evidence_best(cluster, view, reign->master) : NULL;
+    unsigned working_n = 0;
+    if (master == NULL) return true;
+    if (!master->facts.source_enabled) return false;
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        const struct view_observation *o = evidence_best(cluster, view, i);
+        if (!fsm_set_has(reign->ackers, i) || o == NULL || !o->facts.replica_on) continue;
+        const struct view_channel *ch = evidence_channel_from(cluster, &o->facts, cluster->master);
+        working_n += ch != NULL && ch->io == VIEW_IO_YES;
+    }
+    if (working_n == 0 || working_n < reign->k) return true;
+    return working_n < master->facts.mysql.acks_n; /* Managers that were lost may have raised it. */
+}
+
 const char *diagnose_server(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
 {
     if (server >= cluster->servers_n) return NULL;
@@ -655,6 +673,10 @@ const char *diagnose_server(const struct fsm_cluster *cluster, const struct view
     /* While semi-sync is off on the master, a listed one keeps its flag until it has caught up. */
     bool is_listed = reign != NULL && fsm_set_has(reign->ackers, server) && cluster->durability != DURABILITY_ASYNC;
     if (!is_listed && facts->replica_enabled && cluster->plan == 0) { /* A plan may be about to make it one. */
+        if (facts->replica_on && may_need_strangers(cluster, view, reign)) {
+            return "acknowledges, but is no semi-sync replica that Regent knows of: leave that on, since commits may "
+                   "wait for it";
+        }
         return ADVICE_END_ACKS(facts, "may acknowledge, but is no semi-sync replica: ", " IO_THREAD");
     }
     if (is_acker && facts->channels[0].delay_s > 0) {

@@ -761,6 +761,39 @@ static void test_listed_acker_of_an_unprotected_master(void **state)
     assert_non_null(strstr(diagnose_server(world_cluster(w), w->view, DB2), "is no semi-sync replica"));
 }
 
+static bool is_told_to_stop_acknowledging(uint8_t server)
+{
+    return strstr(diagnose_server(world_cluster(w), w->view, server), "_enabled = 0") != NULL;
+}
+
+/* As after `regent recover`, when the lost managers have replaced the acker. */
+static void test_unlisted_acker_that_commits_wait_for(void **state)
+{
+    (void)state;
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) {
+        seen(m, DB3)->facts.replica_enabled = seen(m, DB3)->facts.replica_on = true;
+    }
+    assert_true(is_told_to_stop_acknowledging(DB3));
+    world_cluster(w)->reigns[0].k = 2;
+    assert_false(is_told_to_stop_acknowledging(DB3));
+    world_cluster(w)->reigns[0].k = 1;
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) seen(m, DB1)->facts.mysql.acks_n = 2;
+    assert_false(is_told_to_stop_acknowledging(DB3));
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) seen(m, DB1)->facts.mysql.acks_n = 0;
+    receiver(DB2, VIEW_IO_NO, 10, 3);
+    assert_false(is_told_to_stop_acknowledging(DB3));
+    receiver(DB2, VIEW_IO_YES, 10, 3);
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) seen(m, DB2)->facts.replica_on = false;
+    assert_false(is_told_to_stop_acknowledging(DB3));
+    unreadable(DB2);
+    world_cluster(w)->reigns[0].k = 0;
+    assert_false(is_told_to_stop_acknowledging(DB3));
+    for (uint8_t m = 0; m < WORLD_MANAGERS; m++) seen(m, DB1)->facts.source_enabled = false;
+    assert_true(is_told_to_stop_acknowledging(DB3));
+    unreadable(DB1);
+    assert_false(is_told_to_stop_acknowledging(DB3));
+}
+
 static void test_texts_are_bounded(void **state)
 {
     (void)state;
@@ -888,6 +921,7 @@ int main(void)
         T(test_appliers_never_matter), T(test_servers), T(test_texts_are_bounded), T(test_names),
         T(test_gone_is_expected_while_far_refusals_travel), T(test_ended_sessions_raise_no_expectation),
         T(test_firewalls_and_proxies_raise_no_expectation), T(test_listed_acker_of_an_unprotected_master),
+        T(test_unlisted_acker_that_commits_wait_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
