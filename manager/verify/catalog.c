@@ -115,18 +115,13 @@ static bool compare_definition(struct run *run, struct server *replica, const st
 
 static bool compare_once(struct run *run, const struct table *t)
 {
-    char why[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(why);
     if (!point_read(run)) return false;
     FOR_REPLICAS(r, run) if (r->is_in_table && !compare_definition(run, r, t)) return false;
     if (!table_exists(t)) return true;
     if (t->is_sequence) return sequence_compare(run, t);
     if (run->is_partial && table_has_row_locks(t)) return touched_compare(run, t);
     if (table_is_stored(t)) return chunks_compare(run, t);
-    if (text_equal(t->engine, "MEMORY") && run->memory_n++ == 0) (void)TEXT_COPY(run->memory_first, t->label);
-    if (run->check != fsm_check_none) return true; /* Its rows are no part of what was copied, undone or lost. */
-    text_addf(&text, "the rows of the engine %s are not compared", t->engine);
-    result_leave_table(run, run->servers, t->label, why, true);
+    result_leave_engine(run, t);
     return true;
 }
 

@@ -33,6 +33,16 @@ void result_leave_table(struct run *run, struct server *server, const char *labe
     }
 }
 
+void result_leave_engine(struct run *run, const struct table *t)
+{
+    char why[FSM_TEXT_SIZE];
+    if (text_equal(t->engine, "MEMORY") && run->memory_n++ == 0) (void)TEXT_COPY(run->memory_first, t->label);
+    /* Such rows are no part of what was copied, undone or lost. */
+    if (run->check != fsm_check_none && table_keeps_no_rows(t)) return;
+    TEXT_FORMAT(why, "the rows of the engine %s are not compared", t->engine);
+    result_leave_table(run, run->servers, t->label, why, true);
+}
+
 void result_leave_row(struct run *run, struct server *replica, const struct table *t, const char *key)
 {
     char why[2 * FSM_TEXT_SIZE];

@@ -209,6 +209,8 @@ void result_add(struct run *run, struct server *replica, struct difference diffe
 bool result_forget_table(struct run *run);
 /* Takes a replica out of the table; the master: all of them. 'is_always': no run could compare that table. */
 void result_leave_table(struct run *run, struct server *server, const char *label, const char *why, bool is_always);
+/* For a table whose engine is not one of table_is_stored(). */
+void result_leave_engine(struct run *run, const struct table *t);
 /* Names one row that could not be compared; the rest of its table is. */
 void result_leave_row(struct run *run, struct server *replica, const struct table *t, const char *key);
 void result_leave_server(struct run *run, struct server *replica, const char *why);

@@ -119,6 +119,11 @@ bool table_is_stored(const struct table *t)
     return is_among(t->engine, " InnoDB MyISAM Aria ROCKSDB ARCHIVE CSV ");
 }
 
+bool table_keeps_no_rows(const struct table *t)
+{
+    return is_among(t->engine, " MEMORY BLACKHOLE FEDERATED SPIDER SPHINX OQGRAPH S3 MRG_MyISAM MRG_MYISAM ");
+}
+
 static bool read_all(struct session *s, struct table *t)
 {
     if (!ask_about(s, t, QUERY_ENGINE)) return false;

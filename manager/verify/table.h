@@ -54,8 +54,10 @@ static inline bool table_exists(const struct table *t)
     return t->columns_n > 0;
 }
 
-/* The rows of the others are not on that server, or do not outlast its restart. */
+/* True for the engines whose rows are compared. */
 bool table_is_stored(const struct table *t);
+/* True when its rows are known to be elsewhere, or not to outlast a restart. An unknown engine is neither. */
+bool table_keeps_no_rows(const struct table *t);
 
 static inline bool table_has_row_locks(const struct table *t)
 {

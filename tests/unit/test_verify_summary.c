@@ -79,12 +79,31 @@ static void a_check_that_was_cut_short_names_no_single_table(void **state)
     assert_string_equal(json_string_value(json_object_get(line, "table")), "");
 }
 
+/* Its rows may be among those that were lost. */
+static void a_check_does_not_pass_over_an_unknown_engine(void **state)
+{
+    static const struct table remote = {.label = "shop.remote", .engine = "FEDERATED"};
+    static const struct table texts = {.label = "shop.texts", .engine = "Mroonga"};
+    (void)state;
+    run.check = CHECK_ALL;
+    result_leave_engine(&run, &remote);
+    line = check_line(&run);
+    assert_string_equal(json_string_value(json_object_get(line, "outcome")), fsm_outcome_name(OUTCOME_PASSED));
+    json_decref(line);
+    result_leave_engine(&run, &texts);
+    line = check_line(&run);
+    assert_string_equal(json_string_value(json_object_get(line, "text")),
+                        "shop.texts: the rows of the engine Mroonga are not compared");
+    assert_string_equal(json_string_value(json_object_get(line, "outcome")), fsm_outcome_name(OUTCOME_IMPOSSIBLE));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(it_clears_only_a_difference_that_it_began_with, setup, teardown),
         cmocka_unit_test_setup_teardown(a_run_that_has_failed_calls_no_replica_the_same, setup, teardown),
         cmocka_unit_test_setup_teardown(a_check_that_was_cut_short_names_no_single_table, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_check_does_not_pass_over_an_unknown_engine, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
