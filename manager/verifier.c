@@ -46,6 +46,7 @@ struct task {
     unsigned tries_n;         /* Of this check, without a result. */
     uint64_t id, epoch, term; /* For which the worker runs, or is to. */
     struct wall began;        /* Of the worker. */
+    fsm_set replaced;         /* Servers that have been given other data since. */
     struct mono start_at, calm_at, doubt_at, propose_at, logged_at;
     struct child child;
     json_t *asked;  /* The worker's line that waits for an answer. */
@@ -206,7 +207,7 @@ static void add_mark(const struct task *t, json_t *mark, struct fsm_cmd_verify *
     const struct fsm_cluster *cluster = cluster_of(t);
     uint8_t server = channel_of(t) != NULL ? cluster->master : fsm_server_find(cluster, text_at(mark, "server"));
     if (server == FSM_SERVER_NONE || c->servers_n == FSM_SERVERS_MAX) return;
-    if (verify_has_other_data(&cluster->servers[server], t->began)) return;
+    if (fsm_set_has(t->replaced, server)) return;
     struct fsm_difference *d = &c->servers[c->servers_n].difference;
     (void)TEXT_COPY(c->servers[c->servers_n++].name, cluster->servers[server].name);
     d->is_found = flag_at(mark, "differs");
@@ -325,15 +326,30 @@ static void start_worker(struct task *t, const struct plan_input *input)
         has_problem |= i != cluster_of(t)->master && verify_problem(input, i) != NULL;
     if (waits_out(t, has_problem)) return;
     t->began = input->wall;
+    t->replaced = 0;
     json_t *order = channel != NULL ? order_for_channel(input, channel, &e) : order_for_verification(input, &e);
     if (!start_child(t, order, &e)) give_up(t, e.text);
+}
+
+static void note_replaced(struct task *t)
+{
+    const struct fsm_cluster *c = cluster_of(t);
+    fsm_set before = t->removals == c->removals ? t->replaced : 0; /* A removal changes the places. */
+    t->removals = c->removals;
+    t->replaced = 0;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        if (verify_has_other_data(&c->servers[i], t->began, fsm_set_has(before, i))) t->replaced |= FSM_BIT(i);
+    }
 }
 
 /* Also a result waits for calm: the master that it rests on may just have been lost. */
 static void carry_on(struct task *t)
 {
     struct plan_input input;
-    if (t->child.process.pid != 0) listen_to_worker(t);
+    if (t->child.process.pid != 0) {
+        note_replaced(t);
+        listen_to_worker(t);
+    }
     if (t->is_proposing || mono_before(clock_mono(), t->propose_at)) return;
     if (t->child.process.pid == 0 && !has_turn(t)) { /* Hundreds may wait, so this comes before the costly tests. */
         (void)TEXT_COPY(t->progress, "waits for the verifications of other clusters");

@@ -14,8 +14,9 @@ bool verify_is_calm(const struct plan_input *input);
 
 /* True when the master was replaced, or opened again after a restart, since the running verification began. */
 bool verify_has_new_master(const struct fsm_state *state, const struct fsm_cluster *cluster);
-/* True when its agent has replaced the data that a worker has compared 'since' then. */
-bool verify_has_other_data(const struct fsm_server *server, struct wall since);
+/* True when its agent has replaced the data that a worker has compared 'since' then. The state shows that only until
+ * the next job, so ask in every round, with the last answer as 'had_other'. */
+bool verify_has_other_data(const struct fsm_server *server, struct wall since, bool had_other);
 
 /* Why a replica cannot be compared now; why its rows must not be repaired now. Static texts, or NULL. */
 const char *verify_problem(const struct plan_input *input, uint8_t server);

@@ -44,10 +44,11 @@ bool verify_has_new_master(const struct fsm_state *state, const struct fsm_clust
     return plan != NULL && plan->step_at[STEP_OPEN].us > cluster->verify.began.us;
 }
 
-bool verify_has_other_data(const struct fsm_server *server, struct wall since)
+bool verify_has_other_data(const struct fsm_server *server, struct wall since, bool had_other)
 {
     const struct fsm_job *job = &server->job;
-    if (job->kind == JOB_REBUILD && job->step < JOB_STEP_SWAP) return false; /* Its cancellation sets that time too. */
+    /* A cancelled rebuild sets that time too, and the next job hides how far the rebuild had come. */
+    if (job->kind != JOB_REBUILD || job->step < JOB_STEP_SWAP) return had_other;
     return job->rebuilt.us >= since.us && job->state != PLAN_STATE_FAILED;
 }
 

@@ -915,17 +915,26 @@ static void a_cancelled_rebuild_leaves_the_data_that_was_compared(void **state)
     const struct fsm_cmd_job begin = {.act = JOB_ACT_BEGIN, .kind = JOB_REBUILD, .peer = "db3",
                                       .flags = JOB_BY_OPERATOR};
     const struct fsm_cmd_job cancel = {.act = JOB_ACT_END, .state = PLAN_STATE_ABORTED, .flags = JOB_BY_OPERATOR};
+    const struct fsm_cmd_job backup = {.act = JOB_ACT_BEGIN, .kind = JOB_BACKUP, .backup = "b1",
+                                       .flags = JOB_BY_OPERATOR};
     const struct fsm_server *db4 = &world_cluster(w)->servers[DB4];
     const struct wall began = {w->now * 1000};
     (void)state;
     assert_int_equal(ask(DB4, begin), FSM_OK);
     assert_int_equal(ask(DB4, cancel), FSM_OK);
-    assert_false(verify_has_other_data(db4, began));
+    assert_false(verify_has_other_data(db4, began, false));
     run(1000);
     report(DB3, PLAN_STATE_FINISHED);
+    assert_int_equal(ask(DB4, backup), FSM_OK);
+    assert_false(verify_has_other_data(db4, began, false));
+    assert_int_equal(ask(DB4, cancel), FSM_OK);
     assert_int_equal(ask(DB4, begin), FSM_OK);
     for (unsigned i = 0; i < 100 && db4->job.step != JOB_STEP_FOLLOW; i++) report(DB4, PLAN_STATE_FINISHED);
-    assert_true(verify_has_other_data(db4, began));
+    assert_true(verify_has_other_data(db4, began, false));
+    struct fsm_server later = *db4;
+    later.job.kind = JOB_BACKUP;
+    later.job.step = JOB_STEP_RUN;
+    assert_true(verify_has_other_data(&later, began, true));
 }
 
 int main(void)
