@@ -87,6 +87,21 @@ static void no_failover_is_taken_for_unfinished(void **arg)
     assert_false(fsm_has_unfinished_move(fixture_shop(x)));
 }
 
+/* A survivor that has missed an import may be behind the tokens of the lost managers: the manual has it repeated. */
+static void a_repeated_import_leaves_the_lost_managers_behind(void **arg)
+{
+    enum { FORMER_N = 3 };
+    struct fixture *x = *arg;
+    const uint64_t lost_token_max = (FORMER_N + 1) * FSM_TOKEN_STEP - 1;
+    first_members(x);
+    x->state->version = FSM_VERSION_MAX;
+    x->state->version_since = x->state->index;
+    assert_int_equal(recovered(x, 1, 1), FSM_OK);
+    fixture_spec(x, true)->former_generations_n = FORMER_N;
+    fixture_ok(x);
+    assert_true(fsm_token_at(x->state, 0) > lost_token_max);
+}
+
 static void once_a_generation(void **arg)
 {
     struct fixture *x = *arg;
@@ -107,6 +122,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(tokens_and_epochs_leave_the_old_group_behind, fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(a_running_plan_is_over, fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(no_failover_is_taken_for_unfinished, fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(a_repeated_import_leaves_the_lost_managers_behind, fixture_setup,
+                                        fixture_teardown),
         cmocka_unit_test_setup_teardown(once_a_generation, fixture_setup, fixture_teardown),
     };
 
