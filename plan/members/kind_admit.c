@@ -34,6 +34,15 @@ static const char *twin_problem(const struct work *w, uint8_t server, const stru
     return ring_twin_problem(w, f);
 }
 
+/* The epoch on a server never falls, and one that this cluster has not given is taken for the work of other managers: a
+ * promotion or a stop by hand would not be recognised there. If the master has it too, there are such managers. */
+static const char *epoch_problem(const struct work *w, const struct view_facts *f)
+{
+    if (f->fence_epoch <= w->cluster->epoch_used) return NULL;
+    if (f->fence_epoch <= facts_of(w, w->cluster->master)->fence_epoch) return NULL;
+    return ADVICE(f, "it remembers an epoch of a cluster that it was in before: ", ADVICE_DROP_FENCE, " there");
+}
+
 /* A plan would only wait for it, fail, and pause for minutes. */
 static bool catches_up(const struct work *w, uint8_t server, const struct view_facts *f)
 {
@@ -47,6 +56,7 @@ static const char *find_problem(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     const char *problem = enrolled_problem(w, server, w->cluster->master);
     if (problem == NULL) problem = twin_problem(w, server, f);
+    if (problem == NULL) problem = epoch_problem(w, f);
     if (problem == NULL) problem = filter_problem(w, server);
     if (problem == NULL && catches_up(w, server, f)) {
         return "it lags, and Regent gives its channel GTID and heartbeats only when it has caught up "

@@ -163,6 +163,24 @@ static void no_plan_begins_for_the_twin_of_an_unread_member(void **state)
     assert_true(db3()->state == SERVER_NEW && world_cluster(w)->plan == 0);
 }
 
+/* It was a member of a cluster that was removed. With that epoch, its promotion by hand would not be recognised. */
+static void it_must_not_remember_a_later_epoch(void **state)
+{
+    (void)state;
+    char reason[FSM_TEXT_SIZE];
+    struct text t = TEXT_ON(reason);
+    begin(2);
+    (void)TEXT_COPY(w->servers[DB3].identity, "from-another-cluster");
+    w->servers[DB3].epoch = world_cluster(w)->epoch_used + 1;
+    world_run(w, 3000);
+    assert_int_equal(db3()->state, SERVER_NEW);
+    plan_report_waiting(w->state, 0, w->view, DB3, &t);
+    assert_non_null(strstr(reason, "DROP TABLE regent.fence"));
+    w->servers[DB3].epoch--;
+    world_run(w, 3000);
+    assert_int_equal(db3()->state, SERVER_MEMBER);
+}
+
 int main(void)
 {
 #define TEST(test) cmocka_unit_test_teardown(test, teardown)
@@ -176,6 +194,7 @@ int main(void)
         TEST(an_operator_lets_a_server_in_that_was_never_enrolled),
         TEST(quarantine_of_a_server_that_was_not_ready_ends_by_itself),
         TEST(no_plan_begins_for_the_twin_of_an_unread_member),
+        TEST(it_must_not_remember_a_later_epoch),
     };
 
     return cmocka_run_group_tests_name("plan_admit", tests, NULL, NULL);
