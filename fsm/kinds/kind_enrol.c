@@ -7,6 +7,7 @@
 #include "fsm/history.h"
 #include "fsm/kinds/kind_parts.h"
 #include "fsm/restore.h"
+#include "fsm/version.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
@@ -57,6 +58,15 @@ static enum fsm_code check_prepare(const struct fsm_step_context *s)
     return FSM_OK;
 }
 
+/* An enrolment that failed has listed the master that was declared then. Regent has promised nothing for that one, and
+ * its reign has no proof, so it would hinder every failover. */
+static void forget_other_master(const struct fsm_step_context *s)
+{
+    if (s->a->state->version < FSM_VERSION_ENROL_AGAIN || s->cluster->master == s->plan->to) return;
+    s->cluster->reigns_n = 0;
+    memset(s->cluster->reigns, 0, sizeof(s->cluster->reigns));
+}
+
 static void enact_prepare(const struct fsm_step_context *s)
 {
     struct fsm_plan *plan = s->plan;
@@ -76,6 +86,7 @@ static void enact_prepare(const struct fsm_step_context *s)
         bool is_member = fsm_server_is(s->cluster, i, SERVER_MEMBER);
         if (!is_member || plan->acker == FSM_SERVER_NONE) plan->partners &= ~FSM_BIT(i);
     }
+    forget_other_master(s);
     s->cluster->master = plan->to;
     s->cluster->backup = plan->acker;
     fsm_reign_begin(s, plan->acker);

@@ -181,6 +181,59 @@ static void it_must_not_remember_a_later_epoch(void **state)
     assert_int_equal(db3()->state, SERVER_MEMBER);
 }
 
+/* db1 is closed when its reign is listed already, and the plan fails. */
+static void fail_enrolment(void)
+{
+    w = world_new(NULL);
+    world_declare(w, 4, DURABILITY_LOSSLESS);
+    w->state->version = 3;
+    w->state->version_since = w->state->index;
+    while (world_cluster(w)->reigns_n == 0) world_tick(w);
+    w->servers[DB1].read_only = true;
+    world_run(w, 1000);
+    assert_true(world_cluster(w)->epoch == 0 && world_cluster(w)->plan == 0);
+}
+
+/* An operator sets the servers up like that, and corrects the cluster file. */
+static void arrange(uint8_t master, uint8_t backup)
+{
+    for (uint8_t i = 0; i < w->servers_n; i++) {
+        struct fsm_server *declared = &world_cluster(w)->servers[i];
+        struct world_server *s = &w->servers[i];
+        declared->declared = declared->role = i == master ? ROLE_MASTER : i == backup ? ROLE_BACKUP : ROLE_REPLICA;
+        s->read_only = s->receiving = s->applier = i != master;
+        s->source_enabled = i == master;
+        s->replica_flag = i == backup;
+        s->source = i == master ? -1 : master;
+    }
+}
+
+static void assert_is_replaced(uint8_t master)
+{
+    world_run(w, 40000);
+    assert_true(world_cluster(w)->epoch != 0 && world_cluster(w)->master == master);
+    w->servers[master].alive = false;
+    w->servers[master].down_at = w->now;
+    world_run(w, 20000);
+    assert_int_not_equal(world_cluster(w)->master, master);
+}
+
+static void a_failed_enrolment_with_another_master_hinders_no_failover(void **state)
+{
+    (void)state;
+    fail_enrolment();
+    arrange(DB2, DB3);
+    assert_is_replaced(DB2);
+}
+
+static void a_failed_enrolment_with_another_backup_hinders_no_failover(void **state)
+{
+    (void)state;
+    fail_enrolment();
+    arrange(DB1, DB3);
+    assert_is_replaced(DB1);
+}
+
 int main(void)
 {
 #define TEST(test) cmocka_unit_test_teardown(test, teardown)
@@ -195,6 +248,8 @@ int main(void)
         TEST(quarantine_of_a_server_that_was_not_ready_ends_by_itself),
         TEST(no_plan_begins_for_the_twin_of_an_unread_member),
         TEST(it_must_not_remember_a_later_epoch),
+        TEST(a_failed_enrolment_with_another_master_hinders_no_failover),
+        TEST(a_failed_enrolment_with_another_backup_hinders_no_failover),
     };
 
     return cmocka_run_group_tests_name("plan_admit", tests, NULL, NULL);
