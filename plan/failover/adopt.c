@@ -124,6 +124,14 @@ static void judge_reign(const struct work *w, const struct adoption *a, const st
     else text_addf(t, "no semi-sync replica shows that it has them all; bring %s back, read-only, to compare", master);
 }
 
+/* MariaDB: the error of its applier tells that, beside what it has replicated. Its own writes since would hide it. */
+static bool may_have_skipped(const struct work *w, uint8_t to)
+{
+    struct view_facts as_replica = *facts_of(w, to);
+    (void)TEXT_COPY(as_replica.executed, applied_by(w, to));
+    return position_may_have_hole(&as_replica);
+}
+
 void adopt_judge(const struct work *w, struct adoption *a)
 {
     const struct fsm_cluster *c = w->cluster;
@@ -144,6 +152,10 @@ void adopt_judge(const struct work *w, struct adoption *a)
     /* No position shows what such a server lacks. */
     if (doubt_problem(w, a->to) != NULL && t.len == 0) {
         text_addf(&t, "%s may lack acknowledged writes, since its data is in doubt: see regent status",
+                  work_name(w, a->to));
+    }
+    if (may_have_skipped(w, a->to) && t.len == 0) {
+        text_addf(&t, "%s may lack acknowledged writes: its parallel workers may have skipped one",
                   work_name(w, a->to));
     }
     for (uint8_t i = 0; i < c->reigns_n && t.len == 0; i++) judge_reign(w, a, &c->reigns[i], &t);

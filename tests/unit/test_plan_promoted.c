@@ -189,6 +189,31 @@ static void test_foreign_writes_do_not_hide_missing_ones(void **state)
     assert_refused(DB3, "db3 may lack writes that db1 acknowledged");
 }
 
+/* A write on the acker took the number 104, and another worker went on with 105. */
+static void test_skipped_transaction_is_a_doubt(void **state)
+{
+    static struct fsm_command command;
+    static struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    struct view_facts *f = &w->view->managers[w->view->self].servers[DB2].facts;
+    struct plan_input in;
+    (void)state;
+    lose(DB1);
+    promote(DB2);
+    w->servers[DB2].sql_errno = 1950;
+    assert_left_alone();
+    for (int i = 0; i < 2; i++) {
+        struct text dry = TEXT_ON(said);
+        world_input(w, &in, outcomes);
+        (void)TEXT_COPY(f->channels[0].error, "GTID 0-1-104 is out-of-order with 0-2-104, and");
+        assert_int_equal(plan_operator_adopt(&in, DB2, false, &command, &dry), FSM_UNSAFE);
+        assert_non_null(strstr(said, "may have skipped"));
+        assert_int_equal(plan_operator_adopt(&in, DB2, true, &command, &dry), FSM_OK);
+        write_on(DB2);
+        world_look(w);
+        (void)TEXT_COPY(f->executed, f->binlog);
+    }
+}
+
 static void test_master_that_cannot_be_fenced(void **state)
 {
     (void)state;
@@ -341,6 +366,7 @@ int main(void)
         T(test_beside_an_open_master), T(test_running_plans_end), T(test_not_forgotten_when_it_stops_answering),
         T(test_judged_again_by_the_plan), T(test_bad_requests), T(test_refusals_of_the_state),
         T(test_data_in_doubt_is_no_proof), T(test_foreign_writes_do_not_hide_missing_ones),
+        T(test_skipped_transaction_is_a_doubt),
     };
     return cmocka_run_group_tests_name("plan_promoted", tests, NULL, NULL);
 }
