@@ -47,7 +47,7 @@ bool errant_check(const struct work *w, uint8_t server, uint8_t master, struct t
 /* Beside an open master: quarantines a replica that has some, or releases one that is cured. True when it proposed. */
 bool errant_set_aside(struct work *w);
 bool errant_release(struct work *w);
-/* Before a failover: releases one that was quarantined unread, and has none that hinder. */
+/* Before a failover: releases one that was quarantined before its cure, and has none that hinder. */
 bool errant_release_harmless(struct work *w);
 
 /* Appends the reason for a quarantine of 'servers': "errant", or one that asks for a rebuild. */

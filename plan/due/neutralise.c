@@ -75,11 +75,16 @@ bool neutralise_has_left(const struct work *w, uint8_t server)
     return p->state != PLAN_STATE_FINISHED && !neutralise_resumes(p, RESUME_NOTHING);
 }
 
-const char *neutralise_harmless(const struct work *w, uint8_t server)
+const char *neutralise_judged(const struct work *w, uint8_t server)
 {
     const struct fsm_plan *p = last_plan(w, server);
     /* After a rebuild it may use those numbers again. */
-    return neutralise_lacks_master(p) && w->cluster->servers[server].job.id < p->token ? p->target : "";
+    return p != NULL && w->cluster->servers[server].job.id < p->token ? p->target : "";
+}
+
+const char *neutralise_harmless(const struct work *w, uint8_t server)
+{
+    return neutralise_lacks_master(last_plan(w, server)) ? neutralise_judged(w, server) : "";
 }
 
 /* MariaDB: it has received the transactions that its source has forgotten since, and that has stopped it. Returns the

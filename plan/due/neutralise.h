@@ -32,6 +32,8 @@ bool neutralise_may_precede_failover(const struct work *w);
 void neutralise_retry(struct work *w);
 /* MySQL: the GTIDs of 'server' that such a plan has found to change no row; may be empty. */
 const char *neutralise_harmless(const struct work *w, uint8_t server);
+/* The same, also if the last plan had a master. */
+const char *neutralise_judged(const struct work *w, uint8_t server);
 
 /* --- MariaDB: replicas that are behind (neutralise_others.c) --- */
 /* True while they still receive from the master. */

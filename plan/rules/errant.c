@@ -416,13 +416,29 @@ bool errant_release(struct work *w)
     return false;
 }
 
+/* True when the master was lost between cure and release. A channel alone shows no cure: has_brought_along(). */
+static bool is_cured(const struct work *w, uint8_t server)
+{
+    const char *judged = neutralise_judged(w, server);
+    struct gtid_set unknown;
+    if (judged[0] == '\0') return false;
+    if (facts_of(w, server)->executed[0] == '\0') return false; /* A reset has not set its position again. */
+    if (find_unknown(w, choose_received(w, server), &unknown)) {
+        explain(&unknown, judged);
+        if (unknown.sids_n > 0) return false;
+    }
+    MARK(errant_is_cured_without_master);
+    return true;
+}
+
 bool errant_release_harmless(struct work *w)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
         if (!fsm_server_is_errant(s) || s->is_judged || fsm_job_runs(&s->job) || !is_replica(w, i)) continue;
         if (fsm_set_has(choose_given_up(w), i) || filter_problem(w, i) != NULL) continue;
-        if (!errant_is_in(w, choose_received(w, i)) || errant_hinders(w, choose_received(w, i))) continue;
+        if (errant_hinders(w, choose_received(w, i))) continue;
+        if (!errant_is_in(w, choose_received(w, i)) && !is_cured(w, i)) continue;
         struct text reason = work_set_state(w, i, SERVER_MEMBER);
         text_add(&reason, "its errant transactions change no row");
         WORK_WHY(w, "the errant transactions of %s change no row: it is back in service", s->name);
