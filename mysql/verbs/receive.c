@@ -127,7 +127,8 @@ void script_revoke_with_takeover(struct script *s)
 }
 
 /* MariaDB: as an acker's receiver ends, it logs in to its master, and waits a second for a silent one. The signal of a
- * STOP ends that wait, if it has begun by then (RP-24). So the receiver is killed a moment before. */
+ * STOP ends that wait, if it has begun by then (RP-24). So the receiver is killed a moment before. On 11.8.9
+ * only an agent's firewall rule shortens the wait. */
 static enum verb_next kill_receiver(struct script *s)
 {
     enum { LOGIN_BEGINS_MS = 5 };
