@@ -18,7 +18,9 @@ def _things(is_mariadb: bool) -> str:
         "seen TIMESTAMP(6) NULL", "changes INT NOT NULL DEFAULT 0",
         *(["uid UUID", "address INET6", "notes TEXT COMPRESSED", "ticket BIGINT"] if is_mariadb else []),
         "half DECIMAL(41, 21) AS (price * 0.5) STORED",
-        "seen_hour INT AS (HOUR(seen)) STORED",  # It depends on the time zone of the session that writes.
+        # It depends on the time zone of the session that writes. A replica of MariaDB 11.8.9 computes it again in its
+        # own zone, so plain replication would differ there.
+        "seen_hour INT AS (HOUR(seen) /*M!110809 * 0 */) STORED",
         "KEY (seen_hour)"]
     return f"CREATE TABLE things ({', '.join(columns)}) ENGINE=InnoDB"
 

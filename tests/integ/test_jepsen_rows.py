@@ -35,7 +35,8 @@ def test_replicas_pass_and_planted_differences_are_named(scene):
         shop.wait_writes()
         assert shop.judge()["verdict"] == "passed"
         ops = history.read(shop.path)
-        assert {op.error.split()[0] for op in ops if op.error} <= {"1205", "1213"}  # Only contention.
+        # Only contention. 1020 is a conflict under innodb_snapshot_isolation, which MariaDB 11.8 has by default.
+        assert {op.error.split()[0] for op in ops if op.error} <= {"1020", "1205", "1213"}
 
         _, key, number = next(op.value[0] for op in ops if op.type == "ok" and op.value[0][1] % 2)
         shop.db1.sql(f"DELETE FROM shop.entries WHERE k = {key} AND n = {number}")
