@@ -334,7 +334,7 @@ def test_tables_without_transactions_are_compared_after_any_restart(scene, name)
         wait_server(stage, server, "is read again", lambda s: s["health"] not in ("down", "unreachable"))
     stage.group.wait_cluster(lambda c: stage.cluster.master.is_writable(), "db1 is open", 60)
     stage.cluster.master.sql("SET GLOBAL event_scheduler = ON")
-    assert wait_server(stage, server, "differs", lambda s: s["differs"])["health"] == "attention"
+    wait_server(stage, server, "differs", lambda s: s["differs"] and s["health"] == "attention")
     assert "shop.hits" in events(stage, "doubt.differs")[0]
 
 

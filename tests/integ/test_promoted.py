@@ -4,6 +4,7 @@ import json
 import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.outside import Api
+from jepsen.stage.scene import wait_for
 
 pytestmark = pytest.mark.both_in_full
 
@@ -107,7 +108,10 @@ def test_adopt_and_rejoin_by_the_api(scene):
             "SET GLOBAL read_only = 1")
     new.sql("RESET SLAVE ALL", "SET GLOBAL read_only = 0")
     wait_seen(stage, "db1 is read-only")
-    assert ask("cluster/resume")[0] == 200 and ask("adopt", server="db2")[0] == 409
+    assert ask("cluster/resume")[0] == 200
+    # Before the leader itself has read that write, the plan begins, and fails at its own check.
+    wait_for("the leader has read db1", 10, lambda: "may lack" in str(ask("adopt", server="db2", dry_run=True)))
+    assert ask("adopt", server="db2")[0] == 409
     status, plan = ask("adopt", server="db2", accept_loss=True)
     assert (status, plan["kind"], plan["state"]) == (200, "adopt", "finished"), plan
     stage.group.wait_cluster(lambda c: "regent maintenance on, then off" in c["servers"][2]["reason"], "db3 is named")
