@@ -346,7 +346,7 @@ static void rebuilt_by_hand(void)
     quarantine_db4(PHRASE_OF(being_rebuilt));
 }
 
-/* Its old data may be the last copy of some writes, so nobody is told to go on. */
+/* Status must not advise the rebuild now: the old data may be the last copy of some writes. */
 static void rebuilt_by_hand_and_master_down(void)
 {
     rebuilt_by_hand();
