@@ -162,7 +162,9 @@ static void note_progress(struct guard *g, const struct raft_message *m)
         note_due(g, &g->due, raft_last_applied(g->raft), m->append_entries.leader_commit);
     } else if (m->type == RAFT_APPEND_ENTRIES_RESULT && raft_match_index(g->raft, m->server_id, &match) == 0) {
         struct guard_contact *c = find_contact(g, m->server_id);
-        if (c != NULL) note_due(g, &c->due, match, raft_last_index(g->raft));
+        if (c == NULL) return;
+        note_due(g, &c->due, match, raft_last_index(g->raft));
+        c->reserved_kb = m->append_entries_result.capacity;
     }
 }
 
@@ -177,6 +179,12 @@ bool guard_is_stuck(struct guard *g, raft_id id)
     raft_index match = 0;
     if (c == NULL || raft_match_index(g->raft, id, &match) != 0) return false;
     return match < c->due.index && c->at > c->due.at + GUARD_STUCK_MS;
+}
+
+unsigned guard_reserved_kb(struct guard *g, raft_id id)
+{
+    const struct guard_contact *c = find_contact(g, id);
+    return c != NULL ? c->reserved_kb : 0;
 }
 
 /* guard.h says why. The entries that are cut off are in the same batch, which is freed as a whole. */

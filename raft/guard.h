@@ -75,6 +75,7 @@ struct guard_contact {
     raft_time at;
     bool is_lost; /* Its connection has ended since. */
     struct guard_due due; /* Of this leader's log. */
+    unsigned reserved_kb; /* On its disk for further entries, by its last answer to this node as leader. */
 };
 
 struct append;
@@ -147,6 +148,8 @@ bool guard_hears(struct guard *g, raft_id id);
 bool guard_is_behind(struct guard *g);
 /* True when that follower has answered this leader for GUARD_STUCK_MS without storing an entry that it lacks. */
 bool guard_is_stuck(struct guard *g, raft_id id);
+/* The disk space that this follower has for further entries; 0 also when it has not answered. */
+unsigned guard_reserved_kb(struct guard *g, raft_id id);
 
 /* Makes libraft close its connection to a peer and connect again for its next message. */
 void guard_drop_connection(struct guard *g, raft_id id);

@@ -177,10 +177,10 @@ bool raft_node_is_established(const struct raft_node *node, uint64_t *term);
  * leadership: that is a barrier. */
 bool raft_node_hears_majority(struct raft_node *node);
 
-/* Asks for an orderly hand-over of leadership to 'id' (0: the voter that answered and has most of the log). 'done' gets
- * 0 when another node is leader (that one, when 'id' was given), -ETIMEDOUT when not, after at most three election
- * timeouts. Proposals get -ENOTCONN meanwhile. Returns 0; -ENOTCONN not leader; -EBUSY one, or a change, is under way;
- * -EINVAL no such voter, or this node itself; -EAGAIN. */
+/* Asks for an orderly hand-over of leadership to 'id' (0: the voter that answered, has disk space and has most of the
+ * log). 'done' gets 0 when another node is leader (that one, when 'id' was given), -ETIMEDOUT when not, after at most
+ * three election timeouts. Proposals get -ENOTCONN meanwhile. Returns 0; -ENOTCONN not leader; -EBUSY one, or a change,
+ * is under way; -EINVAL no such voter, or this node itself; -EAGAIN. */
 int raft_node_transfer(struct raft_node *node, uint64_t id, raft_node_done_fn *done, void *arg) MUST_CHECK;
 
 enum raft_node_member_role { RAFT_NODE_SPARE, RAFT_NODE_STANDBY, RAFT_NODE_VOTER };

@@ -17,6 +17,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "lib/base/mark.h"
 #include "lib/base/text.h"
 #include "lib/log.h"
 #include "raft/internal.h"
@@ -224,6 +225,16 @@ void node_transfer_tick(struct raft_node *node)
     else if (!leads || late) on_transferred(&t->req);
 }
 
+/* Space counts first: two members with full disks would hand over to each other for ever. */
+static bool is_better_target(struct raft_node *node, const struct raft_node_peer *p, const struct raft_node_peer *best)
+{
+    bool has_space = guard_reserved_kb(&node->guard, p->id) >= HAND_OVER_KB;
+    bool best_has_space = guard_reserved_kb(&node->guard, best->id) >= HAND_OVER_KB;
+    if (has_space == best_has_space) return p->match_index > best->match_index;
+    MARK(hand_over_by_space);
+    return has_space;
+}
+
 static uint64_t choose_target(struct raft_node *node)
 {
     struct raft_node_peer peers[RAFT_NODE_MEMBERS_MAX];
@@ -234,7 +245,7 @@ static uint64_t choose_target(struct raft_node *node)
         const struct raft_node_peer *p = &peers[i];
         bool hears = p->contact_ms >= 0 && p->contact_ms < (int64_t)node->raft.election_timeout;
         if (p->id == node->config.id || p->role != RAFT_NODE_VOTER || !hears) continue;
-        if (best == NULL || p->match_index > best->match_index) best = p;
+        if (best == NULL || is_better_target(node, p, best)) best = p;
     }
     return best == NULL ? 0 : best->id;
 }
