@@ -6,6 +6,7 @@
 
 #include "fsm/internal.h"
 #include "fsm/kind.h"
+#include "fsm/recover.h"
 
 static fsm_set members(const struct fsm_reign *reign)
 {
@@ -100,6 +101,8 @@ enum fsm_code fsm_apply_reign_proof(struct fsm_apply *a)
     fsm_lease_note_started(a, cluster, reign, c->started_s[reign->master]);
     fsm_reign_started_set(reign, c->started_s, c->no_tx);
     if (c->lossless) {
+        /* The proof has seen that none of them acknowledges. */
+        cluster->servers[reign->master].stray_ackers &= ~fsm_doubted_replicas(a->state, cluster);
         FSM_RECORD(a, cluster, proven, PHRASE_NUMBER(reign->epoch), fsm_server_name(cluster, reign->master), c->since);
         fsm_say_why(a, c->reason);
     } else if (was_lossless) {

@@ -43,6 +43,14 @@ bool fsm_may_have_missed_move(const struct fsm_cluster *cluster, uint64_t fence_
     return true;
 }
 
+fsm_set fsm_doubted_replicas(const struct fsm_state *state, const struct fsm_cluster *cluster)
+{
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+
+    if (state->generation == 0 || state->version < FSM_VERSION_RECOVERY || reign == NULL) return 0;
+    return cluster->servers[reign->master].stray_ackers & ~reign->ackers;
+}
+
 static enum fsm_code check(struct fsm_apply *a)
 {
     const struct fsm_cmd_recovered *c = &a->command->u.recovered;
@@ -56,6 +64,15 @@ static enum fsm_code check(struct fsm_apply *a)
                           (unsigned long long)c->survivor);
     }
     return FSM_OK;
+}
+
+/* A6: the lost managers may have made any replica an acker. */
+static void doubt_replicas(struct fsm_cluster *cluster)
+{
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+
+    if (reign == NULL || cluster->durability == DURABILITY_ASYNC) return;
+    cluster->servers[reign->master].stray_ackers |= fsm_set_all(cluster) & ~(reign->ackers | FSM_BIT(reign->master));
 }
 
 static void doubt_cluster(struct fsm_apply *a, struct fsm_cluster *cluster)
@@ -76,6 +93,7 @@ static void doubt_cluster(struct fsm_apply *a, struct fsm_cluster *cluster)
     if (!is_unfinished && a->state->version >= FSM_VERSION_RECOVERY) cluster->epoch_undone = cluster->epoch_used;
     /* F3: the lost managers may have lifted the lease, or given it another length or other confirmers. */
     if (a->state->version >= FSM_VERSION_RECOVERY) fsm_lease_ask_again(a, cluster);
+    if (a->state->version >= FSM_VERSION_RECOVERY) doubt_replicas(cluster);
     FSM_RECORD(a, cluster, paused_by_recovery, cluster->name);
 }
 

@@ -1,7 +1,9 @@
 /* Ackers that were away when the reign of their master ended. PURE. A6.
  *
  * A closed master (F2) needs no revoked acker. But such an acker still has its flag and its channel, and acknowledges
- * again when the same server is master once more. So it is a member of that reign's A from the start. */
+ * again when the same server is master once more. So it is a member of that reign's A from the start.
+ *
+ * After a recovery of the group all replicas count as such, until the next proof of the reign (fsm/recover.c). */
 #include "fsm/internal.h"
 #include "lib/base/mark.h"
 

@@ -49,7 +49,7 @@ enum {
     FSM_VERSION_REJOIN_SOURCE = 3, /* A former master may rejoin through a replica (fsm/kinds/kind_rejoin.c). */
     FSM_VERSION_KEPT_PLANS = 3, /* fsm/keep.c */
     FSM_VERSION_ENROL_AGAIN = 3, /* The master of a failed enrolment is forgotten (fsm/kinds/kind_enrol.c). */
-    FSM_VERSION_RECOVERY = 3,   /* A recovery sets fsm_cluster.epoch_undone, and asks for the lease again. */
+    FSM_VERSION_RECOVERY = 3,   /* A recovery sets epoch_undone and stray_ackers, and asks for the lease again. */
 };
 
 #endif

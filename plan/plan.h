@@ -134,6 +134,8 @@ bool plan_report_backlog(const struct fsm_cluster *cluster, const struct view *v
 const char *proof_source_problem(const struct view_facts *facts);
 /* The same, or why they may be answered with fewer than 'k'. */
 const char *proof_master_problem(const struct view_facts *facts, uint8_t k);
+/* One of 'replicas' that no manager has read, and that may run; FSM_SERVER_NONE: none. */
+uint8_t proof_find_unread(const struct fsm_cluster *cluster, const struct view *view, fsm_set replicas);
 
 /* Appends why scheduled events do not run on 'server', or would not after a failover, and what to do; nothing when all
  * is well or not known. True: the operator is to alter events. */

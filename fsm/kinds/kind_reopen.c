@@ -5,6 +5,7 @@
  * proof (A5); OPEN lets clients write (S1). It also opens the head of a site that has become primary, whose REVOKE
  * drops the link from the other site (G1). */
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/recover.h"
 #include "fsm/restore.h"
 #include "fsm/site.h"
 
@@ -99,8 +100,9 @@ static void enact_establish(const struct fsm_step_context *s)
     if (fsm_site_stays_closed(s->cluster)) note_master(s);
     if (acker == FSM_SERVER_NONE) return;
     reign->k = (uint8_t)fsm_set_count(fsm_plan_ackers(s->plan));
-    reign->lossless = s->c->target[0] != '\0';
-    FSM_TEXT_SET(reign->since, s->c->target);
+    /* A6: this plan does not wait for doubted replicas, so it leaves the proof to plan/rules/proof.c. */
+    reign->lossless = s->c->target[0] != '\0' && fsm_doubted_replicas(s->a->state, s->cluster) == 0;
+    FSM_TEXT_SET(reign->since, reign->lossless ? s->c->target : "");
     note_started(s, fsm_plan_ackers(s->plan));
     reign->no_tx = s->c->no_tx;
     s->cluster->backup = acker;

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "fsm/kind.h"
+#include "fsm/recover.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/advice.h"
@@ -124,6 +125,16 @@ bool proof_may_acknowledge(const struct work *w, const struct view_facts *f, uin
     if (ch != NULL && ch->io != VIEW_IO_YES && passing_is_account_locked(ch->io_errno)) return false; /* A2 */
     if (ch == NULL && is_left_behind(w, f)) return false;
     return f->replica_on || (f->replica_enabled && ch != NULL);
+}
+
+uint8_t proof_find_unread(const struct fsm_cluster *cluster, const struct view *view, fsm_set replicas)
+{
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (!fsm_set_has(replicas, i) || evidence_best(cluster, view, i) != NULL) continue;
+        if (evidence_self(view, i)->outcome == VIEW_REFUSED) continue; /* It starts with its flag off. */
+        return i;
+    }
+    return FSM_SERVER_NONE;
 }
 
 const char *proof_stranger(const struct work *w, uint8_t master, fsm_set ackers)
@@ -510,6 +521,8 @@ bool proof_restore(struct work *w)
     if (reign == NULL || reign->k == 0 || w->cluster->durability == DURABILITY_ASYNC) return false;
     fsm_set provers = find_provers(w, reign);
     if (provers == 0 || is_settling(w, "reign.unproven", work_ended_ms(w))) return false;
+    fsm_set doubted = fsm_doubted_replicas(w->in->state, w->cluster);
+    if (proof_find_unread(w->cluster, w->in->view, doubted) != FSM_SERVER_NONE) return false; /* A6 */
     /* No commit waits for a spare acker, so it may lag for good. It joins the proof when that is renewed. */
     unsigned spares_n = reign->k > 1 && !reign->lossless ? fsm_set_count(provers) - reign->k : 0;
     if (!proof_find(w, reign->master, provers, spares_n, &proof)) return false;

@@ -298,3 +298,31 @@ def test_master_that_the_lost_managers_replaced_stays_read_only(stage):
     group.wait_cluster(lambda c: c["state"] == "promoted_by_hand", "the true master is seen", 30)
     group.regent("accept-promotion", "shop", cluster.backup.name, "--yes", seconds=60)
     assert cluster.writable() == [cluster.backup]
+
+
+@pytest.mark.mariadb_in_full
+def test_replica_that_the_lost_managers_made_acknowledge_is_waited_for(stage):
+    """Out of reach it looks like any replica. Back at the master, it would acknowledge what no failover asks it for."""
+    group, master, db3 = stage.group, stage.cluster.master, stage.cluster.server("db3")
+    survivor = next(m for m in group.managers if m is not group.wait_leader())
+    survivor.stop()
+    group.regent("maintenance", "on", "shop", "db4", "--reason", "leaves db3 as the only choice")
+    group.regent("maintenance", "on", "shop", "db2", "--reason", "makes db3 acknowledge", seconds=60)
+    assert db3.value("@@rpl_semi_sync_slave_enabled") == 1
+    for manager in group.running():
+        manager.kill()
+        manager.process.wait()
+    db3.freeze()
+    for session in master.sql("SHOW PROCESSLIST"):
+        if session["Command"].startswith("Binlog Dump"):
+            master.sql(f"KILL {session['Id']}")
+    assert recover(survivor, group_id(survivor) + "\n")[0] == 0
+    survivor.start()
+    group.wait_leader(20)
+    group.regent("cluster", "resume", "shop")
+
+    wait_for("Regent says why it waits", 30, lambda: group.status_now()["lossless"] or
+             "lost managers may have made" in group.regent("status", "shop", check=False)[1])
+    assert not group.status_now()["lossless"]
+    db3.thaw()
+    group.wait_cluster(lambda c: c["lossless"], "writes are protected again", 60)

@@ -87,6 +87,36 @@ static void no_failover_is_taken_for_unfinished(void **arg)
     assert_false(fsm_has_unfinished_move(fixture_shop(x)));
 }
 
+/* A6: the lost managers may have made any of them an acker. */
+static void all_replicas_are_strays_until_the_next_proof(void **arg)
+{
+    struct fixture *x = *arg;
+    first_members(x);
+    fixture_enrolled(x);
+    x->state->version = FSM_VERSION_MAX;
+    x->state->version_since = x->state->index;
+    assert_int_equal(recovered(x, 1, 1), FSM_OK);
+    assert_int_equal(fixture_shop(x)->servers[DB1].stray_ackers, FSM_BIT(DB3) | FSM_BIT(DB4));
+
+    struct fsm_cmd_plan_begin *b = fixture_begin(x, PLAN_REOPEN);
+    b->to = b->from;
+    b->acker = DB2;
+    b->by_operator = true;
+    fixture_ok(x);
+    static const enum fsm_step steps[] = {STEP_PROMOTE, STEP_ESTABLISH, STEP_OPEN, STEP_DONE};
+    for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+        fixture_establish(x)->next = steps[i];
+        fixture_ok(x);
+    }
+    assert_false(fsm_reign_current(fixture_shop(x))->lossless); /* That plan has not waited for them. */
+
+    x->command.kind = CMD_REIGN_PROOF;
+    x->command.u.reign_proof = (struct fsm_cmd_reign_proof){
+        .cluster = "shop", .epoch = 1, .lossless = true, .since = "0-11-9", .started_s = {1, 1}};
+    fixture_ok(x);
+    assert_int_equal(fsm_stray_ackers(fixture_shop(x)), 0);
+}
+
 /* A survivor that has missed an import may be behind the tokens of the lost managers: the manual has it repeated. */
 static void a_repeated_import_leaves_the_lost_managers_behind(void **arg)
 {
@@ -122,6 +152,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(tokens_and_epochs_leave_the_old_group_behind, fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(a_running_plan_is_over, fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(no_failover_is_taken_for_unfinished, fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(all_replicas_are_strays_until_the_next_proof, fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(a_repeated_import_leaves_the_lost_managers_behind, fixture_setup,
                                         fixture_teardown),
         cmocka_unit_test_setup_teardown(once_a_generation, fixture_setup, fixture_teardown),

@@ -503,6 +503,16 @@ static void a_stranger_is_who_acknowledges_or_may_soon(void **state)
     assert_non_null(proof_stranger(&w, DB1, reign->ackers));
 }
 
+static void a_doubted_replica_counts_until_it_is_read_or_stopped(void **state)
+{
+    (void)state;
+    handmade_fails(h, DB4, VIEW_TIMED_OUT);
+    assert_int_equal(proof_find_unread(cluster, &h->view, FSM_BIT(DB3)), FSM_SERVER_NONE);
+    assert_int_equal(proof_find_unread(cluster, &h->view, FSM_BIT(DB3) | FSM_BIT(DB4)), DB4);
+    handmade_fails(h, DB4, VIEW_REFUSED);
+    assert_int_equal(proof_find_unread(cluster, &h->view, FSM_BIT(DB4)), FSM_SERVER_NONE);
+}
+
 static bool withdraws(void)
 {
     memset(&update, 0, sizeof(update));
@@ -649,6 +659,7 @@ int main(void)
         TEST(a_proof_is_found_whoever_was_asked_last),
         TEST(whatever_is_not_as_it_must_be_is_no_proof),
         TEST(a_stranger_is_who_acknowledges_or_may_soon),
+        TEST(a_doubted_replica_counts_until_it_is_read_or_stopped),
         TEST(a_proof_is_withdrawn_on_the_word_of_two),
         TEST(an_answer_after_a_majority_was_refused_contradicts),
         TEST(a_channel_is_from_whom_it_names),

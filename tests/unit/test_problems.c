@@ -157,6 +157,14 @@ static void recovered_and_master_down(void)
     PHRASE_ADD(&t, h->state.version, paused_by_recovery, "shop");
 }
 
+static void recovered_and_replica_unread(void)
+{
+    h->state.generation = 1;
+    shop->reigns[0].lossless = false;
+    shop->servers[DB1].stray_ackers = FSM_BIT(DB3) | FSM_BIT(DB4);
+    handmade_fails(h, DB3, VIEW_TIMED_OUT);
+}
+
 static void manager_down(void)
 {
     h->node.peers[2].contact_ms = 9000;
@@ -637,6 +645,7 @@ static void situations(void **unused)
         ROW(master_down), ROW(master_and_semi_sync_replica_down),
         ROW(old_master), ROW(old_master_with_agent), ROW(old_master_does_not_start),
         ROW(paused_and_old_master_with_agent), ROW(paused_and_master_down), ROW(recovered_and_master_down),
+        ROW(recovered_and_replica_unread),
         ROW(restore_in_maintenance),
         ROW(manager_down), ROW(no_quorum), ROW(no_quorum_and_master_down), ROW(certificate),
         ROW(stalled), ROW(stalled_and_full), ROW(brake), ROW(disk_full), ROW(disk_low_and_lag), ROW(options_differ),

@@ -1,5 +1,6 @@
 /* What a working cluster may lack, apart from healthy servers: private.h. */
 #include "fsm/channel.h"
+#include "fsm/recover.h"
 #include "fsm/site.h"
 #include "manager/ops/problems/private.h"
 #include "model/advice.h"
@@ -44,6 +45,21 @@ static const char *source_problem(const struct report_cluster *c, const struct f
     return proof_master_problem(&facts, reign != NULL ? reign->k : 0);
 }
 
+static bool find_doubted_replica(const struct problem_search *s, const struct report_cluster *c)
+{
+    fsm_set doubted = fsm_doubted_replicas(c->state, c->cluster);
+    uint8_t unread = c->view != NULL ? proof_find_unread(c->cluster, c->view, doubted) : FSM_SERVER_NONE;
+    struct problem p;
+    if (unread == FSM_SERVER_NONE) return false;
+    problem_clear(&p, name_of(c->cluster, unread));
+    problem_is(&p, PROBLEM_UNPROTECTED, "%s cannot be read, and the lost managers may have made it a semi-sync "
+                                        "replica: a failover now may lose writes.", p.subject);
+    problem_doing(&p, "Regent counts writes as protected again when it has read that server.");
+    problem_next(&p, "Bring it back. If it will never run again, remove it with --gone.");
+    s->found(s->arg, &p);
+    return true;
+}
+
 static void find_protection(const struct problem_search *s, const struct report_cluster *c)
 {
     const struct fsm_cluster *cluster = c->cluster;
@@ -55,6 +71,7 @@ static void find_protection(const struct problem_search *s, const struct report_
         quote(s, PROBLEM_UNPROTECTED, master_of(c), setting);
         return;
     }
+    if (find_doubted_replica(s, c)) return;
     problem_clear(&p, "");
     bool is_unprotected = reign == NULL || !reign->lossless || reign->ackers == 0;
     if (is_unprotected && fsm_site_is_standby(cluster)) {
