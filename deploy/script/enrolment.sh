@@ -8,10 +8,11 @@ IS_LEFT_TO_REGENT=
 
 # --- on the host of a manager ---
 
+# The status also lists the managers, and one may have the name of the cluster.
 is_declared() {
     local status
     status=$(ask_leader status) || exit
-    grep -qxF "      \"name\": \"$CLUSTER\"," <<<"$status"
+    grep -qxF "      \"name\": \"$CLUSTER\"," <<<"$(sed -n '/^  "clusters": \[$/,/^  \]/p' <<<"$status")"
 }
 
 # Fails without a leader: what one manager remembers may be old.

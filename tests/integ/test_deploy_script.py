@@ -1,0 +1,36 @@
+"""Single functions of deploy.sh, on a directory that stands for a host. tests/hosts/test_deploy.py has whole hosts."""
+import os
+import re
+import subprocess
+from pathlib import Path
+
+from jepsen.nemesis.faults import Stage
+from jepsen.stage.scene import ROOT, binary
+
+ANSWERS = Path(ROOT, "docs/answers.yaml.example").read_text()
+
+
+def on_host(scene, commands):
+    """Runs them as db2, whose /etc and /var are in the directory "root"."""
+    if not os.path.exists(scene.path("package")):
+        subprocess.run([binary("regent"), "configure", scene.write("answers.yaml", ANSWERS), "--dir",
+                        scene.path("package")], check=True, stdout=subprocess.DEVNULL)
+    functions, _ = Path(scene.path("package/deploy.sh")).read_text().split('{ main "$@"; exit; }')
+    functions = re.sub(r"(?<![\w/])/(etc|var)/", lambda found: scene.path("root") + found[0], functions)
+    script = scene.write("host.sh", f"{functions}set -eu -o pipefail\nHOST=db2 FORMAT=deb\nchoose_layout\n{commands}\n")
+    return subprocess.run(["bash", script], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=90,
+                          env=os.environ | {"LC_ALL": "C"})
+
+
+def test_a_manager_with_the_name_of_the_cluster_is_no_cluster(scene):
+    stage = Stage(scene, servers_n=2)
+    stage.cluster.start()
+    stage.group.start()
+
+    def is_declared(name):
+        status = scene.write("status.json", stage.group.regent("--json", "status")[1])
+        return on_host(scene, f"ask_leader() {{ cat {status}; }}; CLUSTER={name}; is_declared").returncode == 0
+
+    assert not is_declared("shop") and not is_declared("m1")
+    stage.group.add_cluster(stage.cluster.file())
+    assert is_declared("shop") and not is_declared("m1") and not is_declared("db1")
