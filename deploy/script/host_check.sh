@@ -65,17 +65,17 @@ databases_in() {
 # Installing the package would start a server on the usual directories, and upgrade what is in them.
 data_directories() {
     { echo "$DATA_DIR" && echo /var/lib/mysql && echo /var/lib/mariadb &&
-        { grep -rhs '^ *datadir *=' /etc/mysql /etc/my.cnf /etc/my.cnf.d || true; } |
-        sed 's/.*= *//; s/ *#.*//'; } | sort -u
+        { grep -Rhs '^\s*datadir\s*=' /etc/mysql /etc/my.cnf /etc/my.cnf.d || true; } |
+        sed -E "s/^[^=]*=\s*//; s/\s*(#.*)?\$//; s/^[\"'](.*)[\"']\$/\1/"; } | sort -u
 }
 
 check_no_databases() {
     local dir
-    for dir in $(data_directories); do
+    while read -r dir; do
         [ -z "$(databases_in "$dir")" ] || danger "$dir holds data ($(databases_in "$dir")), which is never \
 initialised over. To keep it, adopt the servers instead (docs/start/adopt.md); else stop the server, and move the \
 directory away"
-    done
+    done <<<"$(data_directories)"
 }
 
 check_empty() { # DIRECTORY
@@ -106,7 +106,7 @@ check_bare() {
     local dir
     check_no_databases
     [ $WORST != "$REFUSED" ] || return 0
-    for dir in $(data_directories); do check_empty "$dir"; done
+    while read -r dir; do check_empty "$dir"; done <<<"$(data_directories)"
     [ $WORST = "$REFUSED" ] || ! grep -qsx 'mysqld\|mariadbd' /proc/[0-9]*/comm ||
         danger "a database server runs there, and the installation would disturb it"
 }

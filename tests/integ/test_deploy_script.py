@@ -1,13 +1,17 @@
 """Single functions of deploy.sh, on a directory that stands for a host. tests/hosts/test_deploy.py has whole hosts."""
 import os
 import re
+import shutil
 import subprocess
 from pathlib import Path
+
+import pytest
 
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import ROOT, binary
 
 ANSWERS = Path(ROOT, "docs/answers.yaml.example").read_text()
+REFUSED = 5
 
 
 def on_host(scene, commands):
@@ -34,3 +38,26 @@ def test_a_manager_with_the_name_of_the_cluster_is_no_cluster(scene):
     assert not is_declared("shop") and not is_declared("m1")
     stage.group.add_cluster(stage.cluster.file())
     assert is_declared("shop") and not is_declared("m1") and not is_declared("db1")
+
+
+@pytest.mark.parametrize("line", ["datadir = {}", "datadir\t\t= {}", "\tdatadir={}/  # moved", 'datadir = "{}"',
+                                  "datadir='{}'", "datadir = {}\r"],
+                         ids=["plain", "tabs", "comment", "quotes", "single-quotes", "windows"])
+@pytest.mark.parametrize("name", ["data", "my data"])
+def test_data_is_found_where_an_option_file_has_it(scene, line, name):
+    scene.write(f"{name}/orders/db.opt", "")
+    scene.write("root/etc/mysql/mysql.conf.d/mysqld.cnf", f"[mysqld]\n{line.format(scene.path(name))}\n")
+    done = on_host(scene, "check_no_databases; exit $WORST")
+    assert done.returncode == REFUSED and "holds data (orders)" in done.stderr, done.stderr
+    shutil.rmtree(scene.path(f"{name}/orders"))
+    scene.write(f"{name}/ibdata1", "")
+    done = on_host(scene, "check_bare; exit $WORST")
+    assert done.returncode == REFUSED and "is not empty" in done.stderr, done.stderr
+
+
+def test_data_is_found_through_an_option_file_that_is_a_link(scene):
+    scene.write("data/orders/db.opt", "")
+    os.makedirs(scene.path("root/etc/mysql"))
+    os.symlink(scene.write("own.cnf", f"[mysqld]\ndatadir = {scene.path('data')}\n"),
+               scene.path("root/etc/mysql/my.cnf"))
+    assert on_host(scene, "check_no_databases; exit $WORST").returncode == REFUSED
