@@ -94,12 +94,18 @@ describe_data_directory() {
     echo "$DATA_DIR on $(findmnt -n -o TARGET -T "$(existing_part)" | tail -n 1)"
 }
 
+# The package of the server, and the initialisation, give it to that user before they write there.
+is_given_to_server() {
+    [ "$(stat -L -c %U "$DATA_DIR" 2>/dev/null)" = mysql ]
+}
+
 # An interrupted run may have left files of its own, but not in another directory, or on a disk that was mounted since.
 # A host that was taken for a manager alone has no such directory.
 check_taken() {
     check_no_databases
     [ $WORST != "$REFUSED" ] || return 0
-    [ "$(cat $STATE/empty 2>/dev/null)" = "$(describe_data_directory)" ] || check_empty "$DATA_DIR"
+    [ "$(cat $STATE/empty 2>/dev/null)" = "$(describe_data_directory)" ] && is_given_to_server ||
+        check_empty "$DATA_DIR"
 }
 
 check_bare() {

@@ -61,3 +61,16 @@ def test_data_is_found_through_an_option_file_that_is_a_link(scene):
     os.symlink(scene.write("own.cnf", f"[mysqld]\ndatadir = {scene.path('data')}\n"),
                scene.path("root/etc/mysql/my.cnf"))
     assert on_host(scene, "check_no_databases; exit $WORST").returncode == REFUSED
+
+
+def test_a_repeated_run_refuses_files_that_it_cannot_have_left(scene):
+    data = scene.path("root/var/lib/mysql")
+    os.makedirs(data)
+    on_host(scene, 'mkdir -p $STATE; describe_data_directory >$STATE/empty; touch $STATE/owner').check_returncode()
+    assert on_host(scene, "check_data; exit $WORST").returncode == 0
+    scene.write("root/var/lib/mysql/dump.sql", "")
+    done = on_host(scene, "check_data; exit $WORST")
+    assert done.returncode == REFUSED and f"{data} is not empty" in done.stderr, done.stderr
+    # As the package of the server, or an initialisation that was interrupted, leaves it. We may have no user mysql.
+    os.rename(f"{data}/dump.sql", f"{data}/ibdata1")
+    assert on_host(scene, "stat() { echo mysql; }; check_data; exit $WORST").returncode == 0
