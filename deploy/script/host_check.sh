@@ -46,7 +46,8 @@ check_owner() {
         return 0
     fi
     for file in $ETC/regentd.yaml $ETC/agent.yaml /var/lib/regent/*; do
-        [ ! -e "$file" ] || refuse "it has $file, so Regent was set up there by hand, and stays as it is"
+        [ ! -e "$file" ] || [ "${file##*/}" = lost+found ] ||
+            refuse "it has $file, so Regent was set up there by hand, and stays as it is"
     done
 }
 

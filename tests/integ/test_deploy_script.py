@@ -74,3 +74,11 @@ def test_a_repeated_run_refuses_files_that_it_cannot_have_left(scene):
     # As the package of the server, or an initialisation that was interrupted, leaves it. We may have no user mysql.
     os.rename(f"{data}/dump.sql", f"{data}/ibdata1")
     assert on_host(scene, "stat() { echo mysql; }; check_data; exit $WORST").returncode == 0
+
+
+def test_a_new_file_system_for_the_manager_is_no_sign_of_regent(scene):
+    os.makedirs(scene.path("root/var/lib/regent/lost+found"))
+    done = on_host(scene, "check_owner")
+    assert done.returncode == 0, done.stderr
+    scene.write("root/var/lib/regent/node", "")
+    assert on_host(scene, "check_owner").returncode == REFUSED
