@@ -22,6 +22,11 @@ sql() { # [OPTION...]
     "$CLIENT" --no-defaults --protocol=socket ${socket:+"--socket=$socket"} --user=root --batch --connect-timeout=5 "$@"
 }
 
+# MariaDB's client prints a statement that fails.
+sql_with_passwords() { # [OPTION...]
+    sql "$@" 2>&1 | sed -E "s/(BY |PASSWORD( = |[ (]))'[^']*'/\1.../" >&2
+}
+
 value() {
     sql --skip-column-names <<<"$1" | awk '{ print $NF }'
 }
@@ -142,7 +147,7 @@ host_create_accounts() {
     statements=$(sed 's/^CREATE USER /&IF NOT EXISTS /' "$INBOX/accounts.sql" | hash_passwords)
     rm "$INBOX/accounts.sql"
     [ "$(read_only)" = 0 ] || fail "it is read-only, so no account was created there"
-    sql --skip-reconnect <<<"$statements" 2>&1 | sed -E "s/(BY |PASSWORD[ (])'[^']*'/\1.../" >&2
+    sql_with_passwords --skip-reconnect <<<"$statements"
 }
 
 host_print_position() {
@@ -161,7 +166,7 @@ host_follow() { # POSITION
     ! is_enrolled || return 0
     [ "$(read_only)" = 1 ] || refuse "it is writable, so it is not made a replica"
     source=$(in_words MASTER SOURCE)
-    sql <<END
+    sql_with_passwords <<END
 STOP REPLICA;
 CHANGE $(in_words MASTER 'REPLICATION SOURCE') TO ${source}_HOST = '$(address_of "$MASTER")', ${source}_PORT = $PORT,
     ${source}_USER = '$user', ${source}_PASSWORD = '$password', ${source}_HEARTBEAT_PERIOD = 0.25,

@@ -9,6 +9,7 @@ import pytest
 
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import ROOT, binary
+from jepsen.stage.servers import Server
 
 ANSWERS = Path(ROOT, "docs/answers.yaml.example").read_text()
 REFUSED = 5
@@ -82,3 +83,15 @@ def test_a_new_file_system_for_the_manager_is_no_sign_of_regent(scene):
     assert done.returncode == 0, done.stderr
     scene.write("root/var/lib/regent/node", "")
     assert on_host(scene, "check_owner").returncode == REFUSED
+
+
+def test_a_channel_that_cannot_be_set_up_shows_no_password(scene):
+    server = Server(scene, "db2", 2)
+    server.append_option("read_only=1")
+    server.start()
+    server.wait_ready()
+    os.mkdir(f"{server.data}/master.info")  # So that it cannot be written.
+    scene.write("root/var/lib/regent-deploy/inbox/replication", "regent_repl\nsesame\n")
+    done = on_host(scene, f"server_option() {{ echo {server.socket}; }}; ADDRESSES[0]=127.0.0.1 PORT={server.port}\n"
+                          "host_follow ''")
+    assert done.returncode == 1 and "ERROR" in done.stderr and "sesame" not in done.stderr, done.stderr
