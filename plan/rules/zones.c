@@ -143,5 +143,8 @@ void zones_warn_of_promotion(const struct fsm_cluster *cluster, uint8_t to, fsm_
     if (ackers != 0 && (ackers & zones_allowed_ackers(cluster, to)) == 0) {
         text_addf(dry, DRY_WARNING "commits are acknowledged in the zone of %s, against ackers_in, until a replica in "
                                    "another zone follows it\n", name);
+    } else if (check_ackers(cluster, to) == &no_acker) {
+        text_addf(dry, DRY_WARNING "too few replicas are outside the zone of %s, so commits may be acknowledged in it, "
+                                   "against ackers_in\n", name);
     }
 }

@@ -224,6 +224,26 @@ static void a_switchover_opens_with_an_acker_in_another_zone(void **state)
     }
 }
 
+static void a_dry_run_warns_when_enough_ackers_are_in_the_new_zone(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *zones;
+        bool is_met;
+    } cases[] = {{"abbb", false}, {"abbc", true}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        begin_with(cases[i].zones, DURABILITY_LOSSLESS, 2);
+        c->ackers_in_other_zone = true;
+        assert_int_equal(faults(), 0);
+        assert_int_equal(try_move(PLAN_SWITCHOVER, DB2), DB2);
+        world_propose(w, &command);
+        world_run(w, 12000);
+        assert_int_equal(c->master, DB2);
+        assert_int_equal(faults() == 0, cases[i].is_met);
+        assert_int_equal(strstr(said, "against ackers_in") == NULL, cases[i].is_met);
+    }
+}
+
 static void an_undone_switchover_gives_the_kept_acker_back(void **state)
 {
     (void)state;
@@ -406,6 +426,7 @@ int main(void)
         TEST(the_acker_leaves_the_zone_and_returns_only_in_need),
         TEST(several_ackers_leave_the_zone),
         TEST(a_switchover_opens_with_an_acker_in_another_zone),
+        TEST(a_dry_run_warns_when_enough_ackers_are_in_the_new_zone),
         TEST(an_undone_switchover_gives_the_kept_acker_back),
         TEST(rules_that_cannot_be_met_are_found),
         TEST(whatif_is_right_for_each_set_of_servers),
