@@ -428,7 +428,11 @@ enum answer_kind answer_abort(const struct answer_world *w, const struct client_
  * any more; else returns false. Called before the request is judged again: its own plan would make it look refused. */
 static bool find_repeated(const struct fsm_state *s, struct fsm_request_id id, struct fsm_result *result)
 {
-    const struct fsm_dedup *d = fsm_dedup_find(s, id);
+    const struct fsm_dedup *d = fsm_dedup_find(s, id), *next;
+    /* After "busy" a procedure has tried again under the next id (procedure/procedure.c), and its last try counts. */
+    while (d != NULL && d->code == FSM_BUSY &&
+           (next = fsm_dedup_find(s, (struct fsm_request_id){d->client, d->seq + 1, 0})) != NULL)
+        d = next;
     if (d != NULL) {
         *result = (struct fsm_result){
             .code = (enum fsm_code)d->code, .index = d->index, .value = d->value, .repeated = true};

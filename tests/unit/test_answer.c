@@ -302,6 +302,24 @@ static void repeated_request_gets_the_first_result(void **state)
     assert_int_equal(a->answer.code, CLIENT_REFUSED);
 }
 
+/* A repair has held up the first two tries, and each has used up its id. A repeated call begins with the first id. */
+static void repeated_request_gets_the_result_of_its_last_try(void **state)
+{
+    struct asked *a = *state;
+    struct fsm_state *s = &a->h->state;
+    begin_failover(a);
+    for (uint64_t seq = 1; seq < 3; seq++)
+        s->dedup[s->dedup_n++] = (struct fsm_dedup){.client = 77, .seq = seq, .index = 100 + seq, .code = FSM_BUSY};
+    a->request.id = (struct fsm_request_id){.client = 77, .seq = 1};
+    ask(a, CLIENT_FAILOVER, "shop");
+    assert_string_equal(text_at(a->json, "result"), "busy");
+    remember(a->h, FSM_OK);
+    assert_int_equal(ask(a, CLIENT_FAILOVER, "shop"), ANSWER_NOW);
+    assert_string_equal(text_at(a->json, "result"), "ok");
+    assert_int_equal(json_integer_value(json_object_get(a->json, "token")), 117);
+    assert_true(json_is_true(json_object_get(a->json, "repeated")));
+}
+
 /* A repetition so late that its first result is forgotten is not judged anew: "refused" would say it was not done. */
 static void expired_request_is_not_judged_anew(void **state)
 {
@@ -539,6 +557,7 @@ int main(void)
         TEST(busy_cluster_refuses_a_failover),
         TEST(failover_waits_for_a_repair_but_not_for_another_master),
         TEST(repeated_request_gets_the_first_result),
+        TEST(repeated_request_gets_the_result_of_its_last_try),
         TEST(expired_request_is_not_judged_anew),
         TEST(note_is_proposed_as_an_event),
         TEST(change_without_id_is_refused),
