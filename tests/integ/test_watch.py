@@ -238,6 +238,24 @@ def test_replicas_that_log_no_updates_as_under_mha(scene, monkeypatch):
     user.wait_opinion(choice="promote", candidate="db2")
 
 
+@pytest.mark.mariadb_in_full
+def test_a_pair_that_replicates_past_the_master_is_not_ok(scene, monkeypatch):
+    monkeypatch.chdir(scene.dir)
+    user = User(scene)
+    user.watch()
+    db1, db2, db3 = user.servers.values()
+    point(db3, db2)
+    point(db2, db3)
+    db1.sql("CREATE DATABASE only_on_the_master")
+    status = user.group.wait_cluster(lambda c: c["state"] == "degraded" and "db2 replicates in a circle" in
+                                     str(c["problems"]) and "db3 replicates in a circle" in str(c["problems"]),
+                                     "the circle is named", 15)
+    assert status["master"] == "db1"
+    point(db2, db1)
+    point(db1, db2)  # A circle with the master in it is common.
+    user.wait_watched("db1")
+
+
 @pytest.mark.both_in_full
 def test_the_account_of_the_probes_finds_replicas_or_warns(lan):  # noqa: F811
     db1, db2, db3 = lan.cluster.servers

@@ -98,6 +98,8 @@ bool problems_of_standby(const struct problem_search *search, const struct repor
 enum report_state problem_of_watched_master(const struct report_cluster *c, struct problem *p);
 /* Takes out of a server's problem what holds only for a managed cluster. */
 void problem_leave_to_others(const struct report_cluster *c, uint8_t server, struct problem *p);
+/* True for a replica whose sources lead back to itself, and not to the master. */
+bool problem_of_circle(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail);
 /* That it is only watched. */
 void problem_of_watch(const struct report_cluster *c, struct problem *p);
 

@@ -85,7 +85,8 @@ const char *problem_of_threads(const struct report_cluster *c, uint8_t server, s
         if (f->channels_n == 0 && outside_is_unmanaged(f) && !c->cluster->watch_only) advise_own_channel(c, p);
         return health;
     }
-    if (f->read_only || c->cluster->watch_only) return "ok";
+    if (c->cluster->watch_only) return problem_of_circle(c, server, p, detail) ? "attention" : "ok";
+    if (f->read_only) return "ok";
     text_add(detail, "accepts writes, but is not the master");
     problem_is(p, PROBLEM_ATTENTION, "%s is writable, but is not the master.", p->subject);
     problem_doing(p, "Regent cannot protect what is written there.");

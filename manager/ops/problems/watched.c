@@ -2,6 +2,7 @@
  *
  * Its settings are another tool's business, so only what does not work counts, and no step is a change by Regent. */
 #include "manager/ops/problems/private.h"
+#include "plan/evidence.h"
 
 #define ONLY_WATCHES "Regent only watches this cluster, and changes nothing."
 
@@ -34,6 +35,32 @@ enum report_state problem_of_watched_master(const struct report_cluster *c, stru
     problem_next(p, "Repair or replace the master as you would without Regent. Then read what Regent would have done.");
     TEXT_FORMAT(p->command, "regent cluster opinions %s", c->cluster->name);
     return state;
+}
+
+/* FSM_SERVER_NONE: it has several, none, or one that cannot be read. */
+static uint8_t find_source(const struct report_cluster *c, uint8_t server)
+{
+    const struct view_facts *f = report_facts(c->view, server);
+    for (uint8_t i = 0; f != NULL && f->channels_n == 1 && i < c->cluster->servers_n; i++) {
+        const struct view_facts *source = i != server ? report_facts(c->view, i) : NULL;
+        if (source != NULL && evidence_channel(f, c->cluster->servers[i].address, source->server_id) != NULL) return i;
+    }
+    return FSM_SERVER_NONE;
+}
+
+/* Any other chain that misses the master ends in a server with a problem of its own. */
+bool problem_of_circle(const struct report_cluster *c, uint8_t server, struct problem *p, struct text *detail)
+{
+    const char *master = name_of(c->cluster, c->cluster->master);
+    uint8_t at = find_source(c, server);
+    for (unsigned n = 0; at != server; n++, at = find_source(c, at)) {
+        if (at == FSM_SERVER_NONE || at == c->cluster->master || n == c->cluster->servers_n) return false;
+    }
+    text_addf(detail, "it replicates in a circle without the master %s", master);
+    problem_is(p, PROBLEM_ATTENTION, "%s replicates in a circle without the master %s, and gets none of its writes.",
+               p->subject, master);
+    problem_next(p, "Find out where applications write, and let the other servers replicate from there.");
+    return true;
 }
 
 void problem_leave_to_others(const struct report_cluster *c, uint8_t server, struct problem *p)
