@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from browser_page import Page
 from check_list import steps
-from checked_api import Api
+from checked_api import Api, paths
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import ROOT, wait_for
 from test_check import check
@@ -254,6 +254,28 @@ def test_a_pair_that_replicates_past_the_master_is_not_ok(scene, monkeypatch):
     point(db2, db1)
     point(db1, db2)  # A circle with the master in it is common.
     user.wait_watched("db1")
+
+
+@pytest.mark.mariadb_in_full
+def test_each_change_of_the_api_says_that_the_cluster_is_only_watched(scene, monkeypatch):
+    monkeypatch.chdir(scene.dir)
+    user = User(scene)
+    user.watch()
+    leader, wrong = user.group.wait_leader(), {}
+    values = {"cluster": "shop", "server": "db2", "reason": "x", "name": "db9", "backup": "monday",
+              "address": user.servers["db2"].address}
+    for path, methods in paths().items():
+        if "post" not in methods or path in ("/v1/cluster/manage", "/v1/host/add"):
+            continue
+        schema = methods["post"]["requestBody"]["content"]["application/json"]["schema"]
+        if "cluster" not in schema.get("required", ()):
+            continue
+        for more in ({}, {"dry_run": True}) if "dry_run" in schema["properties"] else ({},):
+            status, said = user.api.ask(leader, path, {key: values[key] for key in schema["required"]} | more)
+            if status != 409 or "shop is only watched" not in said["error"]:
+                wrong[path, bool(more)] = status, said
+    assert not wrong
+    assert user.changes() == []
 
 
 @pytest.mark.both_in_full

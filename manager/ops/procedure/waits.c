@@ -272,6 +272,10 @@ static enum client_code judge_agent(struct look *l)
         text_addf(&l->text, "cluster %s has no server \"%s\": see `regent status`", order->cluster, order->server);
         return CLIENT_FAILED;
     }
+    if (json_object_get(l->cluster, "watch") != NULL) { /* An agent would not help. */
+        text_addf(&l->text, FSM_ONLY_WATCHED, order->cluster, order->cluster);
+        return CLIENT_REFUSED;
+    }
     if (!flag_at(json_object_get(l->subject, "agent"), "connected")) {
         text_addf(&l->text, "%s has no agent: start regent-agent on its host", order->server);
         return mono_since_ms(l->p->now, l->p->stage_at) < AGENT_MS ? CLIENT_MORE : CLIENT_REFUSED;
