@@ -94,6 +94,16 @@ def test_option_is_set_at_run_time_and_taken_away(scene: Scene) -> None:
     finish(stage)
 
 
+def wait_for_new_probes(stage: Stage) -> None:
+    """Only a probe that begins from now on can show a later position."""
+    def number(gtid: str) -> int:
+        return int(gtid.rsplit("-", 1)[1])
+
+    before = number(stage.cluster.master.position())
+    stage.group.wait_cluster(lambda c: all(s["gtid"] and number(s["gtid"]) > before for s in c["servers"]),
+                             "each server is read again")
+
+
 @pytest.mark.mariadb_in_full
 def test_limits_for_sessions_lock_out_neither_managers_nor_agents(scene: Scene) -> None:
     stage = set_up(Stage(scene, servers_n=2))
@@ -105,7 +115,7 @@ def test_limits_for_sessions_lock_out_neither_managers_nor_agents(scene: Scene) 
         for server in stage.cluster.servers:
             for user in ("regent", "regent-control"):
                 end_sessions(server, user)  # Only new sessions get the limit.
-        time.sleep(2)  # For the probes of those.
+        wait_for_new_probes(stage)
         stage.group.wait_ok("db1")
         change(stage, *(f"{name}=default" for name in limits))
     finish(stage)
