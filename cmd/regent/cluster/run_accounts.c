@@ -266,8 +266,8 @@ static int create(struct job *job, struct db_endpoint *admin, struct err *e)
         const struct account *a = &job->accounts[i];
         if (!a->exists || !job->is_drawn[i]) continue;
         return err_set(e, -EEXIST, "the account %s exists on %s, and its password is not on this host: copy %s from a "
-                                   "manager's host, or, when no manager uses it, DROP USER first", a->user, address,
-                       job->spec.defaults_file);
+                                   "manager's host, or, when neither a manager nor a replica uses it, DROP USER first",
+                       a->user, address, job->spec.defaults_file);
     }
     if (rv == 0) rv = job->is_new ? save_option_file(job, e) : extend_option_file(job, e);
     if (rv != 0) return rv;
