@@ -687,8 +687,12 @@ const char *returning_source_problem(const struct work *w, const struct returnin
     bool has_followed = r->facts->channels_n > 0 && !r->has_old_channel;
     if (has_followed && !position_contains(flavour, has, choose_received(w, r->server))) return has_less;
     /* It would skip those of its own transactions that it gets back after the undo. */
-    if (!r->has_tail || !position_has_own(flavour, has, r->base, r->facts)) return NULL;
-    return "that server has some of the transactions that would be undone";
+    if (r->has_tail && position_has_own(flavour, has, r->base, r->facts)) {
+        return "that server has some of the transactions that would be undone";
+    }
+    if (!overrun_may_send_tail(w, source)) return NULL;
+    MARK(rejoin_source_has_old_tail);
+    return "that server has transactions of an old master that its successor lacks";
 }
 
 uint8_t returning_find_source(const struct work *w, const struct returning *r)

@@ -129,6 +129,20 @@ bool overrun_has_tail_since(const struct work *w, uint8_t server, uint64_t token
     return false;
 }
 
+bool overrun_may_send_tail(const struct work *w, uint8_t server)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_facts *f = facts_of(w, server);
+    FOR_EACH_PLAN(w, p) {
+        if (!has_replaced(p) || filter_last_reign(f) >= p->epoch) continue; /* A tail comes before that row. */
+        uint32_t author = c->servers[p->from].server_id;
+        if (position_is_own(c->flavour, f->binlog, p->target, author)) return true;
+        if (!traits_of(c)->has_gtid_domains) continue; /* A set does not tell a tail from what its successor sent. */
+        if (position_is_own(c->flavour, choose_received(w, server), p->target, author)) return true;
+    }
+    return false;
+}
+
 bool overrun_is_undone(const struct work *w, uint8_t server, const struct fsm_plan *end)
 {
     const struct fsm_state *state = w->in->state;
