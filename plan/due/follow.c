@@ -226,6 +226,14 @@ static bool was_placed_after(const struct work *w, uint8_t server, const struct 
     return false;
 }
 
+/* A plan REOPEN gives a source to its ackers alone. */
+static bool has_only_detached(const struct fsm_plan *p, uint8_t server)
+{
+    if (p->kind != PLAN_REOPEN || fsm_set_has(fsm_plan_ackers(p), server)) return false;
+    MARK(follow_sees_past_reopen);
+    return true;
+}
+
 /* True when its token shows that 'move' or a later plan has given it a source. Some plans keep any source. */
 static bool was_pointed_since(const struct work *w, uint8_t server, const struct fsm_plan *move)
 {
@@ -235,6 +243,7 @@ static bool was_pointed_since(const struct work *w, uint8_t server, const struct
     /* A verb stores the token first, and may get no further. */
     if (last->state != PLAN_STATE_FINISHED) return move->found[server].set || was_placed_after(w, server, move);
     if (last->kind == PLAN_NEUTRALISE || last->kind == PLAN_TUNE) return false;
+    if (has_only_detached(last, server)) return move->found[server].set || was_placed_after(w, server, move);
     if (move->kind != PLAN_FAILOVER || move->found[server].set) return true;
     /* A failover may lose a replica just after it has stored its token, or list it as acker and never reach it. Such an
      * acker is detached afterwards. */
@@ -269,6 +278,7 @@ static bool was_taken_back(const struct work *w, uint8_t server, const struct fs
     const struct fsm_plan *last = fsm_plan_find(w->in->state, facts_of(w, server)->token);
     if (last == NULL || was_placed_after(w, server, move)) return true;
     bool may_keep_source = last->kind == PLAN_NEUTRALISE || last->kind == PLAN_TUNE || last->kind == PLAN_DETACH;
+    may_keep_source |= has_only_detached(last, server);
     return last->state == PLAN_STATE_FINISHED && !may_keep_source && !fsm_plan_moves_master(last);
 }
 
