@@ -157,6 +157,19 @@ static bool has_any_lost_tail(const struct work *w, struct text *t)
     return false;
 }
 
+/* R2: such a failover may have chosen its target without this cluster. What that loses shows only when it has ended. */
+static const struct fsm_cluster *find_promoting(const struct work *w)
+{
+    RING_EACH(c, ring_upstream(w->in->state, w->in->cluster)) {
+        const struct fsm_plan *p = fsm_plan_running(w->in->state, c);
+        if (c == w->in->cluster || p == NULL || p->kind != PLAN_FAILOVER) continue;
+        if (p->step != STEP_PROMOTE && p->step != STEP_ESTABLISH && p->step != STEP_OPEN) continue;
+        MARK(ring_return_awaits_failover);
+        return &w->in->state->clusters[c];
+    }
+    return NULL;
+}
+
 static enum fsm_code judge_discard(const struct work *w, const char *kept, struct text *t)
 {
     const struct fsm_state *state = w->in->state;
@@ -202,6 +215,11 @@ enum fsm_code ring_begin_return(const struct work *w, enum fsm_policy policy, bo
     enum fsm_code code = judge_master(w, master, kept, t);
     if (code != FSM_OK) return code;
     if (has_any_lost_tail(w, t)) return FSM_UNSAFE; /* It would wait for ever to catch up. */
+    const struct fsm_cluster *promoting = anyway ? NULL : find_promoting(w);
+    if (promoting != NULL) {
+        return REFUSE(t, FSM_UNSAFE, "%s is failing over, and %s can be compared with it only afterwards: see regent "
+                                     "status %s", promoting->name, name, promoting->name);
+    }
     ring_set readers = ring_downstream(in->state, in->cluster);
     uint64_t unsent_n = !ring_is_empty(readers) ? position_lacks(w->cluster->flavour, kept, master->binlog) : 0;
     if (unsent_n > 0 && policy == POLICY_HOLD) return hold(w, unsent_n, master->binlog, kept, t);
