@@ -85,6 +85,14 @@ bool disk_crashes_now(struct disk *disk)
     return disk->crash_in != 0 && --disk->crash_in == 0;
 }
 
+void disk_mend(struct disk *disk)
+{
+    disk->is_full = false;
+    disk->extra_us = 0;
+    for (struct disk_write *w = disk->writes; w && w->next; w = w->next)
+        w->next->done_us = MIN(w->next->done_us, w->done_us + disk->fsync_us);
+}
+
 struct disk_write *disk_submit(struct disk *disk, const struct disk_write *write, int64_t now_us)
 {
     struct disk_write *w = malloc(sizeof *w);

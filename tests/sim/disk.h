@@ -69,6 +69,8 @@ raft_index disk_last(const struct disk *disk);
 /* Counts a write. True when the armed crash is now: the caller ends the process, and whether this write is done is up
  * to chance. */
 bool disk_crashes_now(struct disk *disk);
+/* It has space and its usual speed again, also for the writes that wait. The one under way ends as it would have. */
+void disk_mend(struct disk *disk);
 /* Submits a write; takes over what it holds. It is to be ended by disk_done() at write->done_us. */
 struct disk_write *disk_submit(struct disk *disk, const struct disk_write *write, int64_t now_us);
 /* The oldest write is done: it is on disk. Frees it. */

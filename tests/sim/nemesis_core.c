@@ -103,8 +103,7 @@ static void heal_manager(struct manager *m)
     m->is_held = false;
     go_on(m->sim, m->node);
     sim_clock_drift(m->sim, m->node, 0);
-    m->disk.is_full = false;
-    m->disk.extra_us = 0;
+    disk_mend(&m->disk);
     m->disk.crash_in = 0;
     sim_host_on(m->sim, m->node);
     if (sim_process(m->sim, m->node) == SIM_DEAD) (void)manager_boot(m);

@@ -92,8 +92,7 @@ static void mend_disk(void *arg)
 {
     struct manager *m = arg;
     if (is_over_for(m)) return;
-    m->disk.is_full = false;
-    m->disk.extra_us = 0;
+    disk_mend(&m->disk);
     SIM_TRACE(m->sim, m->node, "disk is well again");
     if (m->consensus == NULL) nemesis_boot_manager(m);
 }
