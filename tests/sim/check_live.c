@@ -844,7 +844,10 @@ static void check_server_told(struct check_site *cs, const struct word *word, ui
     if (!is_ok && buffer[0] == '\0')
         world_break(cs->site->world, WORLD_LIVENESS, "L2: nothing says what is wrong with %s", name_of(cs, server));
     /* That advice depends on the servers' facts, so status has it, and the stored reason has not. */
-    if (fsm_server_is_errant(&c->servers[server]) && !is_fleeting && !says_what_to_do(buffer))
+    bool is_leader_outside = !world_in_core(cs->site->world, world_leader(cs->site->world)->node);
+    /* No cure is safe until the master is read, which such a leader may fail to do. */
+    bool names_cause = is_leader_outside && strstr(buffer, "find out why the managers cannot read");
+    if (fsm_server_is_errant(&c->servers[server]) && !is_fleeting && !says_what_to_do(buffer) && !names_cause)
         world_break(cs->site->world, WORLD_LIVENESS, "L2: nothing says what to do with %s: %s", name_of(cs, server),
                     buffer);
     if (is_ok && !is_in_place)
