@@ -131,9 +131,9 @@ def assert_nothing_is_left(lab):
 
 
 def state(lab):
-    """It differs after any write, restart or fault."""
+    """It differs after any write, restart or fault. An agent's children come and go, such as `mariadbd --version`."""
     return ([lab.sql(name, "SELECT @@gtid_binlog_pos") for name in base.SERVERS], lab.regent("events")[1],
-            [host.run("sh", "-c", f"pgrep 'regent|mariadbd'; cat {MARKER}; {PAST_FAULTS}")
+            [host.run("sh", "-c", f"pgrep --parent 1 'regent|mariadbd'; cat {MARKER}; {PAST_FAULTS}")
              for host in lab.hosts.values()])
 
 
