@@ -4,6 +4,8 @@
 #include "fsm/doubt.h"
 #include "fsm/fork.h"
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/version.h"
+#include "lib/base/mark.h"
 
 bool fsm_site_has_moved(const struct fsm_plan *plan)
 {
@@ -100,7 +102,13 @@ void fsm_site_commit(const struct fsm_step_context *s)
     FSM_TEXT_SET(s->plan->reason, "");
     s->cluster->site.failover = s->plan->kind == PLAN_SITE_FAILOVER ? s->plan->token : 0;
     fsm_site_set_primary(s->a, to, s->plan->target, fsm_cluster_find(s->a->state, s->c->donor));
-    if (s->plan->kind == PLAN_SITE_FAILOVER) fsm_fork_site(s->a, s->cluster, to);
+    if (s->plan->kind == PLAN_SITE_FAILOVER) {
+        fsm_fork_site(s->a, s->cluster, to);
+    } else if (s->a->state->version >= FSM_VERSION_HANDED_OVER) {
+        /* The head that is linked first may lag, and get the rest of these writes later. */
+        MARK(site_notes_handed_over);
+        FSM_TEXT_SET(s->cluster->site.brought, s->plan->target);
+    }
 }
 
 void fsm_site_describe_aim(const struct fsm_step_context *s)

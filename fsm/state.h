@@ -309,7 +309,7 @@ FSM_ENUM(fsm_site_stage, FSM_SITE_STAGES);
 struct fsm_site {
     char primary[FSM_NAME_SIZE]; /* This and the epoch are the same in all clusters of the set. */
     uint64_t epoch;              /* Rises with each change of the primary. */
-    char brought[FSM_GTID_SIZE]; /* What its head had when it was first linked, writes from before the set included. */
+    char brought[FSM_GTID_SIZE]; /* What it has handed over as primary, or its head had when it was first linked. */
     bool is_unverified;          /* It came with data that was never compared with the primary's. */
     enum fsm_site_stage stage;   /* This and the rest: only of the primary. */
     char former[FSM_NAME_SIZE];  /* The last primary that took writes. */

@@ -49,6 +49,7 @@ enum {
     FSM_VERSION_REJOIN_SOURCE = 3, /* A former master may rejoin through a replica (fsm/kinds/kind_rejoin.c). */
     FSM_VERSION_KEPT_PLANS = 3, /* fsm/keep.c */
     FSM_VERSION_ENROL_AGAIN = 3, /* The master of a failed enrolment is forgotten (fsm/kinds/kind_enrol.c). */
+    FSM_VERSION_HANDED_OVER = 3, /* A site switchover sets fsm_site.brought of the old primary. */
     FSM_VERSION_RECOVERY = 3,   /* A recovery sets epoch_undone and stray_ackers, and asks for the lease again. */
 };
 
