@@ -12,7 +12,7 @@
 const struct fsm_plan *overrun_find(const struct work *w, uint8_t server);
 /* True when 'server' has a part of the tail of a master that was replaced after the plan 'token'. */
 bool overrun_has_tail_since(const struct work *w, uint8_t server, uint64_t token);
-/* True when it has a part of a replaced master's tail; on MariaDB also in its relay log. The master need not be read. */
+/* True when it has a part of a replaced master's tail, on MariaDB also in its relay log. Needs no master. */
 bool overrun_may_send_tail(const struct work *w, uint8_t server);
 /* True when all that the server has after the target of 'end' was undone on the former master. */
 bool overrun_is_undone(const struct work *w, uint8_t server, const struct fsm_plan *end);
