@@ -135,6 +135,9 @@ bool overrun_may_send_tail(const struct work *w, uint8_t server)
     const struct view_facts *f = facts_of(w, server);
     FOR_EACH_PLAN(w, p) {
         if (!has_replaced(p) || filter_last_reign(f) >= p->epoch) continue; /* A tail comes before that row. */
+        const struct fsm_finding *found = &p->found[server];
+        /* That failover has stopped it before any tail, also if its rows cannot be read. */
+        if (found->set && position_contains(c->flavour, p->target, found->received)) continue;
         uint32_t author = c->servers[p->from].server_id;
         if (position_is_own(c->flavour, f->binlog, p->target, author)) return true;
         if (!traits_of(c)->has_gtid_domains) continue; /* A set does not tell a tail from what its successor sent. */
