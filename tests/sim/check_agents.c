@@ -48,7 +48,8 @@ bool check_agent_swaps(struct check *check, struct site *site, uint8_t server)
      * also if its site has become primary by then. */
     bool is_whole_site = check_is_standby(cs) && (cs->epoch == 0 || cs->is_new[server]);
     if (!is_whole_site && cs->awaits_copy[server]) {
-        MARK(sim_late_copy_in_primary_site);
+        if (cs->old_data[server].n > 0) MARK(sim_late_copy_is_repeated);
+        else MARK(sim_late_copy_in_primary_site);
         is_whole_site = true;
     }
     if (!cs->is_out[server] && !is_whole_site) {

@@ -26,9 +26,10 @@ static bool fill(const struct site *site, const struct plan_input *input, uint8_
     bool is_lasting = false;
     if (check == fsm_check_none) return false;
     memset(command, 0, sizeof *command);
-    if (sim_now_us(site->world->sim) - site->calm_us > OPERATOR_US) {
+    bool is_kept_out = s->state == SERVER_MEMBER && fsm_doubt_keeps_out(&s->doubt);
+    if (is_kept_out && sim_now_us(site->world->sim) - site->calm_us > OPERATOR_US) {
         doubt_fill_release(input, server, DOUBT_ACT_TRUST, command);
-        return s->state == SERVER_MEMBER && fsm_doubt_keeps_out(&s->doubt);
+        return true;
     }
     if (!verify_is_calm(input)) return false;
     if (doubt_check_problem(input, server, check, &is_lasting) != NULL && !is_lasting) return false;
