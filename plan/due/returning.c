@@ -197,6 +197,14 @@ static void hinder(struct returning *r, enum returning_needs needs, const char *
     r->detail = detail;
 }
 
+/* True when a former head has writes from before its site was a standby that its successor lacked. */
+static bool has_tail_of_primary(const struct work *w, const struct returning *r)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (r->end->fence != FENCE_NOT_NEEDED) return false;
+    return position_has_own(c->flavour, c->site.brought, r->base, r->facts);
+}
+
 static void judge_tail(const struct work *w, struct returning *r)
 {
     static const char impossible[] = "it has transactions that no other server has, and they cannot be undone: ";
@@ -214,6 +222,11 @@ static void judge_tail(const struct work *w, struct returning *r)
     if (s->tail.obstacle[0] != '\0') hinder(r, RETURNING_REBUILD, impossible, s->tail.obstacle);
     if (!s->is_undone && !r->is_replica && returning_is_tail_back(w, r->server, r->base)) {
         hinder(r, RETURNING_REBUILD, RETURNING_TAIL_IS_BACK, "");
+    }
+    if (!s->is_undone && has_tail_of_primary(w, r)) {
+        MARK(rejoin_tail_comes_from_primary);
+        hinder(r, RETURNING_REBUILD, "its successor gets its last transactions from the primary site, and after an "
+                                     "undo it would skip those for their server_id", "");
     }
     if (s->tail.doubt[0] != '\0' && !s->is_undone) hinder(r, RETURNING_DISCARD, answered, s->tail.doubt);
 }
