@@ -259,15 +259,29 @@ static bool is_healthy(const struct check_site *cs)
     return ackers >= cs->k;
 }
 
+static bool is_cut_off(const struct check_site *cs, sim_node node, const struct manager *manager)
+{
+    return sim_link(sim_of(cs), node, manager->node)->cut || sim_link(sim_of(cs), manager->node, node)->cut;
+}
+
+static bool is_cut_off_from_all(const struct check_site *cs, sim_node node)
+{
+    const struct world *w = cs->site->world;
+    for (unsigned i = 0; i < w->managers_n; i++) {
+        if (!is_cut_off(cs, node, &w->managers[i])) return false;
+    }
+    return true;
+}
+
 /* Where a lease replaces an async master, a follower that is cut off with it looks like one that is dead. */
 static bool is_hidden(const struct check_site *cs, unsigned server)
 {
     if (cs->site->fence.lease_ms == 0 || cs->site->durability != DURABILITY_ASYNC) return false;
     const struct manager *leader = world_leader(cs->site->world);
     sim_node node = mysqld_node(cs->site->servers[server]);
-    if (!leader) return false;
+    if (!leader) return is_cut_off_from_all(cs, node); /* The next one will not have heard it either. */
+    if (is_cut_off(cs, node, leader)) return true;
     const struct sim_link *from = sim_link(sim_of(cs), node, leader->node);
-    if (from->cut || sim_link(sim_of(cs), leader->node, node)->cut) return true;
     /* So does one behind links that lose packets, while no answer of it shows a manager that it hears. */
     const struct view *view = from->loss_ppm != 0 ? observe_view(leader->observe, cs->cluster) : NULL;
     if (view == NULL) return false;
