@@ -46,14 +46,24 @@ static bool has_missed(const struct work *w, const struct work *from, const stru
 }
 
 /* A former master that was promoted again has written what is beyond the target of that promotion since. */
-static bool may_be_of_later_reign(const struct work *w, const struct work *from, const struct fsm_plan *replaced,
-                                  const char *has)
+static bool may_be_of_later_reign(const struct work *w, const struct work *from, const struct fsm_plan *failover,
+                                  uint8_t server, const char *has)
 {
-    uint32_t id = from->cluster->servers[replaced->from].server_id;
+    uint32_t id = from->cluster->servers[server].server_id;
     FOR_EACH_PLAN(from, p) {
-        if (p->token <= replaced->token || !fsm_plan_is_promotion(p) || p->to != replaced->from) continue;
-        if (has_missed(w, from, replaced, p, has)) continue;
+        if (p->token <= failover->token || !fsm_plan_is_promotion(p) || p->to != server) continue;
+        if (failover->from == server && has_missed(w, from, failover, p, has)) continue;
         if (p->target[0] == '\0' || position_is_ahead(from->cluster->flavour, has, p->target, id)) return true;
+    }
+    return false;
+}
+
+/* A candidate that lags far enough also lacks writes of the masters before the one that it replaces. */
+static bool was_master_before(const struct work *from, uint8_t server, const struct fsm_plan *failover)
+{
+    if (server == from->cluster->master) return false;
+    FOR_EACH_PLAN(from, p) {
+        if (p->token < failover->token && fsm_plan_is_promotion(p) && p->from == server) return true;
     }
     return false;
 }
@@ -61,12 +71,14 @@ static bool may_be_of_later_reign(const struct work *w, const struct work *from,
 static bool is_beyond_failover(const struct work *w, const struct work *from, uint8_t server, const char *has)
 {
     FOR_EACH_PLAN(from, p) {
-        if (p->kind != PLAN_FAILOVER || p->from != server || p->to == server) continue;
+        if (p->kind != PLAN_FAILOVER || p->to == server || p->to == p->from) continue;
         if (p->step != STEP_REPOINT && p->step != STEP_DONE) continue; /* It has not replaced the master. */
         if (!position_is_ahead(from->cluster->flavour, has, p->target, from->cluster->servers[server].server_id))
             continue;
-        if (may_be_of_later_reign(w, from, p, has)) continue;
-        MARK(ring_reader_beyond_failover);
+        if (p->from != server && !was_master_before(from, server, p)) continue;
+        if (may_be_of_later_reign(w, from, p, server, has)) continue;
+        if (p->from == server) MARK(ring_reader_beyond_failover);
+        else MARK(ring_reader_has_earlier_reign);
         return true;
     }
     return false;
