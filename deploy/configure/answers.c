@@ -300,6 +300,9 @@ static int check_cluster_keys(const struct answers *a, const struct yaml_file *f
     if (a->backup_store[0] == '\0' && yaml_node_find(file->root, "backups") != NULL) {
         return REFUSE("backups", "backups.store is missing, expected %s", config_type_store.expected);
     }
+    if (a->ackers_in_other_zone && text_equal(a->durability, "async")) {
+        return REFUSE("ackers_in", "ackers_in is other-zone, but with durability async no commit waits for a replica");
+    }
     if (!a->ackers_in_other_zone || is_backup_in_other_zone(a)) return 0;
     return REFUSE("ackers_in", "ackers_in is other-zone, expected a zone for the master, and another for the backup");
 }

@@ -116,6 +116,8 @@ def test_wrong_answers_get_one_line_and_leave_nothing(scene):
         assert re.fullmatch(r"regent: \S*answers.yaml:\d+: .*\n", done.stderr)
     done = regent(scene, "configure", scene.write("answers.yaml", re.sub("server_tree.*\n", "", MYSQL, count=1)))
     assert "server_tree is missing" in done.stderr
+    done = regent(scene, "configure", scene.write("answers.yaml", ALL_KEYS + "durability: async\n"))
+    assert done.returncode == 2 and "no commit waits for a replica" in done.stderr, done.stderr
     assert "at a terminal" in regent(scene, "configure").stderr
     assert not list(Path(scene.dir).glob("shop-deployment*"))
 
