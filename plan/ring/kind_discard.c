@@ -271,6 +271,9 @@ static void prepare(struct work *w)
     else if (is_for_fork(w)) fork_judge(w, w->plan->from, &verdict);
     else if (ring_find_absent_reader(w) != NULL) problem = "a cluster that gets its updates is out of the ring too";
     else problem = ring_sent(w, facts_of(w, w->plan->from)->binlog, verdict.kept);
+    if (problem == NULL && !is_for_fork(w) && ring_find_holder(w, verdict.kept) != NULL) {
+        problem = "a replica or former master of another cluster may have some of those transactions";
+    }
     if (problem != NULL) {
         WORK_WHY(w, "prepare: %s", problem);
         if (work_is_overdue(w, GIVE_UP_MS)) give_up(w, problem);

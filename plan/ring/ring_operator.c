@@ -191,6 +191,12 @@ static enum fsm_code judge_discard(const struct work *w, const char *kept, struc
                                      "--policy merge need not wait for that",
                       w->cluster->name, state->clusters[c].name, POSITION_PAIR(executed, kept));
     }
+    const struct fsm_server *holder = ring_find_holder(w, kept);
+    if (holder != NULL) {
+        return REFUSE(t, FSM_UNSAFE, "%s of another cluster may have some of those transactions, and would keep them: "
+                                     "bring it back, and if it has more than its master, rebuild or remove it first. "
+                                     "Only --policy merge need not wait for that", holder->name);
+    }
     if (w->cluster->reigns_n == 1) return FSM_OK;
     return REFUSE(t, FSM_UNSAFE, "an earlier epoch of %s has not ended, so nothing can be undone there: see regent "
                                  "status. Only --policy merge, which keeps those transactions, need not wait for that",

@@ -66,6 +66,9 @@ bool ring_has_lost_tail(const struct work *w, const struct work *from, struct te
 bool ring_replica_has_lost_tail(const struct work *w, uint8_t server);
 /* The same of a former master, which 'has' that position once its own tail is undone. */
 bool ring_would_keep_lost_tail(const struct work *w, uint8_t server, const char *has);
+/* A server of a cluster that gets w's updates which may have more of them than 'kept', as a former master may; or NULL.
+ * Nothing would undo them there, and their GTIDs are used again. */
+const struct fsm_server *ring_find_holder(const struct work *w, const char *kept);
 #define RING_LOST_TAIL "it has transactions that another cluster has lost: save its data directory, then rebuild it"
 /* Proposes that act on 'cluster', and returns it to be filled. */
 struct fsm_cmd_ring *ring_propose(struct work *w, enum fsm_ring_act act, const struct fsm_cluster *cluster);

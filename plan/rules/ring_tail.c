@@ -257,3 +257,34 @@ bool ring_replica_has_lost_tail(const struct work *w, uint8_t server)
     if (is_relay_log_comparable(w, server)) (void)position_add(c->flavour, has, choose_received(w, server));
     return ring_would_keep_lost_tail(w, server, has);
 }
+
+/* --- a replica that has what its cluster's source would discard --- */
+
+static bool may_have_unsent(const struct work *reader, uint8_t server, uint8_t author, const char *kept)
+{
+    const struct fsm_cluster *c = reader->cluster;
+    const struct view_facts *f = facts_of(reader, server);
+    char has[FSM_GTID_SIZE], part[FSM_GTID_SIZE];
+    if (c->servers[server].state == SERVER_NEW) return false; /* It is compared with its master first. */
+    if (!work_reads(reader, server)) {
+        f = evidence_last_facts(reader->in->view, server);
+        if (!filter_has_reign(f, c->epoch)) return may_have_more_than_master(reader, server);
+    }
+    ring_executed(c, f, has);
+    if (!position_add(c->flavour, has, choose_received(reader, server))) return true;
+    return !ring_part(reader->in->state, ring_one(author), has, part) || !position_contains(c->flavour, kept, part);
+}
+
+const struct fsm_server *ring_find_holder(const struct work *w, const char *kept)
+{
+    RING_EACH(c, ring_downstream(w->in->state, w->in->cluster)) {
+        struct ring_other room;
+        const struct work *reader = ring_other(w, c, &room);
+        if (reader == NULL || c == w->in->cluster) continue;
+        for (uint8_t i = 0; i < reader->cluster->servers_n; i++) {
+            if (i == reader->cluster->master) continue; /* ring_sent() counts what that has. */
+            if (may_have_unsent(reader, i, w->in->cluster, kept)) return &reader->cluster->servers[i];
+        }
+    }
+    return NULL;
+}

@@ -15,6 +15,7 @@
  *     rejects CLUSTER MS          its master refuses the managers; its replicas lost it MS ago, or with 0 have not
  *     untried CLUSTER             no manager has a reading of its master, nor has tried to get one
  *     replaced CLUSTER TARGET     a failover has replaced its third server
+ *     third CLUSTER POSITION      what that server has; "away": it cannot be read
  *     promotes CLUSTER            its failover is at step promote, with its second server
  *     fetch CLUSTER [SOURCE]      names the source of that candidate, or none    fetcher CLUSTER READER POSITION
  *     lease CLUSTER    given-up CLUSTER (an earlier epoch)    events CLUSTER (what follows from its parked ones) */
@@ -284,8 +285,16 @@ static void add_failover(uint8_t c, const char *target)
 {
     struct fsm_plan *p = &x->state->plans[fsm_plans_begin(c)];
     p->kind = PLAN_FAILOVER; /* In place of the enrolment. */
+    p->cluster = c;
     p->from = 2;
     (void)TEXT_COPY(p->target, target);
+}
+
+static void set_third(uint8_t c, const char *position)
+{
+    bool is_away = text_equal(position, "away");
+    views[c]->managers[0].servers[2].outcome = is_away ? VIEW_REFUSED : VIEW_OK;
+    if (!is_away) (void)TEXT_COPY(facts(c, 2)->binlog, position);
 }
 
 static void begin_promotion(uint8_t c)
@@ -397,6 +406,7 @@ static void perform(char **words)
     else if (text_equal(words[0], "master-down")) end_master(c);
     else if (text_equal(words[0], "untried")) forget_master(c);
     else if (text_equal(words[0], "replaced")) add_failover(c, words[2]);
+    else if (text_equal(words[0], "third")) set_third(c, words[2]);
     else if (text_equal(words[0], "rejects")) reject_managers(c, strtol(words[2], NULL, 10));
     else if (text_equal(words[0], "promotes")) begin_promotion(c);
     else if (text_equal(words[0], "fetch")) name_fetch(words);
