@@ -5,6 +5,7 @@
 
 #include "fsm/internal.h"
 #include "fsm/job.h"
+#include "fsm/kind.h"
 #include "fsm/version.h"
 
 /* The gravest first. */
@@ -371,12 +372,15 @@ static enum fsm_code release(struct change *x)
 
 static enum fsm_code trust(struct change *x)
 {
+    bool was_errant = fsm_server_is_errant(x->s);
     enum fsm_code code = release(x);
     bool is_for_site = x->server == x->cluster->master && x->cluster->site.is_unverified;
     bool is_in_doubt = is_for_site || x->s->doubt.state != fsm_doubt_state_none || x->s->relaxed_s != 0;
 
     if (code == FSM_OK) fsm_job_forget_failure(x->a->state, &x->s->job);
     if (code != FSM_OK || !is_in_doubt) return code;
+    /* The operator vouches for the cure of errant transactions. No comparison could begin during that quarantine. */
+    if (was_errant && fsm_doubt_keeps_out(&x->s->doubt) && !fsm_doubt_is_final(&x->s->doubt)) return FSM_OK;
     if (is_for_site) x->cluster->site.is_unverified = false;
     forget(x->s);
     x->s->relaxed_s = 0; /* It is recorded again if the present run is not durable. */

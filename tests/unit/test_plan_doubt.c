@@ -207,6 +207,21 @@ static void only_an_operator_promotes_a_server_in_doubt(void **state)
     assert_false(w->servers[DB3].read_only); /* One in doubt acknowledges for it. */
 }
 
+static void trust_after_errant_transactions_leaves_another_doubt(void **state)
+{
+    struct fsm_server *s = &shop->servers[DB3];
+    struct text reason = TEXT_ON(s->reason);
+    (void)state;
+    put_in_doubt(DB3, DOUBT_BY_MISSED_UNDO);
+    s->state = SERVER_QUARANTINED;
+    PHRASE_ADD(&reason, w->state->version, errant);
+    assert_int_equal(ASK(DB3, .act = DOUBT_ACT_TRUST), FSM_OK);
+    assert_int_equal(s->state, SERVER_MEMBER);
+    assert_true(fsm_doubt_keeps_out(&s->doubt));
+    assert_int_equal(ASK(DB3, .act = DOUBT_ACT_TRUST), FSM_OK);
+    assert_false(fsm_doubt_keeps_out(&s->doubt));
+}
+
 static void one_that_read_wrong_data_stays_out_until_all_is_compared(void **state)
 {
     (void)state;
@@ -454,6 +469,7 @@ int main(void)
         TEST(a_skip_in_a_chain_is_not_hidden_by_a_failover),
         TEST(a_copy_displaces_no_backup_before_all_is_compared),
         TEST(only_an_operator_promotes_a_server_in_doubt),
+        TEST(trust_after_errant_transactions_leaves_another_doubt),
         TEST(one_that_read_wrong_data_stays_out_until_all_is_compared),
         TEST(nothing_is_fetched_from_it),
         TEST(a_master_that_was_not_durable_is_replaced_and_not_taken_back),
