@@ -12,6 +12,7 @@
 #include "fsm/fork.h"
 #include "fsm/kind.h"
 #include "fsm/positions.h"
+#include "fsm/site_move.h"
 #include "fsm/version.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
@@ -202,7 +203,14 @@ static bool has_tail_of_primary(const struct work *w, const struct returning *r)
 {
     const struct fsm_cluster *c = w->cluster;
     if (r->end->fence != FENCE_NOT_NEEDED) return false;
-    return position_has_own(c->flavour, c->site.brought, r->base, r->facts);
+    if (position_has_own(c->flavour, c->site.brought, r->base, r->facts)) return true;
+    FOR_EACH_PLAN(w, p) { /* A site forgets 'brought' when it becomes primary again. */
+        if (p->kind != PLAN_SITE_SWITCHOVER || !fsm_site_has_moved(p) || p->token > r->end->token) continue;
+        if (!position_has_own(c->flavour, p->target, r->base, r->facts)) continue;
+        MARK(rejoin_tail_was_handed_over);
+        return true;
+    }
+    return false;
 }
 
 static void judge_tail(const struct work *w, struct returning *r)
@@ -225,8 +233,8 @@ static void judge_tail(const struct work *w, struct returning *r)
     }
     if (!s->is_undone && has_tail_of_primary(w, r)) {
         MARK(rejoin_tail_comes_from_primary);
-        hinder(r, RETURNING_REBUILD, "its successor gets its last transactions from the primary site, and after an "
-                                     "undo it would skip those for their server_id", "");
+        hinder(r, RETURNING_REBUILD, "its last transactions reach its successor through another site, and after an "
+                                     "undo it would skip them for their server_id", "");
     }
     if (s->tail.doubt[0] != '\0' && !s->is_undone) hinder(r, RETURNING_DISCARD, answered, s->tail.doubt);
 }
@@ -473,9 +481,8 @@ static void judge_channel(const struct work *w, struct returning *r)
         hinder(r, RETURNING_SETTING, "it has a channel from outside of the cluster: note its settings and its position "
                                      "for the new master, then remove it here", "");
     } else if (!is_tried || f->outside_n > 0 || f->channels_n > 1) {
-        hinder(r, RETURNING_REBUILD, "an operator has made it a replica already: regent server trust ends its "
-                                     "quarantine",
-               "");
+        hinder(r, RETURNING_REBUILD, "an operator has made it a replica already; only if you have compared its data "
+                                     "with the master's, regent server trust ends its quarantine", "");
     } else if (position_has_own(w->cluster->flavour, f->binlog, foreign, f)) {
         MARK(rejoin_written_to);
         hinder(r, RETURNING_REBUILD, "it was written to after it became a replica", "");
