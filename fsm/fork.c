@@ -124,7 +124,7 @@ bool fsm_has_unused_copy(const struct fsm_server *server)
     return server->doubt.state == DOUBT_OPEN && (server->doubt.causes & (DOUBT_BY_COPY | DOUBT_BY_DUMP)) != 0;
 }
 
-void fsm_fork_outdate_copies(struct fsm_apply *a, struct fsm_cluster *cluster)
+void fsm_fork_outdate_copies(struct fsm_apply *a, struct fsm_cluster *cluster, uint64_t before)
 {
     if (a->state->version < FSM_VERSION_OUTDATED_COPY) return;
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
@@ -132,9 +132,11 @@ void fsm_fork_outdate_copies(struct fsm_apply *a, struct fsm_cluster *cluster)
 
         if (s->state != SERVER_QUARANTINED || !phrase_has(s->reason, PHRASE_being_rebuilt)) continue;
         if (!fsm_has_unused_copy(s)) continue;
-        if (!mark(a, &s->fork, cluster->fork.at)) continue;
-        MARK(fork_outdates_copy);
-        diverge(a, cluster, i, "its copy may have transactions that were undone in its site since");
+        uint64_t began = s->job.kind == JOB_REBUILD ? s->job.id : 0; /* A later job has overwritten it. */
+        if (began >= before || !mark(a, &s->fork, cluster->fork.at)) continue;
+        if (before == UINT64_MAX) MARK(fork_outdates_copy);
+        else MARK(fork_outdates_copy_of_former_head);
+        diverge(a, cluster, i, "its copy may have transactions that the primary site has lost");
     }
 }
 

@@ -608,27 +608,6 @@ uint8_t overrun_find_reuse(const struct work *w, const char *executed, const cha
     return FSM_SERVER_NONE;
 }
 
-/* MySQL, G5: it was quarantined as errant while its site undid a tail, and has a part of that. Transactions of another
- * site never count as errant, so it would be released with them. Returns the head, or none. */
-static uint8_t find_head_after_undo(const struct work *w, uint8_t server)
-{
-    const struct fsm_state *state = w->in->state;
-    const struct fsm_cluster *c = w->cluster;
-    if (!traits_of(c)->has_gtid_sets || !fsm_server_is_errant(&c->servers[server])) return FSM_SERVER_NONE;
-    if ((c->servers[server].doubt.causes & DOUBT_BY_MISSED_UNDO) == 0) return FSM_SERVER_NONE;
-    if (!fsm_site_is_standby(c) || !work_reads(w, c->master)) return FSM_SERVER_NONE;
-    for (const struct fsm_salvage *s = state->salvages; s < state->salvages + state->salvages_n; s++) {
-        char part[FSM_GTID_SIZE];
-        if (!s->is_undone || !text_equal(s->cluster, c->name) || !TEXT_COPY(part, s->tail.until)) continue;
-        if (!position_intersect(c->flavour, part, choose_received(w, server))) continue;
-        if (!overrun_has_gtid_of(w, part, s)) continue;
-        if (position_contains(c->flavour, facts_of(w, c->master)->binlog, part)) continue; /* They were used again. */
-        MARK(overrun_errant_missed_undo);
-        return c->master;
-    }
-    return FSM_SERVER_NONE;
-}
-
 bool overrun_keep_out(struct work *w)
 {
     if (w->in->state->salvages_n == 0 && w->cluster->last_forked == 0) return false;
@@ -638,7 +617,6 @@ bool overrun_keep_out(struct work *w)
         if (s->state != SERVER_MEMBER && !fsm_server_is_errant(s)) continue;
         uint8_t source = overrun_find_reuse(w, facts_of(w, i)->executed, choose_received(w, i));
         if (source == FSM_SERVER_NONE) source = find_head_beyond_fork(w, i);
-        if (source == FSM_SERVER_NONE) source = find_head_after_undo(w, i);
         if (source == FSM_SERVER_NONE || source == i || overrun_find(w, i) != NULL) continue;
         if (!work_is_read_since(w, i)) continue;
         struct text reason = work_set_state(w, i, SERVER_QUARANTINED);
