@@ -35,6 +35,18 @@ static const struct fsm_salvage *find_earlier_salvage(const struct work *w, cons
     return overrun_is_of_other_data(w->cluster, saved, p->target) ? NULL : saved;
 }
 
+bool overrun_has_lost_earlier_reign(const struct work *w, uint8_t server, uint64_t before)
+{
+    FOR_EACH_PLAN(w, end) {
+        if (!fsm_plan_is_promotion(end) || end->from != server || end->to == server) continue;
+        FOR_EACH_PLAN(w, p) {
+            if (p->token <= end->token || p->token >= before || !has_replaced(p) || p->to == server) continue;
+            if (!position_contains(w->cluster->flavour, p->target, end->target)) return true;
+        }
+    }
+    return false;
+}
+
 /* True when the server that 'p' promotes may have had a tail before. That leaves no salvage if a start has cut it from
  * the binary log, or a rebuild has removed it unread. */
 static bool may_have_lost_tail(const struct work *w, const struct fsm_plan *p)
@@ -42,7 +54,7 @@ static bool may_have_lost_tail(const struct work *w, const struct fsm_plan *p)
     FOR_EACH_PLAN(w, end) {
         if (has_replaced_earlier(end, p)) return true;
     }
-    return find_earlier_salvage(w, p) != NULL;
+    return find_earlier_salvage(w, p) != NULL || overrun_has_lost_earlier_reign(w, p->to, p->token);
 }
 
 /* MySQL: an errant transaction of the candidate is beyond the target too, and its promotion has made it valid. */
@@ -512,6 +524,21 @@ static uint8_t find_old_author(const struct work *w, uint8_t server)
         if (!position_contains(w->cluster->flavour, received, p->target) && master_has_target(w, p)) return p->to;
     }
     return overrun_find_reuse(w, facts_of(w, server)->executed, received);
+}
+
+uint8_t overrun_find_old_author_for_reader(const struct work *w, const char *received)
+{
+    char own[FSM_GTID_SIZE];
+    if (!traits_of(w->cluster)->has_gtid_sets) return FSM_SERVER_NONE;
+    FOR_EACH_PLAN(w, p) {
+        if (!has_later_own(w, received, p)) continue;
+        /* A reader may lack the rest of the target for good, as what its own cluster has lost. */
+        if (!ring_part(w->in->state, ring_one(w->in->cluster), p->target, own)) continue;
+        if (position_contains(w->cluster->flavour, received, own) || !master_has_target(w, p)) continue;
+        MARK(ring_reader_has_unsaved_tail);
+        return p->to;
+    }
+    return FSM_SERVER_NONE;
 }
 
 const char *overrun_problem(const struct work *w, uint8_t server)

@@ -36,6 +36,11 @@ bool overrun_keep_out(struct work *w);
 /* MySQL: the server of this cluster whose undone transactions are in those positions, and which has used their GTIDs
  * again; or none. The positions may be those of another cluster. 'w' needs no view. */
 uint8_t overrun_find_reuse(const struct work *w, const char *executed, const char *received);
+/* The same for what another cluster has received, also when that tail was never saved. */
+uint8_t overrun_find_old_author_for_reader(const struct work *w, const char *received);
+/* True when a failover before the token 'before' has promoted a replica that lagged so far that it lacked the end of an
+ * earlier reign of 'server'. */
+bool overrun_has_lost_earlier_reign(const struct work *w, uint8_t server, uint64_t before);
 /* MariaDB: true when what it has of an old master takes the numbers of what the masters since have written, so that it
  * seems to have that, and another replica really has some of it. */
 bool overrun_hides_present_reign(const struct work *w, uint8_t server);

@@ -61,11 +61,14 @@ static bool may_be_of_later_reign(const struct work *w, const struct work *from,
 /* A candidate that lags far enough also lacks writes of the masters before the one that it replaces. */
 static bool was_master_before(const struct work *from, uint8_t server, const struct fsm_plan *failover)
 {
-    if (server == from->cluster->master) return false;
+    bool was_master = false, is_promoted_again = false;
     FOR_EACH_PLAN(from, p) {
-        if (p->token < failover->token && fsm_plan_is_promotion(p) && p->from == server) return true;
+        if (!fsm_plan_is_promotion(p)) continue;
+        was_master |= p->token < failover->token && p->from == server;
+        is_promoted_again |= p->token > failover->token && p->to == server;
     }
-    return false;
+    /* Only that promotion tells the new writes of the present master from its old ones. */
+    return was_master && (server != from->cluster->master || is_promoted_again);
 }
 
 static bool is_beyond_failover(const struct work *w, const struct work *from, uint8_t server, const char *has)
@@ -128,6 +131,19 @@ static uint8_t find_forgotten_reuse(const struct work *w, const struct work *fro
     return FSM_SERVER_NONE;
 }
 
+/* MySQL: the server of 'from' that has given the GTIDs of lost transactions in 'has' to new ones; or none. */
+static uint8_t find_reuse(const struct work *w, const struct work *from, const struct view_facts *master,
+                          const char *has)
+{
+    uint8_t author = overrun_find_reuse(from, has, has);
+    if (author != FSM_SERVER_NONE) {
+        MARK(ring_reader_has_reused);
+        return author;
+    }
+    author = find_forgotten_reuse(w, from, master, has);
+    return author != FSM_SERVER_NONE ? author : overrun_find_old_author_for_reader(from, has);
+}
+
 bool ring_has_lost_tail(const struct work *w, const struct work *from, struct text *t)
 {
     const struct fsm_cluster *c = from->cluster;
@@ -135,9 +151,7 @@ bool ring_has_lost_tail(const struct work *w, const struct work *from, struct te
     char has[FSM_GTID_SIZE];
     if (c->master == FSM_SERVER_NONE) return false;
     ring_received(w->cluster, ring_master(w, w->in->cluster), has);
-    uint8_t author = fsm_site_is_in_set(c) ? FSM_SERVER_NONE : overrun_find_reuse(from, has, has);
-    if (author != FSM_SERVER_NONE) MARK(ring_reader_has_reused);
-    else if (!fsm_site_is_in_set(c)) author = find_forgotten_reuse(w, from, master, has);
+    uint8_t author = fsm_site_is_in_set(c) ? FSM_SERVER_NONE : find_reuse(w, from, master, has);
     for (uint8_t i = 0; i < c->servers_n; i++) {
         bool is_ahead = master != NULL && i != c->master &&
                         position_is_ahead(c->flavour, has, master->binlog, c->servers[i].server_id);

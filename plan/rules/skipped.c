@@ -8,6 +8,7 @@
 #include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/evidence.h"
+#include "plan/rules/overrun.h"
 #include "plan/rules/ring.h"
 
 static bool was_replaced(const struct work *w, uint8_t server)
@@ -15,7 +16,9 @@ static bool was_replaced(const struct work *w, uint8_t server)
     FOR_EACH_PLAN(w, p) {
         if (p->kind == PLAN_FAILOVER && p->from == server && p->to != server) return true;
     }
-    return false;
+    if (!overrun_has_lost_earlier_reign(w, server, UINT64_MAX)) return false;
+    MARK(skipped_suspects_earlier_master);
+    return true;
 }
 
 /* A rebuild gives a server a new UUID, so one that no server has any more may have been its own. */
