@@ -144,6 +144,7 @@ static const struct meaning causes[] = {
     {"new-password", "its password has changed"},
     {"shared-account", "it uses the shared account"},
     {"source-moved", "its source has another address"},
+    {"backup-refused", "the backup master refused it, perhaps for purged binary logs"},
     {"source-refused", "its source refused it, perhaps for another replica with the same server_uuid"},
     {"errant-transactions", ""},
     {"errant-and-left", ""},

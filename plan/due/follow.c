@@ -193,6 +193,16 @@ static const char *verdict_of_refusal(const struct work *w)
     return traits_of(w->cluster)->leaves_torn_binlog ? "binlog-torn" : "source-refused";
 }
 
+/* With replicas_from: backup. The master may still have the binary logs that the backup lacks. */
+static bool is_refused_by_backup(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = only_channel(f);
+    if (ch == NULL || evidence_feed(w->cluster, f) != ch) return false;
+    if (evidence_channel_from(w->cluster, f, w->cluster->master) == ch) return false;
+    return ch->io == VIEW_IO_NO && passing_source_refuses(ch->io_errno) && ch->applier;
+}
+
 /* A source has one error for purged or damaged logs, and for causes that a new start gets past: half an event that a
  * crash of MariaDB has left, or a second replica with the same server_uuid. Only an attempt tells them apart:
  * gtid_purged shows neither a damaged log nor a deleted one. If it does not help, the replica needs a rebuild. */
@@ -201,6 +211,7 @@ static bool may_pass_refusal(const struct work *w, uint8_t server)
     enum { LATELY_MS = 600000 };
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = only_channel(f);
+    if (is_refused_by_backup(w, server)) return true;
     if (ch == NULL || evidence_feed(w->cluster, f) != ch) return false;
     if (ch->io != VIEW_IO_NO || !passing_source_refuses(ch->io_errno) || !ch->applier) return false;
     if (ch->source_log[0] == '\0') return false; /* The source has never accepted its position. */
@@ -373,6 +384,7 @@ bool follow_is_hopeless(const struct work *w, uint8_t server)
     const struct view_channel *ch = only_channel(facts_of(w, server));
     if (ch == NULL || (ch->io != VIEW_IO_NO && ch->applier)) return false;
     if (!evidence_is_serving(w->cluster, facts_of(w, w->cluster->master))) return false;
+    if (is_refused_by_backup(w, server)) return false;
     if (traits_of(w->cluster)->leaves_torn_binlog && may_pass_refusal(w, server)) return false;
     return has_error(facts_of(w, server), ch) || (was_restarted(w, ch) && is_certainly_diverged(w, server));
 }
@@ -575,7 +587,12 @@ static bool is_due(const struct work *w, uint8_t server)
 static const char *find_cause(const struct work *w, uint8_t server, const char **text)
 {
     const struct view_channel *ch = only_channel(facts_of(w, server));
-    if (may_pass_refusal(w, server)) { /* First, since the attempts are counted by this verdict. */
+    if (is_refused_by_backup(w, server)) {
+        MARK(follow_leaves_refusing_backup);
+        *text = "the backup master has refused it";
+        return "backup-refused";
+    }
+    if (may_pass_refusal(w, server)) { /* Before the others, since the attempts are counted by this verdict. */
         *text = traits_of(w->cluster)->leaves_torn_binlog
                     ? "a crash may have torn a binary log of its source"
                     : "its source has refused it, perhaps for another replica with the same server_uuid";
