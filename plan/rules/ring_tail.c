@@ -144,37 +144,69 @@ static uint8_t find_reuse(const struct work *w, const struct work *from, const s
     return author != FSM_SERVER_NONE ? author : overrun_find_old_author_for_reader(from, has);
 }
 
-bool ring_has_lost_tail(const struct work *w, const struct work *from, struct text *t)
+/* True when that failover, or a later promotion, was of a server that has been removed since. */
+static bool has_promoted_removed(const struct work *from, const struct fsm_plan *failover)
+{
+    FOR_EACH_PLAN(from, p) {
+        if (p->token >= failover->token && fsm_plan_is_promotion(p) && p->to == FSM_SERVER_NONE) return true;
+    }
+    return false;
+}
+
+/* MariaDB: as is_beyond_failover(), for a former master that has been removed, so that its server_id is not known. */
+static bool is_beyond_by_removed(const struct work *from, const struct view_facts *master, const char *has)
 {
     const struct fsm_cluster *c = from->cluster;
-    const struct view_facts *master = find_master(from);
-    char has[FSM_GTID_SIZE];
-    if (c->master == FSM_SERVER_NONE) return false;
-    ring_received(w->cluster, ring_master(w, w->in->cluster), has);
-    uint8_t author = fsm_site_is_in_set(c) ? FSM_SERVER_NONE : find_reuse(w, from, master, has);
-    for (uint8_t i = 0; i < c->servers_n; i++) {
-        bool is_ahead = master != NULL && i != c->master &&
-                        position_is_ahead(c->flavour, has, master->binlog, c->servers[i].server_id);
-        /* A standby site is compared with the fork instead, and its tail is undone (G5). */
-        if (!is_ahead && i != author && (fsm_site_is_in_set(c) || !is_beyond_failover(w, from, i, has))) continue;
-        if (master == NULL) {
-            text_addf(t, "%s has transactions of %s that a failover of %s has lost, and could skip new ones: the "
-                         "channel waits until the master there answers; see regent status",
-                      w->cluster->name, c->servers[i].name, c->name);
-            return true;
-        }
-        if (!work_reads(from, c->master)) { /* An old reading is no reason for a rebuild. */
-            text_addf(t, "%s has transactions of %s that the master of %s lacked when it was last read, and could skip "
-                         "new ones: the channel waits until that master answers; see regent status",
-                      w->cluster->name, c->servers[i].name, c->name);
-            return true;
-        }
-        text_addf(t, "%s has transactions of %s that the master of %s lacks, and would skip new ones with the "
-                     "same numbers: rebuild it from that cluster. ", w->cluster->name, c->servers[i].name, c->name);
-        ring_add_only_here(w, t);
+    struct gtid_pos pos;
+    if (master == NULL || !traits_of(c)->has_gtid_domains || gtid_pos_parse(&pos, has) != 0) return false;
+    const struct gtid_domain *last = gtid_pos_last(&pos, master->ring.domain); /* Each cluster has its own. */
+    if (last == NULL || fsm_server_with_id(c, last->server) != FSM_SERVER_NONE) return false;
+    FOR_EACH_PLAN(from, p) {
+        if (p->kind != PLAN_FAILOVER || (p->step != STEP_REPOINT && p->step != STEP_DONE)) continue;
+        if (!position_is_ahead(c->flavour, has, p->target, last->server) || has_promoted_removed(from, p)) continue;
+        MARK(ring_reader_has_tail_of_removed);
         return true;
     }
     return false;
+}
+
+/* The name of the server of 'from' whose lost transactions are in 'has'; NULL: there are none. */
+static const char *find_lost_author(const struct work *w, const struct work *from, const char *has)
+{
+    const struct fsm_cluster *c = from->cluster;
+    const struct view_facts *master = find_master(from);
+    bool is_site = fsm_site_is_in_set(c); /* A standby is compared with the fork, and its tail is undone (G5). */
+    uint8_t author = is_site ? FSM_SERVER_NONE : find_reuse(w, from, master, has);
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        bool is_ahead = master != NULL && i != c->master &&
+                        position_is_ahead(c->flavour, has, master->binlog, c->servers[i].server_id);
+        if (is_ahead || i == author || (!is_site && is_beyond_failover(w, from, i, has))) return c->servers[i].name;
+    }
+    return !is_site && is_beyond_by_removed(from, master, has) ? "a removed server" : NULL;
+}
+
+bool ring_has_lost_tail(const struct work *w, const struct work *from, struct text *t)
+{
+    const struct fsm_cluster *c = from->cluster;
+    char has[FSM_GTID_SIZE];
+    if (c->master == FSM_SERVER_NONE) return false;
+    ring_received(w->cluster, ring_master(w, w->in->cluster), has);
+    const char *author = find_lost_author(w, from, has);
+    if (author == NULL) return false;
+    if (find_master(from) == NULL) {
+        text_addf(t, "%s has transactions of %s that a failover of %s has lost, and could skip new ones: the "
+                     "channel waits until the master there answers; see regent status",
+                  w->cluster->name, author, c->name);
+    } else if (!work_reads(from, c->master)) { /* An old reading is no reason for a rebuild. */
+        text_addf(t, "%s has transactions of %s that the master of %s lacked when it was last read, and could skip "
+                     "new ones: the channel waits until that master answers; see regent status",
+                  w->cluster->name, author, c->name);
+    } else {
+        text_addf(t, "%s has transactions of %s that the master of %s lacks, and would skip new ones with the "
+                     "same numbers: rebuild it from that cluster. ", w->cluster->name, author, c->name);
+        ring_add_only_here(w, t);
+    }
+    return true;
 }
 
 /* --- a replica that has more than its own master --- */
