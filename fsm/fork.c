@@ -124,19 +124,46 @@ bool fsm_has_unused_copy(const struct fsm_server *server)
     return server->doubt.state == DOUBT_OPEN && (server->doubt.causes & (DOUBT_BY_COPY | DOUBT_BY_DUMP)) != 0;
 }
 
-void fsm_fork_outdate_copies(struct fsm_apply *a, struct fsm_cluster *cluster, uint64_t before)
+/* True when it had such a copy, and no fork yet. */
+static bool outdate_copy(struct fsm_apply *a, struct fsm_cluster *cluster, uint8_t server, const char *position)
 {
-    if (a->state->version < FSM_VERSION_OUTDATED_COPY) return;
-    for (uint8_t i = 0; i < cluster->servers_n; i++) {
-        struct fsm_server *s = &cluster->servers[i];
+    struct fsm_server *s = &cluster->servers[server];
 
-        if (s->state != SERVER_QUARANTINED || !phrase_has(s->reason, PHRASE_being_rebuilt)) continue;
-        if (!fsm_has_unused_copy(s)) continue;
-        uint64_t began = s->job.kind == JOB_REBUILD ? s->job.id : 0; /* A later job has overwritten it. */
-        if (began >= before || !mark(a, &s->fork, cluster->fork.at)) continue;
-        if (before == UINT64_MAX) MARK(fork_outdates_copy);
-        else MARK(fork_outdates_copy_of_former_head);
-        diverge(a, cluster, i, "its copy may have transactions that the primary site has lost");
+    if (a->state->version < FSM_VERSION_OUTDATED_COPY) return false;
+    if (s->state != SERVER_QUARANTINED || !phrase_has(s->reason, PHRASE_being_rebuilt)) return false;
+    if (!fsm_has_unused_copy(s) || !mark(a, &s->fork, position)) return false;
+    diverge(a, cluster, server, "its copy may have transactions that the primary site has lost");
+    return true;
+}
+
+void fsm_fork_outdate_copies(struct fsm_apply *a, struct fsm_cluster *cluster)
+{
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (outdate_copy(a, cluster, i, cluster->fork.at)) MARK(fork_outdates_copy);
+    }
+}
+
+/* True when a head was replaced after the copy of that server began, and is no member since. */
+static bool has_outlasted_head(const struct fsm_state *state, const struct fsm_cluster *cluster, uint8_t server)
+{
+    uint8_t place = fsm_cluster_index(state, cluster);
+    const struct fsm_plan *plans = fsm_plans_of(state, place);
+    const struct fsm_job *job = &cluster->servers[server].job;
+    uint64_t began = job->kind == JOB_REBUILD ? job->id : 0; /* Else a later job has overwritten it. */
+
+    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
+        if (p->token <= began || p->cluster != place || p->kind != PLAN_FAILOVER) continue;
+        if (p->from == p->to || p->step_at[STEP_REPOINT].us == 0) continue;
+        if (p->from == FSM_SERVER_NONE || cluster->servers[p->from].state != SERVER_MEMBER) return true;
+    }
+    return false;
+}
+
+void fsm_fork_outdate_copies_of_former_head(struct fsm_apply *a, struct fsm_cluster *cluster, const char *position)
+{
+    for (uint8_t i = 0; i < cluster->servers_n; i++) {
+        if (!has_outlasted_head(a->state, cluster, i) || !outdate_copy(a, cluster, i, position)) continue;
+        MARK(fork_outdates_copy_of_former_head);
     }
 }
 
@@ -176,6 +203,7 @@ void fsm_fork_note(struct fsm_apply *a, const struct fsm_cluster *primary, const
         if (standby->epoch == 0) mark_site(a, standby, position); /* It is a copy, of any server. */
         if (fsm_is_forked(standby) && standby->fork.at[0] == '\0') FSM_TEXT_SET(standby->fork.at, position);
         fsm_fork_leave_behind(a, standby, 0);
+        fsm_fork_outdate_copies_of_former_head(a, standby, position);
     }
 }
 

@@ -44,9 +44,10 @@ void fsm_fork_note(struct fsm_apply *a, const struct fsm_cluster *primary, const
 void fsm_fork_note_adopted(struct fsm_apply *a, const struct fsm_cluster *primary, const struct fsm_plan *plan);
 /* These servers, and the former masters and heads, miss the check of their cluster. */
 void fsm_fork_leave_behind(struct fsm_apply *a, struct fsm_cluster *cluster, fsm_set servers);
-/* A server that an agent rebuilds is no member yet, and misses the check of its site. It is copied again if its copy
- * began before the token 'before', and so may have a tail. */
-void fsm_fork_outdate_copies(struct fsm_apply *a, struct fsm_cluster *cluster, uint64_t before);
+/* The site undoes its tail. A server that an agent rebuilds is no member yet and misses that, so it is copied again. */
+void fsm_fork_outdate_copies(struct fsm_apply *a, struct fsm_cluster *cluster);
+/* The same for a copy that began under a head which has not returned: that one may have had more than 'position'. */
+void fsm_fork_outdate_copies_of_former_head(struct fsm_apply *a, struct fsm_cluster *cluster, const char *position);
 /* fsm_fork_of(), to be changed. */
 struct fsm_fork *fsm_fork_change(struct fsm_cluster *cluster, uint8_t server);
 /* RING_ACT_FORK and RING_ACT_DIVERGE. */

@@ -14,7 +14,6 @@
 #include "fsm/kinds/kind_parts.h"
 #include "fsm/salvage.h"
 #include "fsm/version.h"
-#include "lib/base/mark.h"
 
 static bool is_for_fork(const struct fsm_plan *plan)
 {
@@ -102,23 +101,9 @@ static void enact_prepare(const struct fsm_step_context *s)
     if (s->c->next == STEP_REPOINT) FSM_TEXT_SET(s->plan->target, s->c->target);
 }
 
-/* MySQL: that quarantine ends by itself, and the transactions of another site never count as errant. */
-static fsm_set find_errant(const struct fsm_step_context *s)
-{
-    fsm_set errant = 0;
-
-    if (s->cluster->flavour == FLAVOUR_MARIADB || s->a->state->version < FSM_VERSION_ERRANT_LATECOMER) return 0;
-    for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
-        if (fsm_server_is_errant(&s->cluster->servers[i])) errant |= FSM_BIT(i);
-    }
-    if (errant != 0) MARK(discard_leaves_errant_behind);
-    return errant;
-}
-
 static void leave_behind(const struct fsm_step_context *s)
 {
-    if (!fsm_is_forked(s->cluster) || is_latecomer(s)) return;
-    fsm_fork_leave_behind(s->a, s->cluster, s->c->set_aside | find_errant(s));
+    if (fsm_is_forked(s->cluster) && !is_latecomer(s)) fsm_fork_leave_behind(s->a, s->cluster, s->c->set_aside);
 }
 
 static fsm_set needs(const struct fsm_step_context *s)
@@ -159,7 +144,7 @@ static void enact_catch_up(const struct fsm_step_context *s)
     if (is_latecomer(s)) return;
     fsm_history_branch(s->a, s->cluster, fsm_salvage_of_discard(s->a->state, s->cluster, s->plan->from)->tail.after);
     leave_behind(s);
-    if (is_for_fork(s->plan)) fsm_fork_outdate_copies(s->a, s->cluster, UINT64_MAX);
+    if (is_for_fork(s->plan)) fsm_fork_outdate_copies(s->a, s->cluster);
     reign->lossless = false;
     FSM_TEXT_SET(reign->since, "");
     for (uint8_t i = 0; i < s->cluster->servers_n; i++) {
@@ -188,19 +173,6 @@ static bool is_check_current(const struct fsm_step_context *s, const struct fsm_
     return s->plan->token > s->cluster->last_forked && fsm_fork_is_settled(s->a->state, s->cluster);
 }
 
-/* The token of the last failover of the site; 0: none is listed. */
-static uint64_t find_last_failover(const struct fsm_step_context *s)
-{
-    const struct fsm_plan *plans = fsm_plans_of(s->a->state, s->plan->cluster);
-    uint64_t last = 0;
-
-    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
-        if (p->cluster != s->plan->cluster || p->kind != PLAN_FAILOVER || p->from == p->to) continue;
-        if (p->token > last) last = p->token;
-    }
-    return last;
-}
-
 static void end_check(const struct fsm_step_context *s)
 {
     struct fsm_fork *fork = fsm_fork_change(s->cluster, s->plan->from);
@@ -208,8 +180,7 @@ static void end_check(const struct fsm_step_context *s)
 
     if (fork->stage != FORK_UNCHECKED && fork->stage != FORK_UNDOING) return; /* A site failover came in between. */
     leave_behind(s);
-    /* This head may have had no tail, but the one before it, from which a copy was made. */
-    if (!is_latecomer(s)) fsm_fork_outdate_copies(s->a, s->cluster, find_last_failover(s));
+    if (!is_latecomer(s)) fsm_fork_outdate_copies_of_former_head(s->a, s->cluster, fork->at);
     if (!is_check_current(s, fork)) {
         fork->stage = FORK_UNCHECKED;
         fork->since = fsm_token_at(s->a->state, s->a->index);

@@ -69,6 +69,19 @@ static bool is_written_latecomer(const struct work *w, uint8_t server, const cha
            position_has_own(c->flavour, kept, facts_of(w, c->master)->binlog, f);
 }
 
+/* S5: in a site that has been primary they would pass for a part of the tail, and be undone. */
+static bool was_written_as_standby(const struct work *w, uint8_t server, const char *has)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_fork *fork = fsm_fork_of(c, server);
+    char known[FSM_GTID_SIZE];
+    if (server == c->master || fork->was_primary || c->site.brought[0] == '\0') return false;
+    if (!TEXT_COPY(known, fork->at) || !position_add(c->flavour, known, c->site.brought)) return false;
+    if (!position_has_own(c->flavour, has, known, facts_of(w, server))) return false;
+    MARK(fork_latecomer_written_as_standby);
+    return true;
+}
+
 void fork_judge(const struct work *w, uint8_t server, struct fork_verdict *verdict)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -83,7 +96,8 @@ void fork_judge(const struct work *w, uint8_t server, struct fork_verdict *verdi
     }
     bool is_rewound = verdict->has_tail || server != w->cluster->master;
     verdict->obstacle = is_read ? find_obstacle(w, server, has, is_rewound) : "its position cannot be read";
-    if (verdict->obstacle != NULL || !is_written_latecomer(w, server, verdict->kept)) return;
+    if (verdict->obstacle != NULL) return;
+    if (!is_written_latecomer(w, server, verdict->kept) && !was_written_as_standby(w, server, has)) return;
     MARK(fork_latecomer_written);
     verdict->obstacle = "it has transactions of its own that the head of its site lacks";
 }

@@ -18,6 +18,7 @@
 #include "plan/due/returning.h"
 #include "plan/due/saving.h"
 #include "plan/evidence.h"
+#include "plan/rules/choose.h"
 #include "plan/rules/head.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/ring.h"
@@ -335,6 +336,17 @@ static bool is_left_behind(const struct work *w, uint8_t server)
     return !has_no_tail(w) && stopped_is_spared(w, server);
 }
 
+/* MySQL: such a quarantine ends by itself, and the transactions of another site never count as errant. */
+static bool is_errant_with_tail(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (!is_for_fork(w) || !traits_of(w->cluster)->has_gtid_sets) return false;
+    if (!fsm_server_is_errant(&w->cluster->servers[server])) return false;
+    if (!has_no_tail(w)) return true; /* It still replicates, so it gets the tail of its head. */
+    if (!work_reads(w, server) || evidence_feed(w->cluster, f) == NULL) return true;
+    return position_has_others(choose_received(w, server), facts_of(w, w->plan->from)->executed, f);
+}
+
 static void advance(struct work *w, enum fsm_step next, fsm_set left_behind)
 {
     struct fsm_cmd_plan_step *step = work_advance(w, next);
@@ -359,6 +371,10 @@ static void walk(struct work *w, enum fsm_step next)
         return;
     }
     for (uint8_t i = 0; i < w->cluster->servers_n && !is_latecomer(w); i++) {
+        if (is_errant_with_tail(w, i)) {
+            MARK(discard_leaves_errant_behind);
+            lost |= FSM_BIT(i);
+        }
         if (i == w->plan->from || w->cluster->servers[i].state != SERVER_MEMBER) continue;
         /* FOLLOW would discard a relay log that has not been judged yet. */
         bool is_unread = is_for_fork(w) && !work_is_read_after(w, i, work_step_ms(w));
