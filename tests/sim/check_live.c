@@ -595,6 +595,19 @@ static bool has_acker(const struct check_site *cs, const struct fsm_cluster *c)
     return false;
 }
 
+/* A candidate outside the core runs, and was asked to open without an acker. To release the commits of the old master
+ * could make two masters (A8). */
+static bool may_write_alone_outside(const struct check_site *cs, const struct fsm_cluster *c)
+{
+    for (const struct fsm_reign *r = c->reigns; r < c->reigns + c->reigns_n; r++) {
+        if (!r->opened || r->epoch <= c->epoch || r->loss_accepted || r->k != 0) continue;
+        if (is_up(cs, r->master) || !runs(cs, r->master)) continue;
+        MARK(sim_candidate_may_write_alone);
+        return true;
+    }
+    return false;
+}
+
 /* A prefer-lossless master takes writes whatever becomes of its ackers; a lossless one as long as k of them
  * follow. */
 static void check_flow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
@@ -606,6 +619,7 @@ static void check_flow(struct check_site *cs, const struct fsm_state *state, con
     bool is_replaced = plan && plan->kind == PLAN_FAILOVER;
     bool can_flow = c->durability != DURABILITY_LOSSLESS || has_acker(cs, c);
     bool is_amiss = is_stalled && can_flow && !is_replaced && !mysqld_is_full(cs->site->servers[c->master]);
+    is_amiss = is_amiss && !may_write_alone_outside(cs, c);
     if (!lasts(cs, &cs->stalled_since_us, is_amiss, FLOW_US) || is_young_leader(cs)) return;
     struct word word;
     if (ask(cs, &word))
