@@ -518,6 +518,16 @@ static bool choose_target(const struct work *w, struct revoke *r, bool with_mast
     return r->is_closed && revoke_choose_target(w, r, true, to, holder) && !head_would_lack_due(w, r->target);
 }
 
+/* True when the stopped ackers have all that was acknowledged, so that no other relay log matters. */
+static bool ackers_have_all(const struct work *w, enum fsm_fence fence)
+{
+    if (fence != FENCE_F1_ACKS_REVOKED || w->plan->accept_loss) return false;
+    for (const struct fsm_reign *r = w->cluster->reigns; r < w->cluster->reigns + w->cluster->reigns_n; r++) {
+        if (!r->lossless || r->loss_accepted) return false;
+    }
+    return true;
+}
+
 /* Ends the step: all evidence is there. */
 static void end_revoke(struct work *w, struct revoke *r, uint8_t to)
 {
@@ -526,6 +536,12 @@ static void end_revoke(struct work *w, struct revoke *r, uint8_t to)
     if (!choose_target(w, r, is_master_a_source(w, r, fence, to), to, &holder)) {
         wait_for_target(w, r);
         return;
+    }
+    /* MySQL would not follow without executing that relay log. */
+    bool can_follow = traits_of(w->cluster)->restart_forgets_received;
+    if ((r->unsaved & ~r->ackers) != 0 && can_follow && ackers_have_all(w, fence)) {
+        MARK(revoke_keeps_stuck_replica);
+        r->unsaved &= r->ackers;
     }
     r->unsaved |= find_lost_with_backlog(w, r);
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_APPLY);
