@@ -531,12 +531,21 @@ static bool has_acker_to_try(const struct work *w)
     return work_step_ms(w) < FAILOVER_ACKER_MS && (o == NULL || o->error[0] == '\0');
 }
 
+/* True when the candidate refuses the only replica that could acknowledge, as for purged binary logs. */
+static bool refuses_only_acker(const struct work *w)
+{
+    uint8_t acker = awaited_acker(w);
+    return acker != FSM_SERVER_NONE && failover_is_refused(w, acker, VERB_FOLLOW) && is_needed(w, acker);
+}
+
 /* A lossless cluster waits until an acker acknowledges. But perhaps no acker ever reaches this candidate, though the
  * leader does: then the next plan tries another candidate (choose_candidate). */
 static bool fail_unfollowed(struct work *w)
 {
     int64_t since_ms = unfollowed_ms(w);
-    if (!needs_acker(w) || since_ms < UNFOLLOWED_MS) return false;
+    if (!needs_acker(w)) return false;
+    bool yields_at_once = w->plan->from != w->plan->to && refuses_only_acker(w) && is_master_back(w);
+    if (since_ms < UNFOLLOWED_MS && !yields_at_once) return false;
     if (w->plan->by_operator && !reopen_may_begin(w)) return false;
     if (w->plan->step_at[STEP_PROMOTE].us == 0 || !has_other_way(w)) return false;
     /* This leader may reach ackers that the last one did not (L3). */
@@ -546,6 +555,7 @@ static bool fail_unfollowed(struct work *w)
         return false;
     }
     MARK(candidate_unfollowed);
+    if (since_ms < UNFOLLOWED_MS) MARK(refused_acker_yields_to_master);
     if (w->plan->by_operator) MARK(operator_candidate_unfollowed);
     uint8_t acker = awaited_acker(w);
     WORK_FAIL(w, none_attaches, work_name(w, w->plan->to), work_name(w, acker), attaching_error(w, acker));
@@ -638,6 +648,12 @@ static void wait_for_acker(struct work *w, enum verb_kind kind)
         }
         WORK_WHY(w, "%s needs %s as semi-sync replica: bring it back. If it cannot return, apply prefer-lossless: "
                     "commits are then unprotected", work_name(w, to), work_name(w, acker));
+        return;
+    }
+    if (refuses_only_acker(w)) {
+        MARK(candidate_refuses_only_acker);
+        WORK_WHY(w, "%s needs %s as semi-sync replica, and refuses it. To go on with unprotected commits, apply "
+                    "prefer-lossless. Cause: %s", work_name(w, to), work_name(w, acker), attaching_error(w, acker));
         return;
     }
     const struct verb_outcome *o = work_outcome(w, acker, attaching_verb(w, acker));
