@@ -61,7 +61,7 @@ static bool has_more(const struct work *w, const struct fsm_channel *channel)
     char own[FSM_GTID_SIZE];
     if (w->plan->from == w->plan->to) return has_row_of_candidate(w, channel); /* It has all that it sent itself. */
     if (has_more_of_former_site(w, channel)) return true;
-    if (!ring_part(w->in->state, ring_one(w->in->cluster), channel->received, own)) return false;
+    if (!ring_own_part(w, channel->received, w->plan->target, own)) return false;
     return !position_contains(w->cluster->flavour, w->plan->target, own);
 }
 
@@ -228,7 +228,7 @@ static bool has_all_of_reader(const struct work *w, const struct reader *r)
     char executed[FSM_GTID_SIZE], own[FSM_GTID_SIZE];
     if (master == NULL || is_reader_applying(w, r)) return false;
     ring_executed(w->cluster, master, executed);
-    if (!ring_part(w->in->state, ring_one(w->in->cluster), executed, own)) return false;
+    if (!ring_own_part(w, executed, w->plan->target, own)) return false;
     ring_executed(w->cluster, facts_of(w, w->plan->to), executed);
     return position_contains(w->cluster->flavour, executed, own);
 }

@@ -436,6 +436,23 @@ static bool was_promoted_since(const struct work *w, const struct fsm_plan *end,
     return false;
 }
 
+bool overrun_has_promoted_removed(const struct work *w, const struct fsm_plan *since)
+{
+    FOR_EACH_PLAN(w, p) {
+        if (p->token >= since->token && fsm_plan_is_promotion(p) && p->to == FSM_SERVER_NONE) return true;
+    }
+    return false;
+}
+
+static bool has_more_of_removed(const struct work *w, const char *position, const struct fsm_plan *end)
+{
+    char part[FSM_GTID_SIZE];
+    if (!ring_removed_part(w, position, end->target, part)) return false;
+    if (position_contains(w->cluster->flavour, end->target, part) || overrun_has_promoted_removed(w, end)) return false;
+    MARK(overrun_has_tail_of_removed);
+    return true;
+}
+
 /* Not only of the replaced master: its successor may also lack writes of the one before, as just after a switchover. */
 static bool has_more_of_others(const struct work *w, const char *position, const struct fsm_plan *end)
 {
@@ -444,7 +461,7 @@ static bool has_more_of_others(const struct work *w, const char *position, const
         if (!position_is_own(c->flavour, position, end->target, c->servers[i].server_id)) continue;
         if (i != c->master && !was_promoted_since(w, end, i)) return true; /* Else they may be new: has_old_ones(). */
     }
-    return false;
+    return has_more_of_removed(w, position, end);
 }
 
 /* A switchover leaves no tail, but its old master may be written to before it follows. Without a channel those writes

@@ -41,6 +41,8 @@ uint8_t overrun_find_old_author_for_reader(const struct work *w, const char *rec
 /* True when a failover before the token 'before' has promoted a replica that lagged so far that it lacked the end of an
  * earlier reign of 'server'. */
 bool overrun_has_lost_earlier_reign(const struct work *w, uint8_t server, uint64_t before);
+/* True when that plan, or a later one, has promoted a server that was removed since. */
+bool overrun_has_promoted_removed(const struct work *w, const struct fsm_plan *since);
 /* MariaDB: true when what it has of an old master takes the numbers of what the masters since have written, so that it
  * seems to have that, and another replica really has some of it. */
 bool overrun_hides_present_reign(const struct work *w, uint8_t server);

@@ -18,6 +18,11 @@
  * (on MariaDB: the domains in which one of them wrote last); all others. */
 bool ring_part(const struct fsm_state *state, ring_set clusters, const char *position, char part[FSM_GTID_SIZE]);
 bool ring_rest(const struct fsm_state *state, ring_set clusters, const char *position, char rest[FSM_GTID_SIZE]);
+/* What a server that was removed from w's cluster may have written: the state does not know its author, and 'history',
+ * a position of that cluster, has the same domain or UUID. */
+bool ring_removed_part(const struct work *w, const char *position, const char *history, char part[FSM_GTID_SIZE]);
+/* That, and what its present servers have written. */
+bool ring_own_part(const struct work *w, const char *position, const char *history, char part[FSM_GTID_SIZE]);
 /* All that a server has executed; and that with the relay logs of its links that it can still execute. */
 void ring_executed(const struct fsm_cluster *cluster, const struct view_facts *facts, char all[FSM_GTID_SIZE]);
 void ring_received(const struct fsm_cluster *cluster, const struct view_facts *facts, char all[FSM_GTID_SIZE]);

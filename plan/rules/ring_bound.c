@@ -74,6 +74,5 @@ bool ring_is_bounded(const struct work *w, uint8_t reader, const struct fsm_chan
     char own[FSM_GTID_SIZE];
     if (channel->at_most[0] == '\0' || !text_equal(channel->source.cluster, w->cluster->name)) return false;
     if (may_receive(w, reader, channel)) return false;
-    return ring_part(w->in->state, ring_one(w->in->cluster), channel->at_most, own) &&
-           position_contains(w->cluster->flavour, position, own);
+    return ring_own_part(w, channel->at_most, position, own) && position_contains(w->cluster->flavour, position, own);
 }

@@ -1,4 +1,5 @@
 /* Positions in a ring, divided by the clusters that wrote them: ring.h. PURE. */
+#include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/rules/ring.h"
 
@@ -61,6 +62,44 @@ bool ring_rest(const struct fsm_state *state, ring_set clusters, const char *pos
     bool has_domains = traits_of_flavour(flavour_of(state, clusters))->has_gtid_domains;
     return has_domains ? divide_pos(state, clusters, false, position, rest)
                        : divide_set(state, clusters, false, position, rest);
+}
+
+/* Reduces 'position' to the domains or UUIDs that 'other' has too. */
+static bool keep_shared(enum fsm_flavour flavour, char position[FSM_GTID_SIZE], const char *other)
+{
+    if (traits_of_flavour(flavour)->has_gtid_domains) {
+        struct gtid_pos pos, theirs;
+        uint16_t n = 0;
+        if (gtid_pos_parse(&pos, position) != 0 || gtid_pos_parse(&theirs, other) != 0) return false;
+        for (uint16_t i = 0; i < pos.n; i++) {
+            if (gtid_pos_last(&theirs, pos.d[i].domain) != NULL) pos.d[n++] = pos.d[i];
+        }
+        pos.n = n;
+        return gtid_pos_set(&pos, position, FSM_GTID_SIZE);
+    }
+    struct gtid_set set, theirs, unshared;
+    if (gtid_set_parse(&set, position) != 0 || gtid_set_parse(&theirs, other) != 0) return false;
+    gtid_set_copy(&unshared, &set);
+    gtid_set_drop_uuids(&unshared, &theirs);
+    gtid_set_drop_uuids(&set, &unshared);
+    return gtid_set_set(&set, position, FSM_GTID_SIZE);
+}
+
+bool ring_removed_part(const struct work *w, const char *position, const char *history, char part[FSM_GTID_SIZE])
+{
+    part[0] = '\0';
+    if (w->cluster->removals == 0) return true;
+    return ring_rest(w->in->state, ring_around(w->in->state, w->in->cluster), position, part) &&
+           keep_shared(w->cluster->flavour, part, history);
+}
+
+bool ring_own_part(const struct work *w, const char *position, const char *history, char part[FSM_GTID_SIZE])
+{
+    char removed[FSM_GTID_SIZE];
+    if (!ring_part(w->in->state, ring_one(w->in->cluster), position, part)) return false;
+    if (!ring_removed_part(w, position, history, removed) || removed[0] == '\0') return true;
+    MARK(ring_counts_removed_author);
+    return position_add(w->cluster->flavour, part, removed);
 }
 
 void ring_executed(const struct fsm_cluster *cluster, const struct view_facts *facts, char all[FSM_GTID_SIZE])

@@ -144,15 +144,6 @@ static uint8_t find_reuse(const struct work *w, const struct work *from, const s
     return author != FSM_SERVER_NONE ? author : overrun_find_old_author_for_reader(from, has);
 }
 
-/* True when that failover, or a later promotion, was of a server that has been removed since. */
-static bool has_promoted_removed(const struct work *from, const struct fsm_plan *failover)
-{
-    FOR_EACH_PLAN(from, p) {
-        if (p->token >= failover->token && fsm_plan_is_promotion(p) && p->to == FSM_SERVER_NONE) return true;
-    }
-    return false;
-}
-
 /* MariaDB: as is_beyond_failover(), for a former master that has been removed, so that its server_id is not known. */
 static bool is_beyond_by_removed(const struct work *from, const struct view_facts *master, const char *has)
 {
@@ -163,7 +154,8 @@ static bool is_beyond_by_removed(const struct work *from, const struct view_fact
     if (last == NULL || fsm_server_with_id(c, last->server) != FSM_SERVER_NONE) return false;
     FOR_EACH_PLAN(from, p) {
         if (p->kind != PLAN_FAILOVER || (p->step != STEP_REPOINT && p->step != STEP_DONE)) continue;
-        if (!position_is_ahead(c->flavour, has, p->target, last->server) || has_promoted_removed(from, p)) continue;
+        if (!position_is_ahead(c->flavour, has, p->target, last->server)) continue;
+        if (overrun_has_promoted_removed(from, p)) continue;
         MARK(ring_reader_has_tail_of_removed);
         return true;
     }
@@ -239,6 +231,7 @@ static bool has_tail_of(const struct work *w, const struct work *from, const cha
     for (uint8_t i = 0; i < from->cluster->servers_n; i++) {
         if (is_beyond_failover(w, from, i, has)) return true;
     }
+    if (from->in->view != NULL && is_beyond_by_removed(from, find_master(from), has)) return true;
     return overrun_find_reuse(from, has, has) != FSM_SERVER_NONE;
 }
 
