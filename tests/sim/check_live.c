@@ -289,14 +289,15 @@ static bool is_excused(const struct check_site *cs, const struct fsm_cluster *c,
     return waits_for_acker(cs, c, plan) || waits_for_stranger(cs, plan);
 }
 
-/* True while a site failover waits for a head whose applier is blocked: its backlog may be the last copy (G4). */
+/* True while a site failover waits for a head whose applier is blocked or slow: its backlog may be the last copy (G4). */
 static bool waits_for_head(const struct check_site *cs, const struct fsm_plan *plan)
 {
     if (plan->kind != PLAN_SITE_FAILOVER || plan->step != STEP_CATCH_UP) return false;
     for (unsigned i = 0; i < cs->check->world->sites_n; i++) {
         const struct check_site *other = &cs->check->sites[i];
         if (other == cs || other->master >= other->site->servers_n) continue;
-        if (!mysqld_is_applier_held(other->site->servers[other->master])) continue;
+        const struct mysqld *head = other->site->servers[other->master];
+        if (!mysqld_is_applier_held(head) && !mysqld_has_slow_disk(head)) continue;
         MARK(sim_waits_for_held_head);
         return true;
     }

@@ -360,6 +360,11 @@ void mysqld_slow_disk(struct mysqld *m, uint32_t extra_us)
     m->slow_us = extra_us;
 }
 
+bool mysqld_has_slow_disk(const struct mysqld *m)
+{
+    return m->slow_us != 0;
+}
+
 void mysqld_write_errant(struct mysqld *m, uint64_t write_id)
 {
     struct mysqld_trx t = {.domain = m->now.domain_id, .server = m->now.server_id, .id = write_id,

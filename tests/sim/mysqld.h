@@ -103,6 +103,7 @@ void mysqld_hold_applier(struct mysqld *m, bool is_held);
 bool mysqld_is_applier_held(const struct mysqld *m);
 /* Storage: each fsync takes 'extra_us' longer. */
 void mysqld_slow_disk(struct mysqld *m, uint32_t extra_us);
+bool mysqld_has_slow_disk(const struct mysqld *m);
 /* The disk of the binary log stalls, or is full, for so long: commits take their GTIDs and hang. */
 void mysqld_hang_log(struct mysqld *m, int64_t for_us, bool is_full);
 /* For how long a commit has hung there; 0: none does. */
