@@ -115,6 +115,12 @@ static enum fsm_code check_follows(const struct work *to, struct text *why)
                   head_problem(to));
         return FSM_UNSAFE;
     }
+    for (uint8_t i = 0; i < to->cluster->servers_n; i++) {
+        if (!fsm_set_has(work_reign(to)->ackers, i) || evidence_self(to->in->view, i)->accounts[0] == '\0') continue;
+        text_addf(why, "%s refuses an account of Regent, so %s could not be made writable with it: see regent status",
+                  work_name(to, i), to->cluster->name);
+        return FSM_UNSAFE;
+    }
     channel_report(to->in, fsm_site_channel(to->cluster), &channel);
     if (!channel.is_well) {
         text_addf(why, "the channel to %s does not run: %s", to->cluster->name, channel.problem);

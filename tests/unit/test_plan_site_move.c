@@ -181,10 +181,13 @@ static void no_switchover_to_a_head_that_would_not_get_the_virtual_ip(void **arg
     client_answer_fini(&answer);
 }
 
-static void a_head_that_refuses_an_account_takes_over_only_by_a_failover(void **arg)
+static void a_site_that_refuses_an_account_takes_over_only_by_a_failover(void **arg)
 {
     struct text dry = TEXT_ON(said);
     (void)arg;
+    (void)TEXT_COPY(views[WEST].managers[0].servers[ACKER].accounts, "control account");
+    assert_int_equal(plan_operator_site_switchover(&in, WEST, 0, &x->command, &dry), FSM_UNSAFE);
+    assert_non_null(strstr(said, "refuses an account of Regent, so west could not be made writable"));
     (void)TEXT_COPY(views[WEST].managers[0].servers[MASTER].accounts, "control account");
     assert_int_equal(plan_operator_site_switchover(&in, WEST, 0, &x->command, &dry), FSM_UNSAFE);
     assert_non_null(strstr(said, "cannot be the master of west: it refuses an account"));
@@ -960,7 +963,7 @@ int main(void)
         TEST(the_old_writes_of_a_converted_site_make_it_no_donor),
         TEST(a_diverged_site_is_behind_by_an_unknown_number),
         TEST(no_switchover_to_a_head_that_would_not_get_the_virtual_ip),
-        TEST(a_head_that_refuses_an_account_takes_over_only_by_a_failover),
+        TEST(a_site_that_refuses_an_account_takes_over_only_by_a_failover),
         TEST(a_failover_records_what_was_not_sent),
         TEST(a_failover_to_a_diverged_site_records_no_number),
         TEST(a_write_on_the_standby_does_not_count_as_received),
