@@ -33,6 +33,18 @@ static bool is_only_behind(const struct work *w, const struct work *from, uint8_
     return position_contains(w->cluster->flavour, facts_of(from, source)->binlog, part);
 }
 
+/* True when the channel was pointed at that server since it last worked. */
+static bool was_tried(const struct work *w, const struct fsm_channel *channel, uint32_t server_id)
+{
+    uint64_t worked = 0, tried = 0;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_LINK || !text_equal(p->link.channel, channel->spec.name)) continue;
+        if (p->state == PLAN_STATE_FINISHED && p->token > worked) worked = p->token;
+        if (p->link.source.server_id == server_id && p->token > tried) tried = p->token;
+    }
+    return tried > worked;
+}
+
 uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *channel, const struct work *from,
                            uint8_t best, fsm_set senders)
 {
@@ -51,6 +63,12 @@ uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *chann
     MARK(channel_needs_stand_in);
     for (uint8_t i = now == best ? 0 : now + 1; i < from->cluster->servers_n; i++) {
         if (i != best && fsm_set_has(senders, i)) return i;
+    }
+    for (uint8_t i = 0; i < from->cluster->servers_n; i++) { /* It was away when it had its turn. */
+        if (i == now || !fsm_set_has(senders, i)) continue;
+        if (was_tried(w, channel, from->cluster->servers[i].server_id)) continue;
+        MARK(channel_tries_returned_server);
+        return i;
     }
     return now;
 }
