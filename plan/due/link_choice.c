@@ -129,6 +129,13 @@ static bool keeps_sending(const struct work *f, uint8_t server)
     return !repair_is_lost(f, server) && !(is_halted && f->cluster->plan == 0);
 }
 
+/* It still acknowledges, so the master goes on with writes that it does not pass on. */
+static bool has_stopped_applier(const struct work *f, uint8_t acker)
+{
+    const struct view_channel *feed = work_reads(f, acker) ? evidence_feed(f->cluster, facts_of(f, acker)) : NULL;
+    return feed != NULL && feed->io == VIEW_IO_YES && !feed->applier && f->cluster->plan == 0;
+}
+
 /* 'now': the present source, if it is of this cluster. FSM_SERVER_NONE: no server can send at the moment. */
 static uint8_t choose_server(const struct work *f, const char *declared, uint8_t now)
 {
@@ -145,6 +152,10 @@ static uint8_t choose_server(const struct work *f, const char *declared, uint8_t
         if (fsm_set_has(ackers, i) && can_send(f, i)) return i;
     }
     if (!can_send(f, from->master)) return FSM_SERVER_NONE;
+    if (fsm_site_is_in_set(from) && work_select(f, ackers, has_stopped_applier) != 0) { /* G5, as for one that lags. */
+        MARK(standby_passes_stopped_acker);
+        return from->master;
+    }
     /* Only a new primary site reads a standby, and no client can write until it has all that the head has. */
     if (!may_read_master && fsm_site_is_standby(from)) MARK(donor_head_stands_in_for_acker);
     return may_read_master || fsm_site_is_standby(from) ? from->master : FSM_SERVER_NONE;

@@ -71,8 +71,11 @@ bool link_is_cut_off(const struct work *w)
     if (link == NULL) return false;
     if (link->io == VIEW_IO_NO) return w->plan != NULL && text_equal(w->plan->verdict, LINK_SOURCE_SILENT);
     if (link->io != VIEW_IO_CONNECTING || !link->applier) return false;
-    if (link->io_errno != 0 && link->io_errno / 1000 != 2) return false; /* Not the network: its source has answered. */
-    return link->idle_ms >= (int64_t)w->cluster->timeout_ms + SILENT_MS;
+    bool is_kept_out = passing_is_login_refused(link->io_errno) || link->io_errno == PASSING_TOO_MANY_CONNECTIONS;
+    if (link->io_errno != 0 && link->io_errno / 1000 != 2 && !is_kept_out) return false; /* 2xxx: the network. */
+    if (link->idle_ms < (int64_t)w->cluster->timeout_ms + SILENT_MS) return false;
+    if (is_kept_out) MARK(standby_is_kept_out_by_source);
+    return true;
 }
 
 static bool is_to_leave_silent_source(const struct work *w)
