@@ -129,7 +129,7 @@ static bool keeps_sending(const struct work *f, uint8_t server)
     return !repair_is_lost(f, server) && !(is_halted && f->cluster->plan == 0);
 }
 
-/* It still acknowledges, so the master goes on with writes that it does not pass on. */
+/* It still acknowledges, so the master takes writes that it does not pass on. */
 static bool has_stopped_applier(const struct work *f, uint8_t acker)
 {
     const struct view_channel *feed = work_reads(f, acker) ? evidence_feed(f->cluster, facts_of(f, acker)) : NULL;

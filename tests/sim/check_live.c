@@ -289,7 +289,7 @@ static bool is_excused(const struct check_site *cs, const struct fsm_cluster *c,
     return waits_for_acker(cs, c, plan) || waits_for_stranger(cs, plan);
 }
 
-/* True while a site failover waits for a head whose applier is blocked or slow: its backlog may be the last copy (G4). */
+/* True while a site failover waits for a blocked or slow head: its backlog may be the last copy (G4). */
 static bool waits_for_head(const struct check_site *cs, const struct fsm_plan *plan)
 {
     if (plan->kind != PLAN_SITE_FAILOVER || plan->step != STEP_CATCH_UP) return false;
