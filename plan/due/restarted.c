@@ -260,9 +260,19 @@ void restarted_begin_anyway(struct work *w)
     if (!repair_pauses(w, PLAN_REOPEN, w->cluster->master, RETRY_MS, true)) propose(w);
 }
 
+/* An acker whose applier has stopped on an error still acknowledges, but sends the readers nothing. */
+static bool has_better_acker(const struct work *w)
+{
+    if (ackers_working(w) == 0 || attach_sound_ackers(w) != 0) return false;
+    if (fsm_set_has(ackers_working(w), find_acker(w)) || find_acker(w) == FSM_SERVER_NONE) return false;
+    MARK(return_replaces_broken_acker);
+    return true;
+}
+
 bool restarted_lacks_acker(const struct work *w)
 {
     const struct view_facts *f = facts_of(w, w->cluster->master);
+    if (f->source_enabled && has_better_acker(w)) return true;
     if (f->source_enabled) return f->source_clients == 0 || f->source_clients < f->mysql.acks_n;
     if (find_acker(w) != FSM_SERVER_NONE) return true;
     /* Its readers turn to the master only once it is committed that no replica acknowledges. */
