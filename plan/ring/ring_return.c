@@ -6,6 +6,7 @@
  * First DISCARDING, if so chosen (kind_discard.c). CATCHING_UP: the closed
  * master gets its ackers and its links, and executes what it has missed. OPENING: its readers leave their detours; then
  * it opens. Each stage waits without a limit and says for what: the ring works without this cluster. */
+#include "lib/base/mark.h"
 #include "model/position.h"
 #include "plan/channels.h"
 #include "plan/evidence.h"
@@ -78,6 +79,16 @@ static const struct fsm_channel *find_lagging(const struct work *w)
     return NULL;
 }
 
+/* Its detour has ended, and it is a broken channel like any other. Only an operator starts that applier. */
+static bool is_back_and_broken(const struct work *w, uint8_t reader, const struct fsm_channel *channel)
+{
+    const struct view_channel *link = ring_link(ring_master(w, reader), channel);
+    if (link == NULL || link->sql_errno == 0 || link->io != VIEW_IO_YES) return false;
+    if (link->source_server_id != channel->source.server_id) return false;
+    MARK(return_passes_broken_reader);
+    return true;
+}
+
 static const struct fsm_channel *find_away(const struct work *w)
 {
     const struct fsm_state *state = w->in->state;
@@ -86,7 +97,8 @@ static const struct fsm_channel *find_away(const struct work *w)
         for (const struct fsm_channel *ch = to->channels; fsm_cluster_reads(to) && ch < to->channels + to->channels_n;
              ch++) {
             if (ch->is_leaving || !text_equal(ch->spec.from, w->cluster->name)) continue;
-            if (!text_equal(ch->source.cluster, w->cluster->name) || ch->linked_s == 0) return ch;
+            if (!text_equal(ch->source.cluster, w->cluster->name)) return ch;
+            if (ch->linked_s == 0 && !is_back_and_broken(w, c, ch)) return ch;
         }
     }
     return NULL;
