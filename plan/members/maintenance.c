@@ -100,6 +100,20 @@ bool maintenance_can_judge(const struct plan_input *input)
     return w.cluster->plan == 0 && (traits_of(w.cluster)->has_sql_nodes || !stopped_is_pending(&w));
 }
 
+/* Why the master could not be made writable after a restart; NULL: no reason is known. */
+static const char *find_restart_problem(const struct work *w)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    if (ackers_are_too_few(w, w->cluster->master, 0)) {
+        return "too few replicas could acknowledge after a restart, so it would stay read-only: repair one first, or "
+               "apply prefer-lossless";
+    }
+    /* A6: it would reconnect by itself, and Regent could neither use nor stop it. */
+    if (reign == NULL || work_select(w, reign->ackers, attach_is_refused) == 0) return NULL;
+    return "a semi-sync replica refuses the control account, so the master would stay read-only after a restart: "
+           "repair that account first (see regent status)";
+}
+
 const char *maintenance_judge(const struct plan_input *input, struct fsm_cmd_maintenance *command)
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
@@ -113,11 +127,7 @@ const char *maintenance_judge(const struct plan_input *input, struct fsm_cmd_mai
     if (w.cluster->epoch == 0) return NULL;
     bool is_master = server == w.cluster->master;
     if (is_master && fsm_is_in_place(w.cluster)) return NULL;
-    if (is_master && command->is_in_place) {
-        if (!work_reads(&w, server) || !ackers_are_too_few(&w, server, 0)) return NULL;
-        return "too few replicas could acknowledge after a restart, so it would stay read-only: repair one first, or "
-               "apply prefer-lossless";
-    }
+    if (is_master && command->is_in_place) return work_reads(&w, server) ? find_restart_problem(&w) : NULL;
     if (!is_master && !w.cluster->replicas_from_backup && has_followers(&w, server)) {
         return "another server replicates from it: let that one follow the master, or put it into maintenance first";
     }
