@@ -405,18 +405,18 @@ static bool has_failed(const struct work *w, uint8_t server)
     return true;
 }
 
-static bool is_failed_fetch(const struct work *w, const struct fsm_plan *p)
+static bool has_failed_for(const struct work *w, const struct fsm_plan *p, enum phrase reason)
 {
     if (p->kind != PLAN_FAILOVER || p->state != PLAN_STATE_FAILED) return false;
     if (p->epoch <= w->cluster->epoch || has_master_continued(w, p)) return false; /* That was another outage. */
-    return phrase_has(p->reason, PHRASE_cannot_fetch);
+    return phrase_has(p->reason, reason);
 }
 
 unsigned choose_failed_fetches_n(const struct work *w, uint8_t holder)
 {
     unsigned n = 0;
     FOR_EACH_PLAN(w, p) {
-        n += p->step == STEP_CATCH_UP && p->holder == holder && is_failed_fetch(w, p);
+        n += p->step == STEP_CATCH_UP && p->holder == holder && has_failed_for(w, p, PHRASE_cannot_fetch);
     }
     return n;
 }
@@ -425,7 +425,13 @@ unsigned choose_failed_turns_n(const struct work *w, uint8_t server)
 {
     unsigned n = 0;
     FOR_EACH_PLAN(w, p) {
-        if (p->to != server || !is_failed_fetch(w, p)) continue;
+        if (p->to != server) continue;
+        /* Where one acker is enough, that plan has tried each replica, and another candidate has no more choice. */
+        if (w->cluster->acks_n > 1 && has_failed_for(w, p, PHRASE_none_attaches)) {
+            MARK(choose_counts_unfollowed_turn);
+            n++;
+        }
+        if (!has_failed_for(w, p, PHRASE_cannot_fetch)) continue;
         n += p->step == STEP_PROMOTE || (p->holder != FSM_SERVER_NONE && work_reads(w, p->holder));
     }
     return n;
@@ -463,7 +469,7 @@ static bool have_kept_pace(const struct work *w, uint8_t a, uint8_t b)
            position_lacks(w->cluster->flavour, choose_received(w, b), choose_received(w, a)) <= BEHIND_MAX;
 }
 
-/* Else two candidates that do not reach the holder would alternate for ever. */
+/* Else two candidates that do not reach the holder, or each other, would alternate for ever. */
 static bool has_turn_before(const struct work *w, uint8_t server, uint8_t other)
 {
     if (choose_failed_turns_n(w, server) >= choose_failed_turns_n(w, other)) return false;
@@ -712,6 +718,8 @@ static bool is_preferred_acker(const struct fsm_cluster *cluster, uint8_t server
 
 static bool is_better_acker(const struct work *w, uint8_t to, uint8_t server, uint8_t than)
 {
+    bool refuses = evidence_self(w->in->view, server)->refuses_control;
+    if (refuses != evidence_self(w->in->view, than)->refuses_control) return !refuses; /* It might never leave A. */
     bool is_sound = doubt_problem(w, server) == NULL;
     if (is_sound != (doubt_problem(w, than) == NULL)) return is_sound; /* S9: it could not be promoted. */
     bool is_healthy = is_healthy_acker(w, server);

@@ -159,6 +159,33 @@ static void replica_that_refuses_the_control_account_is_left_out_where_commits_c
     assert_true(w->servers[DB1].source_enabled); /* That one has never left A. */
 }
 
+/* Without that refusal the failover takes DB3. */
+static void failover_passes_over_an_acker_that_refuses_the_control_account(void **state)
+{
+    (void)state;
+    declare(4, DURABILITY_LOSSLESS);
+    world_cluster(w)->acks_n = 0;
+    run(5000);
+    w->servers[DB3].refuses_control = true;
+    lose(DB1);
+    run(10000);
+    assert_reign(DB2, 1, A4);
+}
+
+static void master_is_not_restarted_in_place_beside_an_acker_that_refuses_the_control_account(void **state)
+{
+    struct fsm_cmd_maintenance in_place = {
+        .cluster = "shop", .server = "db1", .act = MAINTENANCE_ON, .for_s = 60, .is_in_place = true};
+    (void)state;
+    begin(4, DURABILITY_LOSSLESS);
+    world_input(w, &input, outcomes);
+    assert_null(maintenance_judge(&input, &in_place));
+    w->servers[DB3].refuses_control = true;
+    run(1000);
+    world_input(w, &input, outcomes);
+    assert_non_null(strstr(maintenance_judge(&input, &in_place), "refuses the control account"));
+}
+
 static void slow_spare_does_not_hold_back_the_proof(void **state)
 {
     (void)state;
@@ -663,6 +690,8 @@ int main(void)
         T(replica_that_refuses_the_control_account_is_a_last_resort),
         T(replica_that_refuses_the_control_account_is_left_out_where_commits_can_do_without),
         T(replica_that_refuses_the_control_account_frees_no_acker_for_maintenance),
+        T(failover_passes_over_an_acker_that_refuses_the_control_account),
+        T(master_is_not_restarted_in_place_beside_an_acker_that_refuses_the_control_account),
         T(slow_spare_does_not_hold_back_the_proof),
         T(switchover_keeps_k),
         T(switchover_is_undone_when_a_partner_lacks_writes),
