@@ -653,7 +653,8 @@ static void wait_for_acker(struct work *w, enum verb_kind kind)
     if (refuses_only_acker(w)) {
         MARK(candidate_refuses_only_acker);
         WORK_WHY(w, "%s needs %s as semi-sync replica, and refuses it. To continue with unprotected commits, "
-                    "apply prefer-lossless. Cause: %s", work_name(w, to), work_name(w, acker), attaching_error(w, acker));
+                    "apply prefer-lossless. Cause: %s",
+                 work_name(w, to), work_name(w, acker), attaching_error(w, acker));
         return;
     }
     const struct verb_outcome *o = work_outcome(w, acker, attaching_verb(w, acker));
