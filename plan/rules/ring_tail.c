@@ -149,6 +149,7 @@ static bool is_beyond_by_removed(const struct work *from, const struct view_fact
 {
     const struct fsm_cluster *c = from->cluster;
     struct gtid_pos pos;
+    if (c->removals == 0) return false; /* An unknown author is one of replayed statements then. */
     if (master == NULL || !traits_of(c)->has_gtid_domains || gtid_pos_parse(&pos, has) != 0) return false;
     const struct gtid_domain *last = gtid_pos_last(&pos, master->ring.domain); /* Each cluster has its own. */
     if (last == NULL || fsm_server_with_id(c, last->server) != FSM_SERVER_NONE) return false;
