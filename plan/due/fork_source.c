@@ -96,7 +96,9 @@ const char *fork_find_rebuild_cause(const struct work *w)
     if (w->cluster->servers[w->cluster->master].doubt.state == DOUBT_DIFFERS) {
         return "its data differs from that of the primary site";
     }
-    return is_purged(w) ? "the primary site no longer has the binary logs that it needs" : NULL;
+    if (!is_purged(w)) return NULL;
+    MARK(standby_lacks_logs_everywhere);
+    return "the primary site no longer has the binary logs that it needs";
 }
 
 /* MariaDB's numbers do not tell an old copy from an unrelated cluster. Only a source that has accepted it does. */

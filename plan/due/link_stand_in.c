@@ -33,21 +33,17 @@ static bool is_only_behind(const struct work *w, const struct work *from, uint8_
     return position_contains(w->cluster->flavour, facts_of(from, source)->binlog, part);
 }
 
-/* True when the channel was pointed at that server in the present search. Before, it may have found no connection. */
+/* True when the channel was pointed at that server since it last worked. */
 static bool was_tried(const struct work *w, const struct fsm_channel *channel, uint32_t server_id)
 {
     uint64_t worked = 0, tried = 0;
-    bool is_in_search = false;
     FOR_EACH_PLAN(w, p) {
         if (p->kind != PLAN_LINK || !text_equal(p->link.channel, channel->spec.name)) continue;
+        if (p->step_at[STEP_REPOINT].us == 0) continue; /* It has only stopped the channel. */
         if (p->state == PLAN_STATE_FINISHED && p->token > worked) worked = p->token;
         if (p->link.source.server_id == server_id && p->token > tried) tried = p->token;
     }
-    FOR_EACH_PLAN(w, p) {
-        if (p->kind != PLAN_LINK || !text_equal(p->link.channel, channel->spec.name)) continue;
-        is_in_search |= p->token > worked && p->token <= tried && text_equal(p->verdict, LINK_SOURCE_REFUSES);
-    }
-    return is_in_search;
+    return tried > worked;
 }
 
 uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *channel, const struct work *from,
