@@ -129,15 +129,19 @@ static bool keeps_sending(const struct work *f, uint8_t server)
     return !repair_is_lost(f, server) && !(is_halted && f->cluster->plan == 0);
 }
 
-/* It still acknowledges, so the master takes writes that it does not pass on. */
+/* It still acknowledges, so the master takes writes that it does not pass on. Regent itself ends a short stop. */
 static bool has_stopped_applier(const struct work *f, uint8_t acker)
 {
     const struct view_channel *feed = work_reads(f, acker) ? evidence_feed(f->cluster, facts_of(f, acker)) : NULL;
-    return feed != NULL && feed->io == VIEW_IO_YES && !feed->applier && f->cluster->plan == 0;
+    if (feed == NULL || feed->io != VIEW_IO_YES || feed->applier || f->cluster->plan != 0) return false;
+    if (link_source_lags(f, acker)) return true;
+    MARK(standby_bears_short_stop_of_acker);
+    return false;
 }
 
-/* 'now': the present source, if it is of this cluster. FSM_SERVER_NONE: no server can send at the moment. */
-static uint8_t choose_server(const struct work *f, const char *declared, uint8_t now)
+/* 'now': the present source, if it is of this cluster. FSM_SERVER_NONE: no server can send at the moment.
+ * 'is_caught_up': the reader has executed its relay log, so a move does not leave it without a source for long. */
+static uint8_t choose_server(const struct work *f, const char *declared, uint8_t now, bool is_caught_up)
 {
     const struct fsm_cluster *from = f->cluster;
     uint8_t named = text_equal(declared, FSM_SOURCE_MASTER) ? from->master : fsm_server_find(from, declared);
@@ -152,7 +156,8 @@ static uint8_t choose_server(const struct work *f, const char *declared, uint8_t
         if (fsm_set_has(ackers, i) && can_send(f, i)) return i;
     }
     if (!can_send(f, from->master)) return FSM_SERVER_NONE;
-    if (fsm_site_is_in_set(from) && work_select(f, ackers, has_stopped_applier) != 0) { /* G5, as for one that lags. */
+    bool may_move = fsm_site_is_in_set(from) && (is_caught_up || now == from->master);
+    if (may_move && work_select(f, ackers, has_stopped_applier) != 0) { /* G5, as for one that lags. */
         MARK(standby_passes_stopped_acker);
         return from->master;
     }
@@ -203,6 +208,13 @@ bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *fro
     return source == plan->from || !position_contains(from->flavour, plan->target, plan->found[source].received);
 }
 
+static bool is_drained(const struct choosing *c)
+{
+    char executed[FSM_GTID_SIZE];
+    ring_executed(c->w->cluster, c->master, executed);
+    return c->link == NULL || position_contains(c->w->cluster->flavour, executed, c->link->received);
+}
+
 static bool is_receiving(const struct choosing *c)
 {
     return c->link != NULL && c->link->io == VIEW_IO_YES;
@@ -245,7 +257,8 @@ static void choose_source(struct choosing *c)
     /* An acker that refuses has no claim to stay: with several, the search for a stand-in would go round in circles. */
     bool is_refused = c->link != NULL && passing_source_refuses(c->link->io_errno);
     uint8_t kept = is_refused && f != NULL && can_send(f, server) ? FSM_SERVER_NONE : server;
-    uint8_t best = is_settled ? choose_server(f, is_declared ? c->channel->spec.source : "", kept) : FSM_SERVER_NONE;
+    const char *declared = is_declared ? c->channel->spec.source : "";
+    uint8_t best = is_settled ? choose_server(f, declared, kept, is_drained(c)) : FSM_SERVER_NONE;
     if (best != FSM_SERVER_NONE) best = replace_if_unfit(c, f, server, best);
     bool goes_on = best == server && (fsm_site_is_in_set(c->w->cluster) || is_receiving(c));
     bool has_tail = best != FSM_SERVER_NONE && !goes_on && ring_has_lost_tail(c->w, f, &c->problem);
@@ -282,13 +295,6 @@ static bool may_refetch(const struct choosing *c)
     }
     return ring_is_empty(lost) ||
            (ring_part(state, lost, c->link->received, its) && position_contains(c->w->cluster->flavour, known, its));
-}
-
-static bool is_drained(const struct choosing *c)
-{
-    char executed[FSM_GTID_SIZE];
-    ring_executed(c->w->cluster, c->master, executed);
-    return c->link == NULL || position_contains(c->w->cluster->flavour, executed, c->link->received);
 }
 
 static const char *find_lost(const struct choosing *c)

@@ -96,6 +96,11 @@ static int64_t lag_limit_ms(const struct work *from)
     return plan != NULL && plan->kind == PLAN_SITE_FAILOVER ? CLOSE_MS : LAG_MS;
 }
 
+bool link_source_lags(const struct work *from, uint8_t server)
+{
+    return lags(from, server, lag_limit_ms(from));
+}
+
 /* A replica of 'senders' that has what its head has; FSM_SERVER_NONE: there is none. */
 static uint8_t find_current_replica(const struct work *from, fsm_set senders)
 {

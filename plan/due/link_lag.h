@@ -12,6 +12,8 @@
 bool link_is_ahead_of(const struct work *w, const struct work *from, uint8_t source);
 /* True when the head of the standby site 'w' cannot connect to its source, and has long had nothing from it. */
 bool link_is_cut_off(const struct work *w);
+/* True when that replica of the primary site is too far behind to be the source of a standby. */
+bool link_source_lags(const struct work *from, uint8_t server);
 /* 'best', or one of 'senders' if the head would receive nothing for long otherwise. 'now' may be FSM_SERVER_NONE. */
 uint8_t link_avoid_lag(const struct work *w, const struct work *from, uint8_t now, uint8_t best, fsm_set senders);
 
