@@ -135,6 +135,7 @@ static void judge_demoted(struct check_site *cs, unsigned server)
 void check_before_errant(struct check *check, const struct site *site, const struct mysqld *m)
 {
     struct check_site *cs = &check->sites[site->index];
+    check_received_errant(cs, m);
     if (cs->master >= site->servers_n) return;
     const struct mysqld *master = site->servers[cs->master];
     for (unsigned i = 0; i < site->servers_n; i++) {

@@ -164,6 +164,7 @@ void check_meddle_end(struct check_site *cs);
 /* check_received.c: S2, L1. As a failover begins; after a change of a server; after a command; when one has opened. */
 void check_received_begin(struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan);
 void check_received_look(struct check_site *cs);
+void check_received_errant(struct check_site *cs, const struct mysqld *m);
 void check_received_follow(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan);
 void check_received_opening(const struct check_site *cs, unsigned server);
 

@@ -64,6 +64,14 @@ void check_received_look(struct check_site *cs)
     }
 }
 
+/* As at the beginning: whoever fetches from it would get that write, too. */
+void check_received_errant(struct check_site *cs, const struct mysqld *m)
+{
+    for (uint8_t i = 0; i < cs->site->servers_n; i++) {
+        if (cs->site->servers[i] == m) cs->received.sound &= ~FSM_BIT(i);
+    }
+}
+
 void check_received_follow(const struct check_site *cs, const struct fsm_cluster *c, const struct fsm_plan *plan)
 {
     struct world *w = cs->site->world;
