@@ -101,6 +101,7 @@ static const struct meaning causes[] = {
     {"switch-back", "the new master could not be made writable"},
     {"master-returns", "it is back"},
     {"open-stranger", "it is writable, but not the master"},
+    {"open-unacknowledged", "it is writable, but not the master, and has commits that no replica has acknowledged"},
     {"events-run", "it runs scheduled events, but is not the master"},
 
     /* Semi-sync. */

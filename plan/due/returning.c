@@ -102,13 +102,24 @@ static void find_plans(const struct work *w, struct returning *r)
     }
     if (r->end == NULL) return;
     r->follows_accepted_loss = follows_accepted_loss(w, r);
-    if (!traits_of(w->cluster)->kill_ends_ack_wait) return;
     FOR_EACH_PLAN(w, p) {
         if (p->kind != PLAN_CLOSE || p->from != r->server || p->token < r->end->token) continue;
-        if (p->state == PLAN_STATE_RUNNING) continue;
+        if (text_equal(p->verdict, RETURNING_UNACKNOWLEDGED)) r->had_unacknowledged = true;
+        if (p->state == PLAN_STATE_RUNNING || !traits_of(w->cluster)->kill_ends_ack_wait) continue;
         bool is_long = (p->ended.us - p->started.us) / 1000 >= WORK_GIVE_UP_MS; /* A leader has left it halfway. */
         if (p->state != PLAN_STATE_FINISHED || is_long) r->was_half_closed = true;
     }
+}
+
+bool returning_has_unacknowledged(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    struct returning r = {.server = server};
+    if (!fsm_server_is_replaced(&w->cluster->servers[server])) return false;
+    find_plans(w, &r);
+    const struct fsm_reign *reign = r.end != NULL ? find_ended_reign(r.end, server) : NULL;
+    if (reign == NULL || !reign->lossless) return false;
+    return f->started_s == reign->started_s[server] && f->no_tx != reign->no_tx;
 }
 
 static bool is_failed_rejoin(const struct work *w, const struct fsm_plan *p, uint8_t server)
@@ -157,7 +168,13 @@ const char *returning_doubt(const struct returning *r)
         MARK(returning_doubts_failed_close);
         return "an attempt to end its clients was broken off";
     }
-    return has_run_on && !r->facts->source_on ? "its commits have stopped waiting for a semi-sync replica" : NULL;
+    if (has_run_on && !r->facts->source_on) return "its commits have stopped waiting for a semi-sync replica";
+    /* By a person's KILL, or by a CLOSE of its failover that could not finish. */
+    if (r->had_unacknowledged) {
+        MARK(returning_doubts_unacknowledged);
+        return "commits have ended there without an acknowledgement while it was writable";
+    }
+    return NULL;
 }
 
 const struct fsm_plan *returning_find_lossless_end(const struct work *w, uint8_t server)

@@ -18,6 +18,7 @@ struct returning {
     bool is_to_save;                 /* That tail is not saved yet. */
     bool awaits_check;               /* It may have crashed while it was not durable (plan/doubt.h). */
     bool was_half_closed;            /* Its clients may have been killed while it stayed writable. */
+    bool had_unacknowledged;         /* Commits had ended without an ack when a plan began to close it. */
     bool follows_accepted_loss;      /* An attempt before 'end' has given up writes of its reign. */
     enum returning_needs needs;
     const char *obstacle, *detail;   /* Why it needs that; the detail is a message, and may be empty. */
@@ -39,6 +40,10 @@ bool returning_set_aside_candidate(struct work *w);
 bool returning_is_due(const struct work *w, const struct returning *r);
 /* Why the reign does not prove that the tail was never acknowledged; NULL: it does. Needs r->end. */
 const char *returning_doubt(const struct returning *r);
+/* True when commits of a replaced master have ended without an ack since its reign was proven. The plan that closes it
+ * ends more of them, so it keeps that finding as its verdict. */
+bool returning_has_unacknowledged(const struct work *w, uint8_t server);
+#define RETURNING_UNACKNOWLEDGED "open-unacknowledged"
 /* For a server that is down: its failover, if that leaves no such doubt; else NULL. */
 const struct fsm_plan *returning_find_lossless_end(const struct work *w, uint8_t server);
 /* True when a later master has got transactions that this former one wrote after 'base': from a replica that had them

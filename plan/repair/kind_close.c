@@ -11,6 +11,7 @@
 #include "lib/base/mark.h"
 #include "plan/binlog.h"
 #include "plan/due/protect.h"
+#include "plan/due/returning.h"
 #include "plan/evidence.h"
 #include "plan/promoted.h"
 #include "plan/rules/choose.h"
@@ -77,6 +78,7 @@ static void propose(struct work *w, uint8_t server, bool is_open)
         return;
     }
     const char *verdict = is_open ? "open-stranger" : "events-run";
+    if (is_open && returning_has_unacknowledged(w, server)) verdict = RETURNING_UNACKNOWLEDGED;
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_CLOSE, server, FSM_SERVER_NONE, verdict);
     TEXT_FORMAT(b->evidence, "%s: %s, but %s is the master of epoch %llu\n", name,
                 is_open ? "answers and is writable" : "runs scheduled events", work_name(w, w->cluster->master),

@@ -1,4 +1,5 @@
 """A master that was replaced comes back: it must not accept writes, and nobody's session may stay on it."""
+import concurrent.futures
 import contextlib
 import os
 import signal
@@ -267,6 +268,29 @@ def test_commits_that_were_released_by_hand_are_kept(stage):
     old.start()
     stage.group.wait_cluster(lambda c: "did not wait" in server_of(c, old)["reason"], "it waits for a decision")
     assert old.value("(SELECT COUNT(*) FROM shop.writes)") == 6
+
+
+@pytest.mark.mariadb_in_full
+def test_a_commit_that_a_kill_has_released_is_kept(stage):
+    """The replaced master is still writable, and somebody ends a commit's wait there: its client gets OK."""
+    old = stage.cluster.master
+    stage.write(10)
+    silence_writer(stage)
+    stage.fault("freeze")
+    stage.wait_replaced()
+    with stage.group.paused(), concurrent.futures.ThreadPoolExecutor(1) as pool:
+        old.thaw()
+        session = old.connect(timeout=60)
+        answer = pool.submit(session.query, "INSERT INTO shop.writes VALUES (99999999, 1, 'released')")
+        wait_for("the commit waits", 10, lambda: int(old.status("Rpl_semi_sync_master_wait_sessions")) > 0)
+        old.sql(f"KILL QUERY {session.thread_id()}")
+        assert answer.result() == 1
+    status = stage.group.wait_cluster(
+        lambda c: server_of(c, old)["state"] == "member" or "received OK" in server_of(c, old)["reason"],
+        "the old master is judged")
+    assert old.value("(SELECT COUNT(*) FROM shop.writes WHERE seq = 99999999)") == 1
+    assert "without an acknowledgement" in server_of(status, old)["reason"]
+    stage.writer.process.send_signal(signal.SIGCONT)
 
 
 def test_writes_that_nobody_received_are_undone(stage):
