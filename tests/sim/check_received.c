@@ -64,7 +64,7 @@ void check_received_look(struct check_site *cs)
     }
 }
 
-/* As at the beginning: whoever fetches from it would get that write, too. */
+/* As at the beginning: a server that fetches from it would get that write, too. */
 void check_received_errant(struct check_site *cs, const struct mysqld *m)
 {
     for (uint8_t i = 0; i < cs->site->servers_n; i++) {
