@@ -21,6 +21,7 @@
 #include "plan/evidence.h"
 #include "plan/rules/ackers.h"
 #include "plan/rules/choose.h"
+#include "plan/rules/filter.h"
 
 enum {
     LASTING_MS = 900,  /* MySQL that shuts down shows stopped threads to one last probe. */
@@ -197,6 +198,21 @@ static bool is_draining_after_restart(const struct work *w, uint8_t server, cons
     return position_contains(w->cluster->flavour, promotion->target, executed);
 }
 
+/* True when the server has not executed the reign row of that promotion. */
+static bool is_before_reign_row(const struct work *w, const struct view_facts *f, const struct fsm_plan *promotion)
+{
+    int64_t row_age_ms = (w->in->wall.us - promotion->step_at[STEP_ESTABLISH].us) / 1000; /* That step writes it. */
+    if (row_age_ms > 0 && f->unmoved_ms > row_age_ms) {
+        MARK(stopped_before_reign_row);
+        return true;
+    }
+    /* The clock may have jumped, and a report has none. Without any row the server may filter them, or hide them. */
+    uint64_t last = filter_last_reign(f);
+    if (last == 0 || last >= promotion->epoch || !filter_lacks_reign(w, f, promotion->epoch)) return false;
+    MARK(stopped_without_reign_row);
+    return true;
+}
+
 /* A backlog may outlast the record of that plan; the epoch on the server stays. */
 bool stopped_awaits_repointing(const struct work *w, uint8_t server)
 {
@@ -239,12 +255,7 @@ bool stopped_awaits_repointing(const struct work *w, uint8_t server)
         return true;
     }
     /* It may have more than the target: an errant transaction of the candidate, which the promotion made valid. */
-    int64_t row_age_ms = (w->in->wall.us - p->step_at[STEP_ESTABLISH].us) / 1000; /* That step writes the row. */
-    if (row_age_ms <= 0) return false; /* The clock does not tell, or this is a report, which has none. */
-    if (f->unmoved_ms <= row_age_ms) return false;
-    if (!position_contains(c->flavour, f->executed, received)) return false;
-    MARK(stopped_before_reign_row);
-    return true;
+    return position_contains(c->flavour, f->executed, received) && is_before_reign_row(w, f, p);
 }
 
 /* Regent stops an applier only after the receiver, and when all is executed. Only SALVAGE differs: GTID is off. */
