@@ -57,11 +57,27 @@ static bool may_have_lost_tail(const struct work *w, const struct fsm_plan *p)
     return find_earlier_salvage(w, p) != NULL || overrun_has_lost_earlier_reign(w, p->to, p->token);
 }
 
+/* True when each master since that failover began with all of 'position', so none has used those GTIDs again. */
+static bool is_kept_since(const struct work *w, const char *position, const struct fsm_plan *end)
+{
+    bool has_present_master = false;
+    if (end->was_kept) return false; /* Later plans may be forgotten. */
+    FOR_EACH_PLAN(w, p) {
+        if (p->token <= end->token || !fsm_plan_is_promotion(p) || p->target[0] == '\0') continue;
+        if (!position_contains(w->cluster->flavour, p->target, position)) return false;
+        has_present_master |= p->epoch == w->cluster->epoch;
+    }
+    if (has_present_master) MARK(overrun_kept_by_later_masters);
+    return has_present_master;
+}
+
 /* MySQL: an errant transaction of the candidate is beyond the target too, and its promotion has made it valid. */
 static bool has_only_successors(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
 {
     const struct fsm_cluster *c = w->cluster;
-    if (!traits_of(c)->has_gtid_sets || end->epoch != c->epoch || end->to != c->master) return false;
+    if (!traits_of(c)->has_gtid_sets) return false;
+    bool is_present = end->epoch == c->epoch && end->to == c->master;
+    if (!is_present && !(has_replaced(end) && is_kept_since(w, f->binlog, end))) return false;
     if (may_have_lost_tail(w, end)) return false; /* Equal GTIDs may be other transactions. */
     if (!work_reads(w, c->master)) return false;
     if (!position_contains(c->flavour, facts_of(w, c->master)->binlog, f->binlog)) return false;
