@@ -1,6 +1,7 @@
 /* A standby site that its source refuses, or that cannot follow for another reason: fork.h. PURE. G5. */
 #include "plan/due/fork.h"
 
+#include "fsm/site_move.h"
 #include "lib/base/mark.h"
 #include "model/passing.h"
 #include "model/position.h"
@@ -101,12 +102,24 @@ const char *fork_find_rebuild_cause(const struct work *w)
     return "the primary site no longer has the binary logs that it needs";
 }
 
-/* MariaDB's numbers do not tell an old copy from an unrelated cluster. Only a source that has accepted it does. */
-static bool has_followed(const struct fsm_cluster *standby, const struct view_facts *head)
+static bool has_handed_over(const struct work *w)
 {
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_SITE_SWITCHOVER || !fsm_site_has_moved(p)) continue;
+        if (!text_equal(p->target, w->cluster->site.brought)) continue;
+        MARK(standby_has_only_handed_over);
+        return true;
+    }
+    return false;
+}
+
+/* MariaDB's numbers do not tell an old copy from an unrelated cluster. Only a source that has accepted it does. */
+static bool has_followed(const struct work *w, const struct view_facts *head)
+{
+    const struct fsm_cluster *standby = w->cluster;
     if (standby->site.failover != 0) return true; /* The primary has followed it. */
-    return standby->site.brought[0] != '\0' &&
-           !position_contains(standby->flavour, standby->site.brought, head->binlog);
+    if (standby->site.brought[0] == '\0') return false;
+    return !position_contains(standby->flavour, standby->site.brought, head->binlog) || has_handed_over(w);
 }
 
 const char *fork_find_rebuild_hindrance(const struct work *w)
@@ -120,7 +133,7 @@ const char *fork_find_rebuild_hindrance(const struct work *w)
     if (!head->set || master == NULL || !ring_part(w->in->state, ring_one(w->in->cluster), head->binlog, own)) {
         return "its position cannot be compared with that of the primary site";
     }
-    if (!has_followed(c, head)) return "its site has never followed the primary site, and may have unrelated data";
+    if (!has_followed(w, head)) return "its site has never followed the primary site, and may have unrelated data";
     if (position_contains(c->flavour, master->binlog, own)) return NULL;
     return "its site has transactions of its own, which the primary site lacks";
 }
