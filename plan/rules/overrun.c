@@ -64,6 +64,7 @@ static bool is_kept_since(const struct work *w, const char *position, const stru
     if (end->was_kept) return false; /* Later plans may be forgotten. */
     FOR_EACH_PLAN(w, p) {
         if (p->token <= end->token || !fsm_plan_is_promotion(p) || p->target[0] == '\0') continue;
+        if (p->kind == PLAN_ADOPT) return false; /* Its target has what that master wrote before it was adopted. */
         if (!position_contains(w->cluster->flavour, p->target, position)) return false;
         has_present_master |= p->epoch == w->cluster->epoch;
     }
