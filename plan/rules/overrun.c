@@ -57,6 +57,29 @@ static bool may_have_lost_tail(const struct work *w, const struct fsm_plan *p)
     return find_earlier_salvage(w, p) != NULL || overrun_has_lost_earlier_reign(w, p->to, p->token);
 }
 
+/* MySQL. If no manager has read that server, its replicas may know. */
+static const char *find_uuid(const struct work *w, uint8_t server)
+{
+    const struct view_facts *last = evidence_last_facts(w->in->view, server);
+    if (last->set && !evidence_is_foreign(w->cluster, server, last)) return last->mysql.uuid;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, i), server);
+        if (ch != NULL && ch->source_uuid[0] != '\0') return ch->source_uuid;
+    }
+    return "";
+}
+
+/* True unless 'position' is known to have no GTID of the replaced master beyond the target. Once its tail is gone, that
+ * server gives those GTIDs out again, also as a replica: a FLUSH is enough, and the master then gets them empty. */
+static bool may_have_gtid_of_replaced(const struct work *w, const char *position, const struct fsm_plan *end)
+{
+    const char *uuid = find_uuid(w, end->from);
+    struct gtid_set beyond, target;
+    if (uuid[0] == '\0') return true;
+    if (gtid_set_parse(&beyond, position) != 0 || gtid_set_parse(&target, end->target) != 0) return true;
+    return gtid_set_subtract(&beyond, &target) != 0 || gtid_set_has_uuid(&beyond, uuid);
+}
+
 /* True when each master since that failover began with all of 'position', so none has used those GTIDs again. */
 static bool is_kept_since(const struct work *w, const char *position, const struct fsm_plan *end)
 {
@@ -82,6 +105,10 @@ static bool has_only_successors(const struct work *w, const struct view_facts *f
     if (may_have_lost_tail(w, end)) return false; /* Equal GTIDs may be other transactions. */
     if (!work_reads(w, c->master)) return false;
     if (!position_contains(c->flavour, facts_of(w, c->master)->binlog, f->binlog)) return false;
+    if (may_have_gtid_of_replaced(w, f->binlog, end)) {
+        MARK(overrun_gtid_of_tail_is_used_again);
+        return false;
+    }
     MARK(overrun_has_only_successors);
     return true;
 }
@@ -261,18 +288,6 @@ static bool may_have_got_tail(const struct work *w, uint8_t server, const struct
     const struct fsm_salvage *saved = find_earlier_salvage(w, p);
     if (saved == NULL || was_admitted_since(w, server, saved->id)) return false;
     return !is_listed || fsm_site_is_in_set(w->cluster); /* A whole site may have had it. */
-}
-
-/* MySQL. If no manager has read that server, its replicas may know. */
-static const char *find_uuid(const struct work *w, uint8_t server)
-{
-    const struct view_facts *last = evidence_last_facts(w->in->view, server);
-    if (last->set && !evidence_is_foreign(w->cluster, server, last)) return last->mysql.uuid;
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, i), server);
-        if (ch != NULL && ch->source_uuid[0] != '\0') return ch->source_uuid;
-    }
-    return "";
 }
 
 /* True when 'position' has a GTID, old or new, that such a server gives out after the target of 'p'. Unlike
