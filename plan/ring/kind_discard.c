@@ -321,6 +321,16 @@ static bool may_have_more(const struct work *w, uint8_t server, const char *posi
     return !position_contains(flavour, position, feed->received);
 }
 
+/* MariaDB: it has written since it last replicated, under a number that the tail has too. No waiting cures that. */
+static bool is_kept_out_by_own_writes(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (!work_has_failed(w, server, VERB_FOLLOW) || !work_is_read_after(w, server, work_step_ms(w))) return false;
+    if (!position_has_own(w->cluster->flavour, f->binlog, f->executed, f)) return false;
+    MARK(discard_leaves_own_writes);
+    return true;
+}
+
 static bool is_left_behind(const struct work *w, uint8_t server)
 {
     bool is_first_look = is_for_fork(w) && !is_undoing(w);
@@ -329,6 +339,7 @@ static bool is_left_behind(const struct work *w, uint8_t server)
         return true;
     }
     if (repair_is_lost(w, server)) return is_undoing(w) || work_step_ms(w) >= BOOT_MS;
+    if (is_kept_out_by_own_writes(w, server)) return true;
     if (is_first_look && work_is_read_after(w, server, work_step_ms(w))) {
         if (has_no_tail(w)) return may_have_more(w, server, facts_of(w, w->plan->from)->executed);
         if (is_delayed(w, server) || may_have_more(w, server, saved_of(w)->tail.until)) return true;
