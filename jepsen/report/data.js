@@ -90,10 +90,9 @@ export class Recording {
 export async function unpack(base64) {
     const text = atob(base64), packed = new Uint8Array(text.length);
     for (let at = 0; at < text.length; at++) packed[at] = text.charCodeAt(at);
-    /** @type {(new (format: string) => TransformStream) | undefined} The TypeScript of Debian does not know it. */
-    const Inflater = Reflect.get(window, "DecompressionStream");
-    if (!Inflater) throw new Error("this browser has no DecompressionStream; use one of 2023 or later");
-    const stream = new Blob([packed]).stream().pipeThrough(new Inflater("deflate"));
+    if (!window.DecompressionStream)
+        throw new Error("this browser has no DecompressionStream; use one of 2023 or later");
+    const stream = new Blob([packed]).stream().pipeThrough(new DecompressionStream("deflate"));
     const bytes = new Uint8Array(await new Response(stream).arrayBuffer().catch(() => {
         throw new Error("the data in this file is damaged");
     }));

@@ -184,7 +184,7 @@ def check_marks_are_painted(browser, scheme, rgb):
                  f".filter(pixel => pixel === {pixel}).length", lambda pixels_n: pixels_n > 2000)
 
 
-@pytest.mark.skipif(not shutil.which("chromium"), reason="no chromium ('make deps-page'), so no page is opened")
+@pytest.mark.skipif(not shutil.which("chromium"), reason="no chromium ('make deps-web'), so no page is opened")
 def test_the_page_in_a_browser(tmp_path):
     """One test, because the start of a browser costs more than all that it is asked."""
     with (tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as profile,

@@ -4,18 +4,12 @@
 #                 FILES="lib/net/frame.c ..." for some. What did not change is not looked at again (build/lint).
 #   make tsan     the threads of mysql/: their unit tests with -fsanitize=thread
 
-.PHONY: lint tsan deps-page
-
-# The page of the harness needs a linter, a type checker and a browser for its tests. They are large, so 'deps', which
-# the demo waits for, leaves them out. Without root the tests say what they skip.
-deps-page: deps
-	@[ "$$(id -u)" != 0 ] || deploy/deps --also eslint node-typescript chromium
-
-check test test-full integ tidy: deps-page
+.PHONY: lint tsan
 
 lint:
-	@deploy/deps --also clang-tidy cppcheck
-	@$(MAKE) --no-print-directory B=build/lint $(GEN_H:$(B)/%=build/lint/%) build/lint/gen/sim_build.h >/dev/null
+	@deploy/deps --also clang-tidy-22 cppcheck
+	@$(MAKE) --no-print-directory B=build/lint $(GEN_H:$(B)/%=build/lint/%) build/lint/gen/sim_build.h \
+	    build/lint/gen/manual.txt >/dev/null
 	@tests/lint/run --gen build/lint/gen $(FILES)
 
 TSAN_B := build/tsan
