@@ -2,7 +2,7 @@
 #
 #   make            build regentd, regent, regent-agent, regent-notify and regent-host-add in build/
 #   make SAN=1      the same with ASan, UBSan and invariant checks, in build/asan
-#   make CC=clang   with clang
+#   make CC=clang-22   with clang in place of GCC 16
 #   make V=1        print the commands, not one short line a file
 #   make B=DIR      build into DIR
 #   make install    PREFIX=/usr/local DESTDIR=; make uninstall (docs/start/install.md)
@@ -41,6 +41,10 @@ is_silent = $(findstring s,$(filter-out --%,$(firstword $(MAKEFLAGS))))
 short = $(if $(filter 1,$(V)),,@$(if $(is_silent),,printf '  %-5s %s\n' $(1) $@ && ))
 
 CC ?= cc
+CLANG := clang-22
+CLANG_PACKAGES := clang-22 libclang-rt-22-dev
+# "gcc" or "clang"; nothing for one that is too old.
+COMPILER := $(shell $(CC) -E -P deploy/compiler.h 2>/dev/null)
 PROTOC_C ?= protoc-c
 VERSION := 0.2.0
 
@@ -53,15 +57,17 @@ WARN := -Wall -Wextra -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-protot
 HARDEN := -fstack-protector-strong -D_FORTIFY_SOURCE=2 -fPIE
 # For tests: half the time to compile, as fast to run; the sanitizers' reports need lines, no variables.
 CFLAGS ?= $(if $(filter 1,$(SAN)),-O1 -g1,-O2 -g)
-CPPFLAGS += -I. -I$(B)/gen -D_GNU_SOURCE -DREGENT_VERSION='"$(VERSION)"'
-ALL_CFLAGS = -std=gnu11 $(WARN) $(CFLAGS) -fno-omit-frame-pointer -pthread
+CPPFLAGS += -I. -I$(B)/gen --embed-dir=$(B)/gen -D_GNU_SOURCE -DREGENT_VERSION='"$(VERSION)"'
+# Of a union, {0} would clear only the first member; and padding is compared and stored too. clang clears both.
+ZERO_ALL := $(if $(filter gcc,$(COMPILER)),-fzero-init-padding-bits=all)
+ALL_CFLAGS = -std=gnu23 $(WARN) $(ZERO_ALL) $(CFLAGS) -fno-omit-frame-pointer -pthread
 LDFLAGS += -pie -Wl,-z,relro,-z,now
 ifeq ($(SAN),1)
 ALL_CFLAGS += -fPIE -fsanitize=address,undefined -fno-sanitize-recover=undefined -DREGENT_CHECK_INVARIANTS
 # Where it is installed, gold saves half a second on each of the many test programs. With clang's
 # sanitizers it prints thousands of warnings.
 LDFLAGS += -fsanitize=address,undefined
-LDFLAGS += $(if $(findstring clang,$(CC)),,$(if $(shell command -v ld.gold),-fuse-ld=gold))
+LDFLAGS += $(if $(filter clang,$(COMPILER)),,$(if $(shell command -v ld.gold),-fuse-ld=gold))
 else
 ALL_CFLAGS += $(HARDEN)
 endif
@@ -98,7 +104,13 @@ tools: $(TOOLS)
 deps:
 	@deploy/deps
 
-$(PROTOS:%=$(B)/gen/%): $(B)/gen/%: % fsm/settings.h fsm/server_settings.h proto/settings.awk
+# Before the first file is made, and not for targets such as 'deps' and 'clean'.
+.PHONY: compiler
+compiler:
+	@[ -n '$(COMPILER)' ] || { echo "make: Regent needs GCC 16 or clang 22, or later, and '$(CC)' is neither." \
+	    "On Debian: apt install $(CLANG), then make CC=$(CLANG)." >&2; exit 1; }
+
+$(PROTOS:%=$(B)/gen/%): $(B)/gen/%: % fsm/settings.h fsm/server_settings.h proto/settings.awk | compiler
 	@mkdir -p $(@D)
 	$(call short,AWK)awk -f proto/settings.awk fsm/settings.h fsm/server_settings.h $< >$@
 
@@ -138,9 +150,7 @@ $(B)/gen/manual.txt: $(sort $(wildcard docs/*.md docs/*/*.md))
 	@mkdir -p $(@D)
 	$(call short,GEN)for page in $(^:docs/%=%); do printf '\f%s\n' $$page; cat docs/$$page; done >$@
 
-$(B)/obj/manager/http/pages.o: $(wildcard web/dist/*) $(B)/gen/manual.txt
-$(B)/obj/manager/http/pages.o: private CPPFLAGS += -Wa,-I$(B)/gen
-$(B)/obj/deploy/configure/script.o: $(wildcard deploy/script/*)
+$(B)/obj/manager/http/pages.o: $(B)/gen/manual.txt
 
 $(LIB): $(OBJS)
 	@rm -f $@
@@ -179,7 +189,7 @@ $(addprefix $(B)/tests/unit/test_,conn gtid_prop plan_safety fsm_random): privat
 endif
 
 # Tools stand alone: no code of Regent in them.
-$(B)/tests/tools/%: tests/tools/%.c
+$(B)/tests/tools/%: tests/tools/%.c | compiler
 	@mkdir -p $(@D)
 	$(call short,LINK)$(CC) -D_GNU_SOURCE $(ALL_CFLAGS) $(shell pkg-config --cflags libmariadb) $(LDFLAGS) -o $@ $< $(TOOL_LIBS)
 
@@ -221,9 +231,9 @@ test-versions: deps
 # Also: release and clang builds, unit tests of both, servers on a disk, every test on all its flavours,
 # the simulator's bytes from four builds, its marks in 2,000 seeds, the package on whole hosts, a bench with a few runs.
 test-full: deps
-	@deploy/deps --also fence-agents
+	@deploy/deps --also fence-agents $(CLANG_PACKAGES)
 	@$(MAKE) --no-print-directory -j2 B=build CC=gcc build tools unit_bins
-	@$(MAKE) --no-print-directory -j2 SAN=1 B=build/clang CC=clang build tools unit_bins
+	@$(MAKE) --no-print-directory -j2 SAN=1 B=build/clang CC=$(CLANG) build tools unit_bins
 	$(test_builds)
 	@$(MAKE) --no-print-directory sim-builds
 	@$(TEST_ENV) $(PYTHON) tests/lib/released.py

@@ -118,7 +118,7 @@ static int start(struct agent *a, struct err *e)
     a->report.can_set_options = true;
     options_load(a);
     a->report.copy_port = port;
-    _Static_assert(ARRAY_LEN(c->group) <= ARRAY_LEN(a->report.managers), "each manager of the file is reported");
+    static_assert(ARRAY_LEN(c->group) <= ARRAY_LEN(a->report.managers), "each manager of the file is reported");
     a->report.managers_n = c->group_n;
     for (unsigned i = 0; i < c->group_n; i++) {
         (void)TEXT_COPY(a->report.managers[i].name, c->group[i].name);

@@ -125,10 +125,10 @@ bool lease_ended(struct agent *a, pid_t pid); /* True when that process was one 
 int lease_read_ended(const struct agent_config *config, uint64_t *ended, struct err *e) MUST_CHECK;
 
 /* lease_holder.c: the whole life of that process. */
-_Noreturn void lease_hold(struct agent *a);
+[[noreturn]] void lease_hold(struct agent *a);
 
 /* lease_confirm.c: likewise, with its listening socket. */
-_Noreturn void lease_confirm_serve(struct agent *a, int port);
+[[noreturn]] void lease_confirm_serve(struct agent *a, int port);
 /* Asks the confirmers one after the other, until one does not agree; then 'e' says why. Returns how many did. */
 uint32_t lease_confirm_ask(struct agent *a, const struct host_lease *lease, int64_t patience_ms, struct err *e);
 

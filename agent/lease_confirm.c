@@ -32,7 +32,7 @@ static void answer(struct agent *a, int fd)
 }
 
 /* A process for each caller, so that one that stalls keeps no master waiting. */
-_Noreturn void lease_confirm_serve(struct agent *a, int port)
+[[noreturn]] void lease_confirm_serve(struct agent *a, int port)
 {
     for (unsigned callers_n = 0;;) {
         int fd = accept4(port, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);

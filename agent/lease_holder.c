@@ -341,7 +341,7 @@ static void take_over(struct holder *h)
     h->until = mono_add_ms(clock_mono(), !is_open ? 0 : h->length_ms != 0 ? h->length_ms : FSM_LEASE_MAX_MS);
 }
 
-_Noreturn void lease_hold(struct agent *a)
+[[noreturn]] void lease_hold(struct agent *a)
 {
     static struct holder h;
     h.a = a;

@@ -51,7 +51,7 @@ static bool resolve(const char *address, int flags, struct numbers *found)
 }
 
 /* It may outlive the agent, so it keeps neither its lock nor its ports. */
-static _Noreturn void write_answer(const char *address, int to)
+[[noreturn]] static void write_answer(const char *address, int to)
 {
     struct numbers found;
     (void)signal(SIGTERM, SIG_DFL);

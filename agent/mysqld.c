@@ -115,7 +115,7 @@ struct mysqld mysqld_find(const struct site *site)
 
 /* --- starting --- */
 
-static _Noreturn void become_mysqld(const struct tool *t, const char *pid_file, int log)
+[[noreturn]] static void become_mysqld(const struct tool *t, const char *pid_file, int log)
 {
     const struct subprocess_options options = {.argv = t->words, .out = log, .errors = log, .owner = t->owner};
     char noted[128];

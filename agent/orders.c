@@ -81,7 +81,7 @@ static void fail(struct agent *a, const char *text)
     log_err("agent.failed", "token=%llu text=\"%s\"", (unsigned long long)a->report.token, text);
 }
 
-static _Noreturn void work(struct agent *a, const struct host_order *order)
+[[noreturn]] static void work(struct agent *a, const struct host_order *order)
 {
     struct task task = {.site = &a->site, .order = order, .tls = a->tls, .result = &a->shared->result};
     struct err e = {0};

@@ -97,7 +97,7 @@ static int await_record(const struct agent_config *config, struct record *record
 
 /* --- running one --- */
 
-static _Noreturn void supervise(const struct task *task, struct record *record, int lock)
+[[noreturn]] static void supervise(const struct task *task, struct record *record, int lock)
 {
     const struct agent_config *config = task->site->config;
     struct err e = {0};

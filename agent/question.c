@@ -7,7 +7,7 @@
 #include "agent/options/compare.h"
 #include "lib/base/text.h"
 
-static _Noreturn void work(struct agent *a, const struct host_order *order)
+[[noreturn]] static void work(struct agent *a, const struct host_order *order)
 {
     struct host_order as_job = *order;
     struct task task = {.site = &a->site, .order = &as_job, .result = &a->shared->answer};
@@ -18,7 +18,7 @@ static _Noreturn void work(struct agent *a, const struct host_order *order)
     _exit(rv != 0);
 }
 
-static _Noreturn void check_options(struct agent *a, const char *wanted)
+[[noreturn]] static void check_options(struct agent *a, const char *wanted)
 {
     struct err e = {0};
     int rv = site_read(&a->site, a->config, &e);

@@ -14,7 +14,7 @@ static void send_page(struct agent *a, size_t size)
     if (line_is_open(&a->line) && line_send(&a->line, &h, a->shared->page, &e) != 0) line_close(&a->line);
 }
 
-static _Noreturn void work(struct agent *a, const struct frame_header *call, const void *body)
+[[noreturn]] static void work(struct agent *a, const struct frame_header *call, const void *body)
 {
     struct binlog_search search;
     struct err e = {0};

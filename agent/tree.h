@@ -2,7 +2,6 @@
 #ifndef REGENT_AGENT_TREE_H
 #define REGENT_AGENT_TREE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "agent/tool.h"

@@ -2,7 +2,6 @@
 #ifndef REGENT_CONFIG_CONFIG_H
 #define REGENT_CONFIG_CONFIG_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "fsm/command.h"

@@ -2,7 +2,6 @@
 #ifndef REGENT_CONFIG_MANUAL_H
 #define REGENT_CONFIG_MANUAL_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /* All files on one page. */

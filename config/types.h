@@ -3,8 +3,6 @@
 #ifndef REGENT_CONFIG_TYPES_H
 #define REGENT_CONFIG_TYPES_H
 
-#include <stdbool.h>
-
 #include "lib/base/err.h"
 #include "lib/yaml/schema.h"
 #include "lib/yaml/yaml.h"

@@ -76,7 +76,7 @@ enum fsm_command_kind {
 };
 
 struct fsm_cluster_spec { /* The content of a cluster file. */
-#define SETTING(type, member, ...) __typeof__(type) member;
+#define SETTING(type, member, ...) typeof(type) member;
 #define SETTING_PART(...)
 #include "fsm/settings.h"
     bool untested_version; /* From the command line, so a later declaration does not take it back. Since version 2. */
@@ -91,7 +91,7 @@ struct fsm_cluster_spec { /* The content of a cluster file. */
         char name[FSM_NAME_SIZE];
         char address[FSM_ADDRESS_SIZE];
         enum fsm_role role;
-#define SETTING(type, member, ...) __typeof__(type) member;
+#define SETTING(type, member, ...) typeof(type) member;
 #include "fsm/server_settings.h"
     } servers[FSM_SERVERS_MAX];
     struct fsm_nodes nodes;

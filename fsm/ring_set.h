@@ -2,7 +2,6 @@
 #ifndef REGENT_FSM_RING_SET_H
 #define REGENT_FSM_RING_SET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { RING_WORDS_N = 4, RING_WORD_BITS = 64 };

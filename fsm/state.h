@@ -169,7 +169,7 @@ struct fsm_server {
     enum fsm_thread stopped;        /* What an operator has stopped (fsm/stopped.c). Since version 3. */
     enum fsm_roll_step roll_step;   /* In the last rolling restart. Since version 3. */
     char uuid[FSM_UUID_SIZE];       /* MySQL's server_uuid, once its cluster has a channel. Since version 2. */
-#define SETTING(type, member, ...) __typeof__(type) member;
+#define SETTING(type, member, ...) typeof(type) member;
 #include "fsm/server_settings.h"
     struct fsm_job job;
     struct fsm_difference difference;
@@ -425,7 +425,7 @@ struct fsm_history {
 
 struct fsm_cluster {
     bool used;
-#define SETTING(type, member, ...) __typeof__(type) member;
+#define SETTING(type, member, ...) typeof(type) member;
 #define SETTING_PART(...)
 #include "fsm/settings.h"
     bool paused;         /* No plan begins automatically. */
@@ -630,7 +630,7 @@ struct fsm_graph {
     ring_set read_by[FSM_CLUSTERS_MAX];               /* The clusters that are declared to read it, */
     ring_set readers[FSM_CLUSTERS_MAX];               /* and with them those that read it on a detour. */
 };
-_Static_assert(FSM_CLUSTERS_MAX == RING_NONE, "a ring_set has a bit for each place");
+static_assert(FSM_CLUSTERS_MAX == RING_NONE, "a ring_set has a bit for each place");
 
 struct fsm_state {
     uint64_t index; /* Last applied. */

@@ -2,7 +2,6 @@
 #ifndef REGENT_FSM_TYPES_H
 #define REGENT_FSM_TYPES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -153,7 +152,7 @@ enum {
         }                                                                                                             \
         return NAME##_none;                                                                                           \
     }                                                                                                                 \
-    _Static_assert(NAME##_count > 1, "an empty list")
+    static_assert(NAME##_count > 1, "an empty list")
 
 #define FSM_ENUM_ITEM_fsm_flavour(id, text) FLAVOUR_##id,
 #define FSM_ENUM_ITEM_fsm_durability(id, text) DURABILITY_##id,

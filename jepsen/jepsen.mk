@@ -6,7 +6,7 @@
 # Without sanitizers: it is loaded into the servers.
 $(B)/stall.so: jepsen/nemesis/stall.c
 	@mkdir -p $(@D)
-	$(call short,LINK)$(CC) -std=c11 -D_GNU_SOURCE -O2 $(WARN) -shared -fPIC -o $@ $<
+	$(call short,LINK)$(CC) -std=c23 -D_GNU_SOURCE -O2 $(WARN) -shared -fPIC -o $@ $<
 
 build: $(B)/stall.so
 

@@ -9,12 +9,12 @@ enum { CHUNK_SIZE = 4096 };
 struct arena_chunk {
     struct arena_chunk *older;
     size_t used, size; /* Of 'bytes'. */
-    _Alignas(max_align_t) unsigned char bytes[];
+    alignas(max_align_t) unsigned char bytes[];
 };
 
 void *arena_alloc(struct arena *arena, size_t size)
 {
-    const size_t unit = _Alignof(max_align_t);
+    const size_t unit = alignof(max_align_t);
     MUST(size <= SIZE_MAX / 2);
     size_t whole = (size + unit - 1) / unit * unit;
     struct arena_chunk *chunk = arena->chunks;

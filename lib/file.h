@@ -2,7 +2,6 @@
 #ifndef REGENT_FILE_H
 #define REGENT_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -7,7 +7,6 @@
 #ifndef REGENT_LOG_H
 #define REGENT_LOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/must.h"

@@ -12,7 +12,6 @@
 #ifndef REGENT_LONGTEXT_H
 #define REGENT_LONGTEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/base/must.h"

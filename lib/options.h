@@ -5,7 +5,6 @@
 #define REGENT_OPTIONS_H
 
 #include <getopt.h>
-#include <stdbool.h>
 
 #include "lib/base/err.h"
 

@@ -1,8 +1,6 @@
 /* Text for manual pages. See roff.h. */
 #include "lib/roff.h"
 
-#include <stdbool.h>
-
 void roff_text(FILE *out, const char *s)
 {
     bool quoted = false;

@@ -46,7 +46,7 @@ static void end_with(pid_t parent)
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent) _exit(SUBPROCESS_EXIT_NOT_RUN);
 }
 
-static _Noreturn void become(const struct subprocess_options *o, pid_t parent)
+[[noreturn]] static void become(const struct subprocess_options *o, pid_t parent)
 {
     bool is_ready = (o->variable == NULL || putenv(o->variable) == 0) && place_fds(o);
     sigset_t none;
@@ -93,7 +93,7 @@ static pid_t spawn(const struct subprocess_options *o)
 }
 
 /* In the child of a process with threads, so only system calls are made. 'failures' gets errno. */
-static _Noreturn void announce_and_become(const struct subprocess_options *o, int failures)
+[[noreturn]] static void announce_and_become(const struct subprocess_options *o, int failures)
 {
     const int fds_n = o->extra != 0 ? FDS_N : FDS_N - 1;
     pid_t own = getpid();

@@ -88,7 +88,7 @@ enum subprocess_kind {
 /* As fork(). */
 pid_t subprocess_fork(enum subprocess_kind kind);
 /* Turns a copy into a program. Not for options with 'input' or a reader. */
-_Noreturn void subprocess_exec(const struct subprocess_options *options);
+[[noreturn]] void subprocess_exec(const struct subprocess_options *options);
 /* True when the copy has ended within 'wait_ms', which may be SUBPROCESS_FOREVER. 'status' is that of waitpid(). */
 bool subprocess_reap(pid_t pid, int64_t wait_ms, int *status);
 /* Kills the copy and the group that it leads, and waits for it, but only briefly: on a mount that hangs it may not end

@@ -426,7 +426,7 @@ static bool make_order(struct agent *agent, struct host_order *order)
 
 static bool spell_out(char position[HOST_POSITION_SIZE])
 {
-    _Static_assert(HOST_POSITION_SIZE == LONGTEXT_MAX + 1, "each position fits");
+    static_assert(HOST_POSITION_SIZE == LONGTEXT_MAX + 1, "each position fits");
     const char *text = longtext_get(position);
     return text == position || (text != NULL && text_copy(position, HOST_POSITION_SIZE, text));
 }

@@ -7,7 +7,7 @@
 #include "lib/log.h"
 #include "manager/hooks/device.h"
 
-_Static_assert((int)CONFIG_DEVICE_MAX_MS == (int)VERB_DEVICE_MAX_MS, "the verb outlasts its device");
+static_assert((int)CONFIG_DEVICE_MAX_MS == (int)VERB_DEVICE_MAX_MS, "the verb outlasts its device");
 
 enum {
     FRESH_MS = 1000,  /* From the announcement to the start of `off`. After a longer time another manager may lead. */

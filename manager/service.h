@@ -5,7 +5,6 @@
 #ifndef REGENT_MANAGER_SERVICE_H
 #define REGENT_MANAGER_SERVICE_H
 
-#include <stdbool.h>
 #include <uv.h>
 
 struct service {

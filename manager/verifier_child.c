@@ -8,7 +8,7 @@
 
 #include "manager/verify/frames.h"
 
-_Static_assert((int)WORKER_RELAY_FD == (int)SUBPROCESS_EXTRA_FD, "the worker finds its second socket there");
+static_assert((int)WORKER_RELAY_FD == (int)SUBPROCESS_EXTRA_FD, "the worker finds its second socket there");
 
 int child_start(struct child *c, json_t *order, struct relays *relays, struct err *e)
 {

@@ -2,7 +2,6 @@
 #ifndef REGENT_MYSQL_RESULT_H
 #define REGENT_MYSQL_RESULT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

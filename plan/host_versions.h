@@ -2,8 +2,6 @@
 #ifndef REGENT_PLAN_HOST_VERSIONS_H
 #define REGENT_PLAN_HOST_VERSIONS_H
 
-#include <stdbool.h>
-
 /* Wider than host_files_fit(), which is about two running servers: MySQL upgrades the data when it starts. */
 bool host_can_restore(bool is_clone, unsigned backup_release, unsigned release);
 /* True when an upgrade to 'release' has made the backup useless. A backup of a newer release is not outdated: it

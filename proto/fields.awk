@@ -72,8 +72,8 @@ function number_field(    taken, word) {
         if (index(" " CHECKS " ", " " word " ")) taken = "fields_" word "(f, " label ", (uint64_t)" wire ")"
     }
     # Without a check there is no cast, so the compiler refuses a member that cannot hold all values.
-    add("read", value " = " (taken == wire ? "" : "(__typeof__(" value "))") "(" taken ");")
-    add("write", wire " = " (taken == wire ? "" : "(__typeof__(" wire "))") value ";")
+    add("read", value " = " (taken == wire ? "" : "(typeof(" value "))") "(" taken ");")
+    add("write", wire " = " (taken == wire ? "" : "(typeof(" wire "))") value ";")
     if ("required" in tag) refuse("read", wire " == 0", "is missing")
     add("needs", needs(value " != 0"))
 }
@@ -121,7 +121,7 @@ function list_field(child,    count, each) {
     add("write", "MUST(" count " <= ARRAY_LEN(" value "));")
     add("write", "FIELDS_LIST(room, " wire ", " count ");")
     add("write", each wire "[m->n_" name "++] = write_" child "(room, &" value "[i]);")
-    add("read", count " = (__typeof__(" count "))fields_count(f, " label ", m->n_" name ", ARRAY_LEN(" value "));")
+    add("read", count " = (typeof(" count "))fields_count(f, " label ", m->n_" name ", ARRAY_LEN(" value "));")
     add("read", each "read_" child "(f, " wire "[i], &" value "[i]);")
     add("needs", needs(count " != 0"))
     add("needs", each needs("needs_" child "(&" value "[i])"))

@@ -88,7 +88,7 @@ struct fields_room {
 
 /* The next 'size' bytes of it, which are not cleared. */
 void *fields_take(struct fields_room *room, size_t size);
-#define FIELDS_LIST(room, list, n) ((list) = (__typeof__(list))fields_take((room), (n) * sizeof(__typeof__(*(list)))))
+#define FIELDS_LIST(room, list, n) ((list) = (typeof(list))fields_take((room), (n) * sizeof(typeof(*(list)))))
 
 /* Bytes as a field; borrows them. */
 ProtobufCBinaryData fields_raw(const uint8_t *bytes, size_t size);

@@ -15,7 +15,7 @@ enum {
     BRIDGE_FLUSH_MS = 2000,
 };
 
-static _Thread_local uint8_t *read_buffer;
+static thread_local uint8_t *read_buffer;
 
 static void bridge_unref(struct bridge *b)
 {

@@ -9,7 +9,6 @@
 #ifndef REGENT_RAFT_BRIDGE_H
 #define REGENT_RAFT_BRIDGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -50,7 +50,6 @@
 #define REGENT_RAFT_GUARD_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 
 #include "raft/compat.h"
 #include "raft/seal.h"

@@ -6,7 +6,6 @@
 #ifndef REGENT_RAFT_LOG_READ_H
 #define REGENT_RAFT_LOG_READ_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

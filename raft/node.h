@@ -7,7 +7,6 @@
 #ifndef REGENT_RAFT_NODE_H
 #define REGENT_RAFT_NODE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 #ifndef REGENT_RAFT_TRANSPORT_H
 #define REGENT_RAFT_TRANSPORT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #include "raft/wire.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <string.h>
 
 #include "lib/base/bytes.h"

@@ -62,7 +62,7 @@ void archiver_run(struct agent *a); /* Once in a turn. */
 void archiver_ended(struct agent *a, pid_t pid); /* Any process has ended. */
 
 /* The whole lives of the processes. The first gets encoded orders; the second questions. */
-_Noreturn void archiver_write(const struct site *site, const char *store, int socket);
-_Noreturn void archiver_read(const struct site *site, const char *store, int socket);
+[[noreturn]] void archiver_write(const struct site *site, const char *store, int socket);
+[[noreturn]] void archiver_read(const struct site *site, const char *store, int socket);
 
 #endif

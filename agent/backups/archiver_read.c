@@ -63,7 +63,7 @@ static void maintain_if_due(struct archive *archive, const struct archiver_quest
     *last_at = clock_mono();
 }
 
-_Noreturn void archiver_read(const struct site *site, const char *store, int socket)
+[[noreturn]] void archiver_read(const struct site *site, const char *store, int socket)
 {
     struct archive *archive = NULL;
     struct archiver_summary answer = {0}; /* What was last read stays while the store is down. */

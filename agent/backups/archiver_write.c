@@ -247,7 +247,7 @@ static bool take_order(struct writer *w, int flags)
     return true;
 }
 
-_Noreturn void archiver_write(const struct site *site, const char *store, int socket)
+[[noreturn]] void archiver_write(const struct site *site, const char *store, int socket)
 {
     static struct writer w;
     w.site = site;

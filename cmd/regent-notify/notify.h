@@ -3,7 +3,6 @@
 #define REGENT_CMD_NOTIFY_H
 
 #include <curl/curl.h>
-#include <stdbool.h>
 
 #include "lib/base/must.h"
 #include "lib/json.h"

@@ -3,7 +3,6 @@
 #define REGENT_CMD_COMMANDS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

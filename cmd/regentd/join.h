@@ -8,8 +8,6 @@
 #ifndef REGENT_CMD_REGENTD_JOIN_H
 #define REGENT_CMD_REGENTD_JOIN_H
 
-#include <stdbool.h>
-
 #include "config/config.h"
 #include "lib/base/err.h"
 

@@ -13,7 +13,7 @@ struct header {
     char name[100], mode[8], user[8], group[8], size[12], changed[12], checksum[8];
     char type, link[100], magic[6], version[2], rest[247];
 };
-_Static_assert(sizeof(struct header) == BLOCK, "a header is one block");
+static_assert(sizeof(struct header) == BLOCK, "a header is one block");
 
 static void add_file(const struct package *package, const struct package_file *file, FILE *out)
 {

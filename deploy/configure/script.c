@@ -1,20 +1,39 @@
 /* The scripts: script.h. */
 #include "deploy/configure/script.h"
 
-#define TEXT_OF(name) ".incbin \"deploy/script/" #name ".sh\"\n"
-#define PART(name) ".ascii \"\\n\"\n" TEXT_OF(name)
-#define EMBED(name, parts) __asm__(".pushsection .rodata\n.globl " #name "\n" #name ": " parts ".byte 0\n.popsection")
-
-extern const char shared_sh[], tail_sh[];
-
-EMBED(head_sh, TEXT_OF(head));
-EMBED(ssh_sh, PART(ssh));
-EMBED(shared_sh, PART(remote) PART(steps) PART(packages) PART(host) PART(host_check) PART(host_install)
-                     PART(host_server) PART(host_regent));
-EMBED(deploy_sh, PART(enrolment) PART(profile) PART(added_hosts) PART(deploy));
-EMBED(add_host_sh, PART(add_host));
-EMBED(tail_sh, PART(tail));
-EMBED(upgrade_sh, PART(packages) PART(upgrade));
+/* An empty line stands before each file but the first of a script. */
+const char head_sh[] = {
+#embed "../script/head.sh" suffix(,)
+    0};
+const char ssh_sh[] = {
+#embed "../script/ssh.sh" prefix('\n',) suffix(,)
+    0};
+static const char shared_sh[] = {
+#embed "../script/remote.sh" prefix('\n',) suffix(,)
+#embed "../script/steps.sh" prefix('\n',) suffix(,)
+#embed "../script/packages.sh" prefix('\n',) suffix(,)
+#embed "../script/host.sh" prefix('\n',) suffix(,)
+#embed "../script/host_check.sh" prefix('\n',) suffix(,)
+#embed "../script/host_install.sh" prefix('\n',) suffix(,)
+#embed "../script/host_server.sh" prefix('\n',) suffix(,)
+#embed "../script/host_regent.sh" prefix('\n',) suffix(,)
+    0};
+const char deploy_sh[] = {
+#embed "../script/enrolment.sh" prefix('\n',) suffix(,)
+#embed "../script/profile.sh" prefix('\n',) suffix(,)
+#embed "../script/added_hosts.sh" prefix('\n',) suffix(,)
+#embed "../script/deploy.sh" prefix('\n',) suffix(,)
+    0};
+const char add_host_sh[] = {
+#embed "../script/add_host.sh" prefix('\n',) suffix(,)
+    0};
+static const char tail_sh[] = {
+#embed "../script/tail.sh" prefix('\n',) suffix(,)
+    0};
+const char upgrade_sh[] = {
+#embed "../script/packages.sh" prefix('\n',) suffix(,)
+#embed "../script/upgrade.sh" prefix('\n',) suffix(,)
+    0};
 
 static void print_quoted(FILE *out, const char *value)
 {

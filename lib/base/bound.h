@@ -5,7 +5,6 @@
 #define REGENT_BOUND_H
 
 #ifdef REGENT_BOUND_SWITCH
-#include <stdbool.h>
 
 /* True for the bound that REGENT_BOUND_OFF in the environment names. Defined in tests/fuzz/bound.c. */
 bool bound_is_off(const char *name);

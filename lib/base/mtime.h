@@ -5,7 +5,6 @@
 #ifndef REGENT_MTIME_H
 #define REGENT_MTIME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct mono {

@@ -5,12 +5,11 @@
 #ifndef REGENT_MUST_H
 #define REGENT_MUST_H
 
-#define REGENT_NORETURN __attribute__((noreturn))
 #define MUST_CHECK __attribute__((warn_unused_result))
 #define REGENT_PRINTF(fmt, args) __attribute__((format(printf, fmt, args)))
 
 /* Prints 'condition' with its place to stderr and aborts. Never returns. */
-REGENT_NORETURN void must_fail(const char *file, int line, const char *condition);
+[[noreturn]] void must_fail(const char *file, int line, const char *condition);
 
 #define MUST(condition) ((condition) ? (void)0 : must_fail(__FILE__, __LINE__, #condition))
 #define MUST_NOT_REACH() must_fail(__FILE__, __LINE__, "not reached")

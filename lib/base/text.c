@@ -2,6 +2,7 @@
 #include "lib/base/text.h"
 
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -124,8 +125,8 @@ bool text_to_u64(const char *s, uint64_t *out)
     if (*s == '\0') return false;
     for (; *s != '\0'; s++) {
         if (*s < '0' || *s > '9') return false;
-        if (__builtin_mul_overflow(value, 10u, &value)) return false;
-        if (__builtin_add_overflow(value, (uint64_t)(*s - '0'), &value)) return false;
+        if (ckd_mul(&value, value, 10u)) return false;
+        if (ckd_add(&value, value, (uint64_t)(*s - '0'))) return false;
     }
     *out = value;
     return true;

@@ -5,7 +5,6 @@
 #ifndef REGENT_TEXT_H
 #define REGENT_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

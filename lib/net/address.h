@@ -2,7 +2,6 @@
 #ifndef REGENT_ADDRESS_H
 #define REGENT_ADDRESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -37,7 +37,7 @@ struct queued {
 };
 
 /* libuv fills this buffer and passes it on at once, so one buffer serves all connections of a thread. */
-static _Thread_local uint8_t *read_buffer;
+static thread_local uint8_t *read_buffer;
 
 /* --- life --------------------------------------------------------------------------------------------------------- */
 
@@ -394,7 +394,7 @@ static size_t gather(const struct iovec *parts, unsigned parts_n, size_t offset,
 
 int conn_writev(struct conn *conn, const struct iovec *parts, unsigned parts_n)
 {
-    static _Thread_local uint8_t *piece;
+    static thread_local uint8_t *piece;
     size_t size = 0, done = 0;
     int rc = 0;
     if (conn->closing || conn->finishing || conn->state != CONN_READY) return -EPIPE;

@@ -21,7 +21,6 @@
 #ifndef REGENT_CONN_H
 #define REGENT_CONN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>

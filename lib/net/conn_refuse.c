@@ -15,7 +15,7 @@ static const char *const protocol_names[] = {
 
 const char *conn_name(const struct conn *conn)
 {
-    static _Thread_local char name[CONN_TEXT_SIZE];
+    static thread_local char name[CONN_TEXT_SIZE];
     const struct tls_identity *who = &conn->identity;
     struct text text = TEXT_ON(name);
     if (who->role != TLS_NO_ROLE) text_addf(&text, "%s %s", tls_role_name(who->role), who->name);

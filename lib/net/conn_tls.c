@@ -44,7 +44,7 @@ void conn_tls_free(struct conn *conn)
 /* Writes the output of OpenSSL. */
 static int flush(struct conn *conn)
 {
-    static _Thread_local uint8_t *own;
+    static thread_local uint8_t *own;
     uint8_t *record = thread_buffer(&own, RECORD_SIZE_MAX);
     BIO *out = SSL_get_wbio(conn->ssl);
     int n, rc = 0;
@@ -108,7 +108,7 @@ static void shake_hands(struct conn *conn)
 /* One record at most. False when there is nothing more for now. */
 static bool read_some(struct conn *conn)
 {
-    static _Thread_local uint8_t *own;
+    static thread_local uint8_t *own;
     uint8_t *plain = thread_buffer(&own, CONN_PIECE_SIZE);
     ERR_clear_error();
     int n = SSL_read(conn->ssl, plain, CONN_PIECE_SIZE);

@@ -8,7 +8,6 @@
 #ifndef REGENT_FRAME_H
 #define REGENT_FRAME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

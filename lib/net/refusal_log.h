@@ -7,7 +7,6 @@
 #ifndef REGENT_REFUSAL_LOG_H
 #define REGENT_REFUSAL_LOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { REFUSAL_LOG_MAX = 64, REFUSAL_LOG_AGAIN_MS = 600 * 1000 };

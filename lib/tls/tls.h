@@ -18,7 +18,6 @@
 #ifndef REGENT_TLS_H
 #define REGENT_TLS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef REGENT_TOKEN_H
 #define REGENT_TOKEN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

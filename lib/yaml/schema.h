@@ -11,7 +11,6 @@
 #ifndef REGENT_SCHEMA_H
 #define REGENT_SCHEMA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -8,7 +8,6 @@
 #ifndef REGENT_YAML_H
 #define REGENT_YAML_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "lib/base/err.h"

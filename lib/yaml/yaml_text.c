@@ -2,7 +2,6 @@
  * no value of ours spans two lines. */
 #include "lib/yaml/yaml_text.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "lib/base/text.h"

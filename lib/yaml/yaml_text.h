@@ -2,8 +2,6 @@
 #ifndef REGENT_YAML_TEXT_H
 #define REGENT_YAML_TEXT_H
 
-#include <stdbool.h>
-
 #include "lib/base/err.h"
 
 /* Blanks out, in place, bytes without meaning that libyaml refuses: tabs on lines that are empty or hold a comment, and

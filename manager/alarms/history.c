@@ -12,7 +12,7 @@ enum series { SERIES_LAG, SERIES_COMMITS, SERIES_CONNECTIONS, SERIES_FREE, SERIE
 
 #define UNKNOWN UINT32_MAX
 
-static const char MAGIC[16] = "regent-history-1";
+[[gnu::nonstring]] static const char MAGIC[16] = "regent-history-1";
 
 /* As in the file, which never leaves its host. */
 struct stored {

@@ -10,7 +10,7 @@
 #include "lib/subprocess.h"
 
 /* The manager has threads, so only system calls are made here. */
-static _Noreturn void watch(int socket)
+[[noreturn]] static void watch(int socket)
 {
     struct pollfd manager = {.fd = STDIN_FILENO, .events = POLLIN};
     pid_t group = 0, told;

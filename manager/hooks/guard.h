@@ -5,7 +5,6 @@
 #ifndef REGENT_MANAGER_HOOKS_GUARD_H
 #define REGENT_MANAGER_HOOKS_GUARD_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 enum { GUARD_MS = 2000 };

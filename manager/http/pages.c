@@ -8,45 +8,45 @@
 
 #include "lib/base/text.h"
 
-/* X(name, path of the URL, file, type). The Makefile makes manual.txt. */
-#define FILES(X)                                                                                                      \
-    X(page_html, "/", "web/dist/index.html", "text/html; charset=utf-8")                                              \
-    X(page_script, "/app.js", "web/dist/app.js", "text/javascript; charset=utf-8")                                    \
-    X(page_style, "/app.css", "web/dist/app.css", "text/css; charset=utf-8")                                          \
-    X(page_icon, "/icon.svg", "web/dist/icon.svg", "image/svg+xml")                                                   \
-    X(page_manual, "/manual.txt", "manual.txt", "text/plain; charset=utf-8")
-
-#define X(name, path, file, type)                                                                                     \
-    __asm__(".pushsection .rodata\n" #name ": .incbin \"" file "\"\n" #name "_end:\n.popsection");                    \
-    __attribute__((visibility("hidden"))) extern const char name[], name##_end[];
-FILES(X)
-#undef X
+static const unsigned char html[] = {
+#embed "../../web/dist/index.html"
+};
+static const unsigned char script[] = {
+#embed "../../web/dist/app.js"
+};
+static const unsigned char style[] = {
+#embed "../../web/dist/app.css"
+};
+static const unsigned char icon[] = {
+#embed "../../web/dist/icon.svg"
+};
+static const unsigned char manual[] = {
+#embed <manual.txt> /* The Makefile makes it. */
+};
 
 static const struct page {
     const char *path, *type;
-    const char *start, *end;
+    const unsigned char *bytes;
+    size_t size;
 } all[] = {
-#define X(name, path, file, type) {path, type, name, name##_end},
-    FILES(X)
-#undef X
+    {"/", "text/html; charset=utf-8", html, sizeof html},
+    {"/app.js", "text/javascript; charset=utf-8", script, sizeof script},
+    {"/app.css", "text/css; charset=utf-8", style, sizeof style},
+    {"/icon.svg", "image/svg+xml", icon, sizeof icon},
+    {"/manual.txt", "text/plain; charset=utf-8", manual, sizeof manual},
 };
-_Static_assert(ARRAY_LEN(all) == PAGES_N, "one buffer for each file");
+static_assert(ARRAY_LEN(all) == PAGES_N, "one buffer for each file");
 
 /* No inline code, no other site, no frame around it, and no text that the browser would parse as markup. */
 static const char POLICY[] = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
                              "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
                              "require-trusted-types-for 'script'";
 
-static size_t size_of(const struct page *page)
-{
-    return (uintptr_t)page->end - (uintptr_t)page->start;
-}
-
 /* NULL when memory is out. */
 static unsigned char *pack(const struct page *page, size_t *size)
 {
     enum { GZIP_WINDOW_BITS = 15 + 16, MEMORY_LEVEL = 8 };
-    z_stream z = {.next_in = (const Bytef *)page->start, .avail_in = (uInt)size_of(page)};
+    z_stream z = {.next_in = page->bytes, .avail_in = (uInt)page->size};
     if (deflateInit2(&z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, GZIP_WINDOW_BITS, MEMORY_LEVEL, Z_DEFAULT_STRATEGY) != Z_OK)
         return NULL;
     z.avail_out = (uInt)deflateBound(&z, z.avail_in);
@@ -74,8 +74,8 @@ bool pages_answer(struct pages *pages, struct http *http, const struct http_requ
         http_refuse(http, HTTP_STATUS_METHOD_NOT_ALLOWED, "Allow: GET, HEAD", "%s wants GET", r->path);
         return true;
     }
-    struct http_response response = {.status = HTTP_STATUS_OK, .type = all[i].type, .body = all[i].start,
-                                     .body_size = size_of(&all[i]), .policy = POLICY};
+    struct http_response response = {.status = HTTP_STATUS_OK, .type = all[i].type, .body = (const char *)all[i].bytes,
+                                     .body_size = all[i].size, .policy = POLICY};
     if (takes_gzip(r) && pages->packed[i].data == NULL) pages->packed[i].data = pack(&all[i], &pages->packed[i].size);
     if (takes_gzip(r) && pages->packed[i].data != NULL) {
         response.header = "Content-Encoding: gzip";

@@ -171,7 +171,7 @@ static void commit(const struct run *run, bool is_final)
     json_decref(leader_read());
 }
 
-_Noreturn void worker_main(void)
+[[noreturn]] void worker_main(void)
 {
     static struct run run;
     bool differs = false;

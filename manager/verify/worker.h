@@ -38,6 +38,6 @@ enum reader_kind {
 enum { WORKER_LINE_SIZE = 64 << 10 };
 
 /* The whole life of the process. */
-_Noreturn void worker_main(void);
+[[noreturn]] void worker_main(void);
 
 #endif

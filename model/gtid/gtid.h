@@ -9,7 +9,6 @@
 #ifndef REGENT_MODEL_GTID_GTID_H
 #define REGENT_MODEL_GTID_GTID_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #ifndef REGENT_MODEL_GTID_SCAN_H
 #define REGENT_MODEL_GTID_SCAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Space and line ends, as the servers print them behind commas. */

@@ -2,7 +2,6 @@
 #ifndef REGENT_MYSQL_BINLOG_INPUT_H
 #define REGENT_MYSQL_BINLOG_INPUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -21,7 +21,6 @@
 #ifndef REGENT_MYSQL_CONN_DB_H
 #define REGENT_MYSQL_CONN_DB_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef REGENT_MYSQL_CONN_DB_EVENTS_H
 #define REGENT_MYSQL_CONN_DB_EVENTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

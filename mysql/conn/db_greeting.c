@@ -40,8 +40,8 @@ enum {
 };
 
 /* Of the connect that runs in this thread: the library passes no argument to wait_io(). */
-static _Thread_local struct db_greeting *greeting;
-static _Thread_local bool awaits_tls_offer; /* db_greeting_demand_tls() */
+static thread_local struct db_greeting *greeting;
+static thread_local bool awaits_tls_offer; /* db_greeting_demand_tls() */
 
 /* Publishes 'is_mute' (the server has accepted the connection and sends nothing) for the loop. Returns false when the
  * connection is to be closed. */

@@ -3,7 +3,6 @@
 
 #include <mysql.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <uv.h>
 
@@ -43,7 +42,7 @@ struct db_pool {
     struct worker *ended, **ended_tail; /* Under 'mutex'. */
 };
 
-static _Thread_local struct db_pool *pools; /* Of the loops that this thread runs. */
+static thread_local struct db_pool *pools; /* Of the loops that this thread runs. */
 
 static void thread_main(void *arg)
 {

@@ -5,7 +5,6 @@
 #ifndef REGENT_MYSQL_CONN_DB_TLS_H
 #define REGENT_MYSQL_CONN_DB_TLS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef REGENT_MYSQL_CONN_HISTORY_H
 #define REGENT_MYSQL_CONN_HISTORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lib/base/err.h"

@@ -10,7 +10,7 @@
 
 #define AS_CALLER ") SQL SECURITY INVOKER "
 
-_Static_assert(GUARD_NO_LOCK == 30001 && GUARD_STALE == 30002 && GUARD_NO_TOKEN == 30003 && GUARD_IDENTITY == 30004 &&
+static_assert(GUARD_NO_LOCK == 30001 && GUARD_STALE == 30002 && GUARD_NO_TOKEN == 30003 && GUARD_IDENTITY == 30004 &&
                GUARD_LATE == 30005 && GUARD_NOT_ENROLLED == 30006, "guard_1 signals these numbers");
 
 static const struct procedure {

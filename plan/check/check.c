@@ -83,7 +83,7 @@ static bool is_set_by_regent(const struct checked *c, uint8_t server, enum admit
                             UINT64_C(1) << ADMIT_WAIT_POINT | UINT64_C(1) << ADMIT_WAIT_ALONE |
                             UINT64_C(1) << ADMIT_TIMEOUT | UINT64_C(1) << ADMIT_NO_ACKER |
                             UINT64_C(1) << ADMIT_ACKNOWLEDGES;
-    _Static_assert(ADMIT_POINTS_N <= 64, "one bit each");
+    static_assert(ADMIT_POINTS_N <= 64, "one bit each");
     return (c->is_free || c->is_managed) && (points >> point & 1) != 0;
 }
 

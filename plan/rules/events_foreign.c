@@ -12,7 +12,7 @@
 #include "plan/rules/events.h"
 #include "plan/rules/ring.h"
 
-_Static_assert(VIEW_EVENT_KEYS_MAX * sizeof("1A2B3C4D") <= FSM_EVENT_KEYS_SIZE, "all keys of a server fit the state");
+static_assert(VIEW_EVENT_KEYS_MAX * sizeof("1A2B3C4D") <= FSM_EVENT_KEYS_SIZE, "all keys of a server fit the state");
 
 static bool set_has(const char *set, uint32_t key)
 {

@@ -108,7 +108,7 @@ static struct fsm_baseline read_baseline(const struct work *w, uint8_t master)
 
 static uint64_t mark_of(uint8_t master, uint8_t backup, const struct fsm_baseline *b)
 {
-    _Static_assert(FSM_SERVERS_MAX <= 16, "each set has 16 bits");
+    static_assert(FSM_SERVERS_MAX <= 16, "each set has 16 bits");
     return (uint64_t)b->ackers << 48 | (uint64_t)b->replicas << 32 | (uint64_t)b->closed << 16 | (uint64_t)backup << 8 |
            (master + 1u);
 }

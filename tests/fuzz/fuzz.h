@@ -25,7 +25,6 @@
 #ifndef REGENT_TESTS_FUZZ_H
 #define REGENT_TESTS_FUZZ_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>

@@ -17,10 +17,10 @@ FUZZ_FLAGS := -O1 -g -fsanitize=fuzzer-no-link -DREGENT_BOUND_SWITCH
 .PHONY: fuzz fuzz-selftest fuzz-corpus fuzz-build fuzz-deps fuzz_bins
 
 fuzz-deps:
-	@deploy/deps --also libclang-rt-dev
+	@deploy/deps --also $(CLANG_PACKAGES)
 
 fuzz-build: fuzz-deps
-	@$(MAKE) --no-print-directory -j2 SAN=1 B=$(FUZZ_B) CC=clang CFLAGS='$(FUZZ_FLAGS)' fuzz_bins
+	@$(MAKE) --no-print-directory -j2 SAN=1 B=$(FUZZ_B) CC=$(CLANG) CFLAGS='$(FUZZ_FLAGS)' fuzz_bins
 
 fuzz: fuzz-build
 	@tests/fuzz/run fuzz --build $(FUZZ_B) --seconds $(T) $(TARGETS)

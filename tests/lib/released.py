@@ -24,8 +24,10 @@ import accounts_page  # noqa: E402
 from jepsen.stage import cache  # noqa: E402
 from jepsen.stage.scene import ROOT, Failure  # noqa: E402
 
-# The cheapest build. Without warnings a compiler that is newer than the release takes it too.
-MAKE = ("make", "-j2", "B=build", "CC=gcc", "CFLAGS=-O0 -pipe", "WARN=", "HARDEN=-fPIE")
+# The cheapest build. Without warnings a compiler that is newer than the release takes it too; the compilers
+# of its time cleared the whole of a union.
+MAKE = ("make", "-j2", "B=build", "CC=gcc", "CFLAGS=-O0 -pipe -fzero-init-padding-bits=unions", "WARN=",
+        "HARDEN=-fPIE")
 GIT = ("git", "-c", "safe.directory=*", "-C", ROOT)
 
 

@@ -14,7 +14,6 @@
 #ifndef REGENT_TESTS_SIM_ENV_H
 #define REGENT_TESTS_SIM_ENV_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

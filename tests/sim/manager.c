@@ -243,7 +243,7 @@ static bool port_account(void *ctx, uint8_t cluster, const char **user, const ch
     return m->sessions && sessions_replication_account(m->sessions, cluster, user, password);
 }
 
-_Static_assert(sizeof((struct port_manager *)0)->name == sizeof((struct raft_node_member *)0)->name, "copied whole");
+static_assert(sizeof((struct port_manager *)0)->name == sizeof((struct raft_node_member *)0)->name, "copied whole");
 
 static uint8_t port_managers(void *ctx, struct port_manager *out, uint8_t max, uint8_t *self)
 {

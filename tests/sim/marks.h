@@ -2,7 +2,6 @@
 #ifndef REGENT_TESTS_SIM_MARKS_H
 #define REGENT_TESTS_SIM_MARKS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { MARKS_MAX = 1024, MARKS_SOONEST_N = 4 };

@@ -2,7 +2,6 @@
 #ifndef REGENT_TESTS_SIM_MUTANT_H
 #define REGENT_TESTS_SIM_MUTANT_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /* False in a build without mutants. */

@@ -16,7 +16,6 @@
 #ifndef REGENT_TESTS_SIM_MYSQLD_H
 #define REGENT_TESTS_SIM_MYSQLD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "fsm/state.h"

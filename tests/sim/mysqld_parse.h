@@ -19,7 +19,7 @@ struct parser {
 };
 
 /* Ends the process. */
-REGENT_NORETURN void parse_fail(const struct parser *x, const char *why);
+[[noreturn]] void parse_fail(const struct parser *x, const char *why);
 bool parse_is(const struct parser *x, const char *word); /* A word (any case) or mark; does not move. */
 bool parse_accept(struct parser *x, const char *word);
 void parse_expect(struct parser *x, const char *word);

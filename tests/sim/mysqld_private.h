@@ -154,7 +154,7 @@ const struct program *program_parse(const struct token *tokens, const char *sql)
 /* Tokens of a constant text, kept for ever. */
 const struct token *tokens_of(const char *text);
 /* Ends the process: the simulation met a text that the model does not understand. */
-REGENT_NORETURN void not_understood(const char *why, const char *near, const char *sql);
+[[noreturn]] void not_understood(const char *why, const char *near, const char *sql);
 
 /* --- sessions (mysqld_session.c) -------------------------------------------------------------------------------- */
 

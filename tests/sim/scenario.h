@@ -60,7 +60,7 @@ void line_set(struct line *line, const char *key, const char *format, ...) REGEN
 void line_set_time(struct line *line, const char *key, int64_t us);
 /* A time that the line must have. */
 int64_t line_get_time(const struct line *line, const char *key);
-_Noreturn void line_refuse(const struct line *line, const char *key, const char *expected);
+[[noreturn]] void line_refuse(const struct line *line, const char *key, const char *expected);
 /* True when 'list' ("a,b,c") has that item. */
 bool list_has(const char *list, const char *item);
 

@@ -48,11 +48,12 @@ sim-builds:
 
 # Same seed, same bytes: whole traces by both compilers, with and without optimisation. Part of make test-full.
 # (_FORTIFY_SOURCE of HARDEN wants optimisation.)
-SIM_OTHERS := build/sim-gcc-O0 build/sim-clang-O0 build/sim-clang-O2
+SIM_OTHERS := build/sim-gcc-O0 build/sim-$(CLANG)-O0 build/sim-$(CLANG)-O2
 sim-compilers: deps
+	@deploy/deps --also $(CLANG)
 	@$(MAKE) --no-print-directory -j2 B=build SAN=0 CC=gcc build/regent-sim
 	@set -e; for b in $(SIM_OTHERS); do c=$${b#build/sim-}; \
-	    $(MAKE) --no-print-directory -j2 B=$$b SAN=0 CC=$${c%-*} CFLAGS="-$${c#*-} -g" HARDEN=-fPIE $$b/regent-sim; \
+	    $(MAKE) --no-print-directory -j2 B=$$b SAN=0 CC=$${c%-*} CFLAGS="-$${c##*-} -g" HARDEN=-fPIE $$b/regent-sim; \
 	done
 	@tests/sim/run.py --others $(shell echo $(SIM_OTHERS) | tr ' ' ,) compilers
 

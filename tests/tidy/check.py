@@ -176,7 +176,7 @@ def functions(code):
             return
         end = closing(code, brace, "{}")
         head = code[max(code.rfind(";", position, brace), code.rfind("}", position, brace), position - 1) + 1:brace]
-        match = re.match(r"\s*+((?:[\w\s*]|__attribute__\s*\(\(.*?\)\))*?\b(\w+)\s*)\(", head, re.S)
+        match = re.match(r"\s*+((?:[\w\s*]|\[\[\w+\]\]|__attribute__\s*\(\(.*?\)\))*?\b(\w+)\s*)\(", head, re.S)
         if match and head.rstrip().endswith(")") and match.group(2) not in ("struct", "enum", "union"):
             offset = brace - len(head)
             open_at = offset + match.end() - 1

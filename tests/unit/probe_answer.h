@@ -95,8 +95,8 @@ static void answer_make(struct answer_server *s, struct db_result *result)
                             "RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS", s->waiting, s->at_s,
                             "THREADS_RUNNING", s->running, s->at_s,
                             "BINLOG_SNAPSHOT_POSITION", s->binlog_bytes, s->at_s};
-    _Static_assert(sizeof(variables) <= sizeof(s->variables), "room");
-    _Static_assert(sizeof(status) == sizeof(s->status), "room");
+    static_assert(sizeof(variables) <= sizeof(s->variables), "room");
+    static_assert(sizeof(status) == sizeof(s->status), "room");
     memcpy(s->variables, variables, sizeof(variables));
     for (unsigned c = 0; c < s->channels_n; c++) {
         memcpy(&s->cells[c * ANSWER_COLUMNS_N], &s->channels[c], sizeof(s->channels[c]));

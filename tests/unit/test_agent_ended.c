@@ -29,13 +29,13 @@ int line_listen(const char *address, const char *key, struct err *e)
     abort();
 }
 
-_Noreturn void lease_hold(struct agent *a)
+[[noreturn]] void lease_hold(struct agent *a)
 {
     (void)a;
     abort();
 }
 
-_Noreturn void lease_confirm_serve(struct agent *a, int port)
+[[noreturn]] void lease_confirm_serve(struct agent *a, int port)
 {
     (void)a, (void)port;
     abort();

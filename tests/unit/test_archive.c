@@ -207,7 +207,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-#define TEST(name) static void name(void **state __attribute__((unused)))
+#define TEST(name) static void name([[maybe_unused]] void **state)
 
 /* --- targets --- */
 

@@ -18,7 +18,7 @@ static void pieces_are_aligned_and_do_not_overlap(void **state)
     unsigned char *pieces[PIECES];
     for (size_t i = 0; i < PIECES; i++) {
         pieces[i] = arena_alloc(&arena, i * 7 % 300);
-        assert_int_equal((uintptr_t)pieces[i] % _Alignof(max_align_t), 0);
+        assert_int_equal((uintptr_t)pieces[i] % alignof(max_align_t), 0);
         memset(pieces[i], (int)(i & 0xff), i * 7 % 300);
     }
     for (size_t i = 0; i < PIECES; i++)

@@ -47,7 +47,7 @@ static int end(void **state)
 /* Checks with one member changed. */
 #define WITH(member, value, check)                                                                                     \
     do {                                                                                                               \
-        __typeof__(member) before = (member);                                                                          \
+        typeof(member) before = (member);                                                                              \
         (member) = (value);                                                                                            \
         check;                                                                                                         \
         (member) = before;                                                                                             \

@@ -13,7 +13,7 @@ static atomic_bool is_silent;
 /* In place of the C library's, also for libuv. */
 int getaddrinfo(const char *host, const char *service, const struct addrinfo *hints, struct addrinfo **list)
 {
-    __typeof__(getaddrinfo) *real;
+    typeof(getaddrinfo) *real;
     *(void **)&real = dlsym(RTLD_NEXT, "getaddrinfo");
     (void)host;
     while (is_silent) (void)poll(NULL, 0, 1);

@@ -4,7 +4,6 @@
 #define REGENT_CMD_DECLARATION_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "fsm/command.h"
 #include "lib/base/err.h"

@@ -2,7 +2,6 @@
 #ifndef REGENT_CMD_SSH_H
 #define REGENT_CMD_SSH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -37,7 +37,7 @@ int upgrade_inspect(const struct upgrade_package *package, struct upgrade_host *
         rv = run(package, host, (struct step){"inspect", "", INSPECT_LIMIT_S}, &result, e);
     }
     if (rv != 0) return rv;
-    _Static_assert(UPGRADE_WORD_SIZE == 160, "the widths below");
+    static_assert(UPGRADE_WORD_SIZE == 160, "the widths below");
     if (sscanf(result.out, "%159s %159s %159s %159s %159s %c %c", host->machine, host->installed, host->offered,
                host->manager_unit, host->agent_unit, &same, &unfinished) != 7) {
         return err_set(e, -EPROTO, "%s: its answer can not be read: %.200s", host->address, result.out);

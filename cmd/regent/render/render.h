@@ -4,7 +4,6 @@
 #define REGENT_CMD_RENDER_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "lib/base/text.h"
