@@ -155,6 +155,7 @@ static void check_failed(struct check_site *cs, const struct fsm_plan *plan)
     if (strstr(reason, " fails: ")) return; /* It was asked, and said that it cannot. */
     if (strstr(reason, " fetched ")) return; /* It did, and has other transactions: waiting is useless. */
     if (strstr(reason, "logs are purged")) return; /* The requested transactions will not come. */
+    if (strstr(reason, "fatal error 1236")) return; /* Likewise: the candidate has refused its acker. */
     if (strstr(reason, "history may differ")) return; /* Likewise. */
     if (strstr(reason, "that cluster fails over too")) return; /* Its source is gone, and waits for this end. */
     if (!has_tried && cs->site->world->options.checks_live)
