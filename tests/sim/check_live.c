@@ -524,6 +524,13 @@ static bool looks_closed_by_hand(const struct check_site *cs, const struct fsm_c
     return r->started_s[c->master] == mysqld_started_s(cs->site->servers[c->master]);
 }
 
+bool check_live_hides_restart(const struct check_site *cs)
+{
+    struct word word;
+    if (!ask(cs, &word) || !looks_closed_by_hand(cs, word.cluster)) return false;
+    return !mysqld_is_open(cs->site->servers[word.cluster->master]) && strstr(word.text, "do not make it writable");
+}
+
 /* A candidate outside the core was asked to open, and is heard: it may be open, so no other server is promoted (A8). */
 static bool may_be_open_outside(const struct check_site *cs, const struct fsm_cluster *c)
 {

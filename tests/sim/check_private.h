@@ -209,6 +209,8 @@ void check_kept_demoted(struct check_site *cs, const struct fsm_cluster *cluster
 void check_live_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *cluster);
 void check_live_look(struct check_site *cs);
 void check_live_end(struct check_site *cs);
+/* True when the master is read-only after a restart that its clock hides, and status warns against opening it. */
+bool check_live_hides_restart(const struct check_site *cs);
 
 /* Digests for comparisons. */
 uint64_t check_fold(uint64_t h, uint64_t value);

@@ -492,6 +492,11 @@ void check_site_end(struct check_site *cs)
     for (unsigned i = 0; i < cs->site->servers_n; i++) check_kept(cs, i);
     check_meddle_end(cs);
     if (cs->written != cs->master) MARK(sim_rows_on_lost_candidate);
+    if (check_live_hides_restart(cs)) { /* It stays closed, so a failover can still save what it has lost. */
+        for (unsigned i = 0; i < cs->site->servers_n; i++) {
+            if (mysqld_has_all(cs->site->servers[i], cs->site->servers[cs->written])) cs->written = (uint8_t)i;
+        }
+    }
     if (cs->written < cs->site->servers_n) check_rows(cs, cs->written, "at the end");
 }
 

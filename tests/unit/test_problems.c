@@ -97,6 +97,13 @@ static void old_master_powered_off_and_successor_not_open(void)
     HANDMADE_FACTS(h, DB1, f->read_only = true);
 }
 
+static void read_only_master_behind_its_replica(void)
+{
+    HANDMADE_FACTS(h, DB1, f->read_only = true);
+    HANDMADE_FACTS(h, DB2, f->channels[0].io = VIEW_IO_NO; f->channels[0].io_errno = 1236);
+    HANDMADE_FACTS(h, DB2, TEXT_COPY(f->channels[0].received, "0-11-1240"));
+}
+
 /* The standby lacks its channel, which also shows the advice for an internal fault. */
 static void primary_site_down(void)
 {
@@ -664,6 +671,7 @@ static void situations(void **unused)
         ROW(disk_full_under_one_commit), ROW(advice), ROW(advice_and_manager_down), ROW(advice_and_rare_finding),
         ROW(semi_sync_replica_down), ROW(lossless_with_one_replica), ROW(rotation_unfinished),
         ROW(primary_site_down), ROW(old_master_powered_off), ROW(old_master_powered_off_and_successor_not_open),
+        ROW(read_only_master_behind_its_replica),
         ROW(stalled_with_one_of_two_acknowledgements), ROW(stalled_with_none_of_two_acknowledgements),
         ROW(agent_lacks_a_moved_manager), ROW(quarantined_under_a_master_that_differs),
         ROW(master_with_wrong_data_from_its_source), ROW(binlog_failed), ROW(binlog_failed_at_version_2),

@@ -7,6 +7,8 @@
 #include "fsm/words.h"
 #include "lib/base/mark.h"
 #include "manager/ops/problems/private.h"
+#include "model/passing.h"
+#include "model/position.h"
 #include "plan/backups.h"
 #include "plan/broken.h"
 #include "plan/channels.h"
@@ -183,9 +185,33 @@ static void find_down(const struct report_cluster *c, struct problem *p)
     advise_other_copy(c, p);
 }
 
+/* A replica that the master refuses, and that has more than it. A clock that is set back can hide a restart. */
+static uint8_t find_replica_ahead(const struct report_cluster *c)
+{
+    const struct fsm_cluster *cluster = c->cluster;
+    const struct view_facts *master = report_facts(c->view, cluster->master);
+    for (uint8_t i = 0; master != NULL && i < cluster->servers_n; i++) {
+        const struct view_facts *f = report_facts(c->view, i);
+        const struct view_channel *ch = f != NULL ? evidence_channel_from(cluster, f, cluster->master) : NULL;
+        if (ch == NULL || cluster->servers[i].state != SERVER_MEMBER || !passing_source_refuses(ch->io_errno)) continue;
+        if (!position_contains(cluster->flavour, master->binlog, ch->received)) return i;
+        if (!position_contains(cluster->flavour, master->binlog, f->executed)) return i;
+    }
+    return FSM_SERVER_NONE;
+}
+
 static void find_read_only(const struct report_cluster *c, struct problem *p)
 {
     problem_is(p, PROBLEM_MASTER_READ_ONLY, "The master %s is read-only, so the cluster takes no writes.", p->subject);
+    uint8_t ahead = observed_is(c, DIAGNOSIS_CLOSED) ? find_replica_ahead(c) : FSM_SERVER_NONE;
+    if (ahead != FSM_SERVER_NONE) {
+        MARK(report_closed_master_is_behind);
+        problem_doing(p, "Regent has seen no restart, and leaves it so. But it lacks transactions that %s has.",
+                      name_of(c->cluster, ahead));
+        problem_next(p, "Do not make it writable: that may lose them. See whether a failover is possible.");
+        TEXT_FORMAT(p->command, "regent failover %s --dry-run", c->cluster->name);
+        return;
+    }
     if (observed_is(c, DIAGNOSIS_CLOSED)) {
         problem_doing(p, "Regent leaves it so: it was made read-only by hand.");
         problem_next(p, "When the reason for that is over, make %s writable.", p->subject);
@@ -202,7 +228,12 @@ static void add_diagnosis(const struct report_cluster *c, bool is_closed, struct
     const struct fsm_cluster *cluster = c->cluster;
     enum diagnosis_row row = c->diagnosis->row;
     text_addf(text, "%s: %s", name_of(cluster, cluster->master), diagnosis_text(row));
-    if (row == DIAGNOSIS_CLOSED) text_addf(text, "; it stays so until %s", c->diagnosis->change);
+    if (row == DIAGNOSIS_CLOSED && find_replica_ahead(c) != FSM_SERVER_NONE) {
+        text_addf(text, "; it lacks transactions of a replica, so do not make it writable: see regent failover %s "
+                        "--dry-run", cluster->name);
+    } else if (row == DIAGNOSIS_CLOSED) {
+        text_addf(text, "; it stays so until %s", c->diagnosis->change);
+    }
     if (row == DIAGNOSIS_RESTARTED) restarted_report(c->state, fsm_cluster_index(c->state, cluster), c->view, text);
     if (row == DIAGNOSIS_SILENT) add_silent(c, text);
     if (!is_closed && unit_prevents_fence(cluster, fsm_reign_current(cluster))) {
