@@ -758,7 +758,7 @@ static void describe_no_master(const struct work *w, struct text *t)
               traits->product, master, w->cluster->name);
 }
 
-/* A plan SHAPE moves it, but only while the master can be read. */
+/* A plan SHAPE moves it, but only while the leader, and a majority, can read the master. */
 static void describe_without_backup(const struct work *w, uint8_t server, struct text *t)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -773,8 +773,15 @@ static void describe_without_backup(const struct work *w, uint8_t server, struct
         return;
     }
     text_addf(t, "it follows the backup master; when that one is lost, it is moved to %s", master);
-    if (!work_reads(w, w->cluster->master)) MARK(report_backup_lost_master_unread);
-    if (!work_reads(w, w->cluster->master)) text_add(t, ", which this manager cannot read now: check the network");
+    struct diagnosis d;
+    diagnose_verdict(w->cluster, w->in->view, &d);
+    if (!work_reads(w, w->cluster->master)) {
+        MARK(report_backup_lost_master_unread);
+        text_add(t, ", which this manager cannot read now: check the network");
+    } else if (d.row == DIAGNOSIS_MINORITY || d.row == DIAGNOSIS_BLIND) {
+        MARK(report_backup_lost_master_read_by_few);
+        text_add(t, ", once a majority of the managers reads that: check the network");
+    }
 }
 
 /* A plan SHAPE sets up the channel of the old master of a switchover, once the leader reads both. */
