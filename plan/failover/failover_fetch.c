@@ -37,7 +37,10 @@ static bool is_master_back(const struct work *w)
 static bool is_idle(const struct work *w)
 {
     const struct view_observation *seen = evidence_self(w->in->view, w->plan->to);
-    return work_step_ms(w) >= IDLE_MS && evidence_ok(w->cluster, seen) && seen->facts.unmoved_ms >= IDLE_MS;
+    if (!evidence_ok(w->cluster, seen) || seen->facts.unmoved_ms < IDLE_MS) return false;
+    if (!work_is_overdue(w, IDLE_MS)) return false;
+    if (work_step_ms(w) < IDLE_MS) MARK(candidate_idle_by_turns);
+    return true;
 }
 
 /* Regent never replaces the candidate of a manual failover, so it only suggests a better one. True if there is one. */
