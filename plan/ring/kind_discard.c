@@ -114,6 +114,12 @@ static void fill(const struct work *w, struct verb *v)
 
 #define PERFORM(w, server, ...) work_perform((w), (server), (const enum verb_kind[]){__VA_ARGS__, VERB_none}, fill)
 
+/* Its binary log lacks the fork, or a row is not as it was logged. A refusal names a missing grant. */
+static bool keeps_failing(const struct work *w, uint8_t server, const struct verb_outcome *o)
+{
+    return !o->refused && o->attempts >= ATTEMPTS_MAX && work_step_ms(w) >= WORK_GIVE_UP_MS && work_reads(w, server);
+}
+
 static bool is_hopeless(const struct work *w, const struct verb_outcome *o)
 {
     if (!work_has_failed(w, w->plan->from, o->kind)) return false;
@@ -122,9 +128,7 @@ static bool is_hopeless(const struct work *w, const struct verb_outcome *o)
     if (o->kind == VERB_REJOIN) return o->refused; /* The head lacks the binary logs that it needs. */
     if (o->kind == VERB_SALVAGE) return o->stuck;
     if (o->kind != VERB_FETCH_TAIL && o->kind != VERB_UNDO) return false;
-    /* Its binary log lacks the fork, or a row is not as it was logged. A refusal names a missing grant. */
-    return !o->refused && o->attempts >= ATTEMPTS_MAX && work_step_ms(w) >= WORK_GIVE_UP_MS &&
-           work_reads(w, w->plan->from);
+    return keeps_failing(w, w->plan->from, o);
 }
 
 /* The master holds the step up: the plan waits for it, or ends. */
@@ -331,6 +335,15 @@ static bool is_kept_out_by_own_writes(const struct work *w, uint8_t server)
     return true;
 }
 
+/* The other replicas receive nothing while the plan waits for it. */
+static bool cannot_undo(const struct work *w, uint8_t server)
+{
+    if (!is_for_fork(w) || !work_has_failed(w, server, VERB_UNDO)) return false;
+    if (!keeps_failing(w, server, work_outcome(w, server, VERB_UNDO))) return false;
+    MARK(discard_leaves_failing_undo);
+    return true;
+}
+
 static bool is_left_behind(const struct work *w, uint8_t server)
 {
     bool is_first_look = is_for_fork(w) && !is_undoing(w);
@@ -339,7 +352,7 @@ static bool is_left_behind(const struct work *w, uint8_t server)
         return true;
     }
     if (repair_is_lost(w, server)) return is_undoing(w) || work_step_ms(w) >= BOOT_MS;
-    if (is_kept_out_by_own_writes(w, server)) return true;
+    if (is_kept_out_by_own_writes(w, server) || cannot_undo(w, server)) return true;
     if (is_first_look && work_is_read_after(w, server, work_step_ms(w))) {
         if (has_no_tail(w)) return may_have_more(w, server, facts_of(w, w->plan->from)->executed);
         if (is_delayed(w, server) || may_have_more(w, server, saved_of(w)->tail.until)) return true;
@@ -395,6 +408,9 @@ static void walk(struct work *w, enum fsm_step next)
     struct text why = work_why(w);
     text_addf(&why, "%s: waiting for ", work_doing(w));
     work_names(&why, w->cluster, late);
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (late == FSM_BIT(i)) text_addf(&why, " (%s)", repair_error(w, i, w->in->outcomes[i].kind));
+    }
     if (late == 0 || work_is_overdue(w, GIVE_UP_MS)) advance(w, next, late | lost);
 }
 
