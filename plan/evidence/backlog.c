@@ -62,7 +62,7 @@ static struct backlog_mark locate_applier(struct backlog_meter *m, double execut
 
 static void add_sample(struct backlog_speed *s, const struct backlog_mark *from, const struct backlog_mark *to)
 {
-    double kept = mono_is_set(s->at) ? FADE_MS / (double)(FADE_MS + mono_since_ms(to->at, s->at)) : 0;
+    double kept = mono_is_set(s->at) ? (double)FADE_MS / (double)(FADE_MS + mono_since_ms(to->at, s->at)) : 0;
     double ms = (double)mono_since_ms(to->at, from->at);
     bool has_size = from->bytes >= 0 && to->bytes > from->bytes;
     s->transactions = s->transactions * kept + to->transactions - from->transactions;
@@ -132,7 +132,7 @@ static void estimate(const struct backlog_meter *m, bool is_behind, struct mono 
     double bytes = saw_arrival ? last_mark(m)->bytes - m->applier.bytes : 0;
     b->age_ms = mono_since_ms(now, m->marks[saw_arrival && m->marks_n > 1].at);
     b->most_ms = VIEW_UNBOUNDED_MS;
-    if (!is_behind && b->transactions_n <= IN_FLIGHT_N && bytes <= IN_FLIGHT_BYTES) {
+    if (!is_behind && b->transactions_n <= IN_FLIGHT_N && bytes <= (double)IN_FLIGHT_BYTES) {
         b->most_ms = 0;
     } else if (m->is_paused && mono_since_ms(now, m->applier.at) > 2 * m->usual_pause_ms) {
         b->basis = BASIS_STALLED;

@@ -74,7 +74,7 @@ int64_t line_get_time(const struct line *line, const char *key)
     double seconds = strtod(value.text, &end);
     bool is_time = end != value.text && text_equal(end, "s") && seconds >= 0 && seconds <= TIME_MAX_S;
     if (!is_time) line_refuse(line, key, "seconds, such as 1.5s");
-    return ((int64_t)(seconds * 2 * SIM_S) + 1) / 2; /* The nearest microsecond. */
+    return ((int64_t)(seconds * 2 * (double)SIM_S) + 1) / 2; /* The nearest microsecond. */
 }
 
 void line_refuse(const struct line *line, const char *key, const char *expected)
