@@ -146,6 +146,7 @@ static const struct meaning causes[] = {
     {"shared-account", "it uses the shared account"},
     {"source-moved", "its source has another address"},
     {"backup-refused", "the backup master refused it, perhaps for purged binary logs"},
+    {"replica-was-ahead", "it was ahead of the new head, which has caught up"},
     {"source-refused", "its source refused it, perhaps for another replica with the same server_uuid"},
     {"errant-transactions", ""},
     {"errant-and-left", ""},

@@ -188,8 +188,9 @@ static bool has_given_up(const struct view_channel *ch)
     return ch->io == VIEW_IO_NO && ch->applier && passing_receiver_error(ch->io_errno);
 }
 
-static const char *verdict_of_refusal(const struct work *w)
+static const char *verdict_of_refusal(const struct work *w, const struct view_channel *ch)
 {
+    if (ch->source_log[0] == '\0') return "replica-was-ahead";
     return traits_of(w->cluster)->leaves_torn_binlog ? "binlog-torn" : "source-refused";
 }
 
@@ -203,6 +204,19 @@ static bool is_refused_by_backup(const struct work *w, uint8_t server)
     return ch->io == VIEW_IO_NO && passing_source_refuses(ch->io_errno) && ch->applier;
 }
 
+/* MariaDB refuses a replica that has more from the primary site than a new head. That passes: the head gets it too. */
+static bool was_ahead_of_head(const struct work *w, const struct view_facts *f)
+{
+    const struct fsm_cluster *c = w->cluster;
+    if (!traits_of(c)->refuses_replica_ahead || !fsm_site_is_in_set(c)) return false;
+    if (!position_contains(c->flavour, facts_of(w, c->master)->binlog, f->executed)) return false; /* It still is. */
+    FOR_EACH_PLAN(w, p) {
+        if (!fsm_plan_is_promotion(p) || p->epoch != c->epoch || p->target[0] == '\0') continue;
+        return !position_contains(c->flavour, p->target, f->executed);
+    }
+    return false;
+}
+
 /* A source has one error for purged or damaged logs, and for causes that a new start gets past: half an event that a
  * crash of MariaDB has left, or a second replica with the same server_uuid. Only an attempt tells them apart:
  * gtid_purged shows neither a damaged log nor a deleted one. If it does not help, the replica needs a rebuild. */
@@ -214,12 +228,13 @@ static bool may_pass_refusal(const struct work *w, uint8_t server)
     if (is_refused_by_backup(w, server)) return true;
     if (ch == NULL || evidence_feed(w->cluster, f) != ch) return false;
     if (ch->io != VIEW_IO_NO || !passing_source_refuses(ch->io_errno) || !ch->applier) return false;
-    if (ch->source_log[0] == '\0') return false; /* The source has never accepted its position. */
+    /* The source has never accepted its position. */
+    if (ch->source_log[0] == '\0' && !was_ahead_of_head(w, f)) return false;
     /* A twin may return. But a receiver also runs for a while before it is at the same damage again. */
     unsigned allowed_n = f->has_resumed ? 3 : 1, attempts_n = 0;
     FOR_EACH_PLAN(w, p) {
         if (p->from != server || p->state == PLAN_STATE_RUNNING) continue;
-        if (!text_equal(p->verdict, verdict_of_refusal(w))) continue;
+        if (!text_equal(p->verdict, verdict_of_refusal(w, ch))) continue;
         int64_t ended_ms = work_since_ms(w, p);
         bool has_clock = w->in->wall.us != 0; /* Status has none. */
         if (!has_clock || (ended_ms < LATELY_MS && work_is_read_after(w, server, ended_ms))) attempts_n++;
@@ -593,10 +608,15 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
         return "backup-refused";
     }
     if (may_pass_refusal(w, server)) { /* Before the others, since the attempts are counted by this verdict. */
+        if (ch->source_log[0] == '\0') {
+            MARK(follow_after_head_has_caught_up);
+            *text = "it was ahead of the new head, which has caught up";
+            return verdict_of_refusal(w, ch);
+        }
         *text = traits_of(w->cluster)->leaves_torn_binlog
                     ? "a crash may have torn a binary log of its source"
                     : "its source has refused it, perhaps for another replica with the same server_uuid";
-        return verdict_of_refusal(w);
+        return verdict_of_refusal(w, ch);
     }
     if (is_returning(w, server)) {
         *text = "its maintenance is over";
