@@ -157,7 +157,9 @@ static bool has_diverged(const struct check_site *cs)
     const struct fsm_cluster *c = site_cluster(cs->site);
     char unused[FSM_TEXT_SIZE];
     struct text why = TEXT_ON(unused);
-    if (!check_is_standby(cs) || !c || c->fork.stage != FORK_DIVERGED) return false;
+    if (!check_is_standby(cs) || !c) return false;
+    /* On MariaDB only the refusal of the sources shows a transaction whose number the primary has passed. */
+    if (c->fork.stage != FORK_DIVERGED && !is_told_to_replace(cs->site)) return false;
     return !has_rows_of(primary->site, primary->master, cs->site, cs->master, &why);
 }
 
