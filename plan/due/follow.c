@@ -209,7 +209,8 @@ static bool was_ahead_of_head(const struct work *w, const struct view_facts *f)
 {
     const struct fsm_cluster *c = w->cluster;
     if (!traits_of(c)->refuses_replica_ahead || !fsm_site_is_in_set(c)) return false;
-    if (!position_contains(c->flavour, facts_of(w, c->master)->binlog, f->executed)) return false; /* It still is. */
+    if (passing_says_purged(only_channel(f)->error)) return false; /* It is behind. */
+    if (!position_contains(c->flavour, facts_of(w, c->master)->binlog, f->executed)) return false; /* Still ahead. */
     FOR_EACH_PLAN(w, p) {
         if (!fsm_plan_is_promotion(p) || p->epoch != c->epoch || p->target[0] == '\0') continue;
         return !position_contains(c->flavour, p->target, f->executed);
