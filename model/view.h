@@ -291,6 +291,7 @@ struct view_facts {
     struct view_backlog backlog;
     struct view_events events;
     char reigns[VIEW_REIGNS_SIZE]; /* Newest epochs of which it has the reign row: "12,9,3". */
+    bool reigns_read;              /* Also when it has none. In this manager's own view only. */
     bool reigns_denied;            /* The account may not read them. In this manager's own view only. */
     char filters[VIEW_FILTERS_SIZE]; /* Settings of the server that let any channel leave data out; empty: none. */
     struct view_binlog unlogged;

@@ -32,7 +32,7 @@ void facts_read_binlog(const struct db_result *result, struct view_binlog *binlo
 /* Returns false when the answer does not have the expected shape. If it has no such part, as that to an older manager's
  * probe, events are not known. */
 bool facts_read_events(const struct db_result *result, struct view_events *events);
-/* Sets 'reigns' and 'reigns_denied'. */
+/* Sets 'reigns', 'reigns_read' and 'reigns_denied'. */
 void facts_read_reigns(const struct db_result *result, struct view_facts *facts);
 void facts_read_ring(const struct db_result *result, struct view_ring *ring);
 

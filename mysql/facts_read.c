@@ -205,6 +205,7 @@ void facts_read_reigns(const struct db_result *result, struct view_facts *facts)
     struct db_reader in = db_reader_of(result, "reign_epochs");
     const char *listed = in.set != NULL ? db_read(&in, 0, "reign_epochs") : NULL;
 
+    facts->reigns_read = listed != NULL;
     facts->reigns_denied = in.set != NULL && listed == NULL;
     if (listed == NULL || !TEXT_COPY(facts->reigns, listed)) facts->reigns[0] = '\0';
 }

@@ -408,7 +408,6 @@ bool errant_release(struct work *w)
         if (!follow_has_master(w) || !work_is_read_since(w, i) || fsm_set_has(choose_given_up(w), i)) continue;
         if (facts_of(w, i)->executed[0] == '\0') continue; /* A reset has not set its position again. */
         if (has_unknown(w, choose_received(w, i)) || filter_problem(w, i) != NULL) continue;
-        if (overrun_has_reused_errant(w, i)) continue;
         struct text reason = work_set_state(w, i, SERVER_MEMBER);
         text_add(&reason, "the master has all its transactions now");
         WORK_WHY(w, "%s has no errant transaction any more: it is back in service", work_name(w, i));
@@ -438,7 +437,7 @@ bool errant_release_harmless(struct work *w)
         const struct fsm_server *s = &w->cluster->servers[i];
         if (!fsm_server_is_errant(s) || s->is_judged || fsm_job_runs(&s->job) || !is_replica(w, i)) continue;
         if (fsm_set_has(choose_given_up(w), i) || filter_problem(w, i) != NULL) continue;
-        if (errant_hinders(w, choose_received(w, i)) || overrun_has_reused_errant(w, i)) continue;
+        if (errant_hinders(w, choose_received(w, i))) continue;
         if (!errant_is_in(w, choose_received(w, i)) && !is_cured(w, i)) continue;
         struct text reason = work_set_state(w, i, SERVER_MEMBER);
         text_add(&reason, "its errant transactions change no row");
@@ -542,13 +541,7 @@ bool errant_report(const struct fsm_state *state, const struct fsm_cluster *clus
         if (read_master(&w) != NULL && !is_certain(&w, server, read_master(&w))) return false;
     }
     if (!has_unknown(&w, choose_received(&w, server))) {
-        if (!fsm_server_is_errant(&cluster->servers[server])) return false;
-        if (is_replica(&w, server) && read_master(&w) != NULL && overrun_has_reused_errant(&w, server)) {
-            text_addf(t, "%s. A master has used their GTIDs again, so rebuild it: regent server rejoin %s %s --rebuild",
-                      PHRASE_SHOWN(cluster->servers[server].reason), cluster->name, work_name(&w, server));
-            return true;
-        }
-        if (is_replica(&w, server)) return false;
+        if (!fsm_server_is_errant(&cluster->servers[server]) || is_replica(&w, server)) return false;
         text_addf(t, "%s, and the leader does not read it as a replica now: bring it back, or rebuild it",
                   PHRASE_SHOWN(cluster->servers[server].reason));
         return true;

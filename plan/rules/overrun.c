@@ -271,12 +271,40 @@ static bool was_admitted_since(const struct work *w, uint8_t server, uint64_t to
     return false;
 }
 
+/* MySQL: true when 'position' has a GTID of the candidate of 'p' that it lacked at its promotion. */
+static bool has_gtid_beyond_target(const struct work *w, const char *position, const struct fsm_plan *p)
+{
+    struct gtid_set later, earlier;
+    if (gtid_set_parse(&later, position) != 0) return false;
+    if (gtid_set_parse(&earlier, p->target) != 0 || gtid_set_subtract(&later, &earlier) != 0) return false;
+    /* These are left out of the target, and come before the row of the reign. */
+    if (gtid_set_parse(&earlier, neutralise_harmless(w, p->to)) != 0) return false;
+    return gtid_set_subtract(&later, &earlier) == 0 && gtid_set_has_uuid(&later, find_uuid(w, p->to));
+}
+
+/* MySQL: true when the candidate of 'p' has lost errant transactions, as in a rebuild that kept its server_uuid. They
+ * are like a tail then, which the replicas that followed it may have. */
+static bool has_lost_errant(const struct work *w, const struct fsm_plan *p)
+{
+    if (!traits_of(w->cluster)->has_gtid_sets || p->target[0] == '\0') return false;
+    FOR_EACH_PLAN(w, judged) {
+        if (judged->kind != PLAN_NEUTRALISE || judged->token > p->token) continue;
+        /* Without a master the plan records no GTIDs of changed rows. */
+        bool is_unnamed = judged->target[0] == '\0' && judged->state == PLAN_STATE_FINISHED && judged->from == p->to;
+        if (!is_unnamed && !has_gtid_beyond_target(w, judged->target, p)) continue;
+        MARK(overrun_promotes_author_of_lost_errant);
+        return true;
+    }
+    return false;
+}
+
 /* True when 'server' may have got a part of such a tail. Any other lacks reign rows for another reason, as after a dump
  * without Regent's schema. */
 static bool may_have_got_tail(const struct work *w, uint8_t server, const struct fsm_plan *p)
 {
     bool is_listed = false;
     if (p->to == FSM_SERVER_NONE) return false;
+    if (has_lost_errant(w, p) && !was_admitted_since(w, server, p->token)) return true;
     FOR_EACH_PLAN(w, end) {
         const struct fsm_finding *found = &end->found[server];
         if (!has_replaced_earlier(end, p)) continue;
@@ -290,46 +318,17 @@ static bool may_have_got_tail(const struct work *w, uint8_t server, const struct
     return !is_listed || fsm_site_is_in_set(w->cluster); /* A whole site may have had it. */
 }
 
-/* MySQL: true when 'position' has a GTID of the candidate of 'p' that is neither in the target nor in 'known'. */
-static bool has_gtid_of_reign(const struct work *w, const char *position, const struct fsm_plan *p, const char *known)
-{
-    /* Harmless ones are left out of the target, and come before the row of the reign. */
-    const char *const before[] = {p->target, neutralise_harmless(w, p->to), known};
-    struct gtid_set later, earlier;
-    if (gtid_set_parse(&later, position) != 0) return false;
-    for (size_t i = 0; i < ARRAY_LEN(before); i++) {
-        if (gtid_set_parse(&earlier, before[i]) != 0 || gtid_set_subtract(&later, &earlier) != 0) return false;
-    }
-    return gtid_set_has_uuid(&later, find_uuid(w, p->to));
-}
-
-bool overrun_has_reused_errant(const struct work *w, uint8_t server)
-{
-    const struct view_facts *f = facts_of(w, server);
-    const char *received = choose_received(w, server);
-    FOR_EACH_PLAN(w, p) {
-        if (!fsm_plan_is_promotion(p) || p->to == FSM_SERVER_NONE || p->target[0] == '\0') continue;
-        if (p->epoch + FILTER_EPOCHS_SEEN <= w->cluster->epoch || !filter_lacks_reign(w, f, p->epoch)) continue;
-        /* Where its rows are not read, only the order tells: the target comes before all of that reign. */
-        if (f->reigns[0] == '\0' && position_contains(w->cluster->flavour, received, p->target)) continue;
-        if (!has_gtid_of_reign(w, received, p, p->found[p->to].executed)) continue;
-        MARK(errant_gtids_are_used_again);
-        return true;
-    }
-    return false;
-}
-
 /* True when 'position' has a GTID, old or new, that such a server gives out after the target of 'p'. Unlike
  * has_reused() this needs no bounds of the tail, and holds for a head too. */
 static bool has_later_own(const struct work *w, const char *position, const struct fsm_plan *p)
 {
     const struct fsm_cluster *c = w->cluster;
     if (!fsm_plan_is_promotion(p) || p->to == FSM_SERVER_NONE || p->target[0] == '\0') return false;
-    if (!may_have_lost_tail(w, p)) return false;
+    if (!may_have_lost_tail(w, p) && !has_lost_errant(w, p)) return false;
     if (traits_of(c)->has_gtid_domains) {
         return position_is_own(c->flavour, position, p->target, c->servers[p->to].server_id);
     }
-    return has_gtid_of_reign(w, position, p, "");
+    return has_gtid_beyond_target(w, position, p);
 }
 
 /* The row of an earlier reign may have been lost with a tail, so only the master speaks for it. That of the present
@@ -402,7 +401,12 @@ static bool has_skipped(const struct work *w, uint8_t server, const struct fsm_p
 static bool may_have_old_ones(const struct work *w, const struct view_facts *f)
 {
     /* MySQL's rows are not always read. On MariaDB such a replica skips all later ones, and may have none. */
-    return traits_of(w->cluster)->has_gtid_domains || f->reigns[0] != '\0';
+    if (traits_of(w->cluster)->has_gtid_domains || f->reigns[0] != '\0') return true;
+    if (!f->reigns_read) return false;
+    FOR_EACH_PLAN(w, p) { /* The row that it has skipped may be the first of the cluster. */
+        if (fsm_plan_is_promotion(p) && p->to != FSM_SERVER_NONE && has_lost_errant(w, p)) return true;
+    }
+    return false;
 }
 
 static bool began_as_head(const struct work *w)

@@ -33,9 +33,6 @@ bool overrun_is_of_other_data(const struct fsm_cluster *cluster, const struct fs
 /* Quarantines for good a MySQL replica whose part of a tail Regent cannot undo, once the GTIDs are used again: it would
  * look sound then. True when it proposed. */
 bool overrun_keep_out(struct work *w);
-/* MySQL: true when a replica has GTIDs of a reign, but not its row. If they were errant, their author has lost them in
- * a rebuild that kept its server_uuid, and has used them again as master: that looks like a cure. */
-bool overrun_has_reused_errant(const struct work *w, uint8_t server);
 /* MySQL: the server of this cluster whose undone transactions are in those positions, and which has used their GTIDs
  * again; or none. The positions may be those of another cluster. 'w' needs no view. */
 uint8_t overrun_find_reuse(const struct work *w, const char *executed, const char *received);
