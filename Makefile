@@ -2,7 +2,7 @@
 #
 #   make            build regentd, regent, regent-agent, regent-notify and regent-host-add in build/
 #   make SAN=1      the same with ASan, UBSan and invariant checks, in build/asan
-#   make CC=clang-22   with clang in place of GCC 16
+#   make CC=NAME    with that compiler, not the first of cc, gcc, gcc-16 and clang-22 that is new enough
 #   make V=1        print the commands, not one short line a file
 #   make B=DIR      build into DIR
 #   make install    PREFIX=/usr/local DESTDIR=; make uninstall (docs/start/install.md)
@@ -40,11 +40,15 @@ endif
 is_silent = $(findstring s,$(filter-out --%,$(firstword $(MAKEFLAGS))))
 short = $(if $(filter 1,$(V)),,@$(if $(is_silent),,printf '  %-5s %s\n' $(1) $@ && ))
 
-CC ?= cc
 CLANG := clang-22
 CLANG_PACKAGES := clang-22 libclang-rt-22-dev
-# "gcc" or "clang"; nothing for one that is too old.
-COMPILER := $(shell $(CC) -E -P deploy/compiler.h 2>/dev/null)
+# "gcc" or "clang"; nothing for one that is too old, or missing.
+kind_of = $(shell $(1) -E -P deploy/compiler.h 2>/dev/null)
+first_good = $(if $(1),$(if $(call kind_of,$(word 1,$(1))),$(word 1,$(1)),$(call first_good,$(wordlist 2,9,$(1)))),cc)
+ifeq ($(origin CC),default)
+CC := $(call first_good,cc gcc gcc-16 $(CLANG))
+endif
+COMPILER := $(call kind_of,$(CC))
 PROTOC_C ?= protoc-c
 VERSION := 0.2.0
 
@@ -108,7 +112,7 @@ deps:
 .PHONY: compiler
 compiler:
 	@[ -n '$(COMPILER)' ] || { echo "make: Regent needs GCC 16 or clang 22, or later, and '$(CC)' is neither." \
-	    "On Debian: apt install $(CLANG), then make CC=$(CLANG)." >&2; exit 1; }
+	    "On Debian: apt install $(CLANG)." >&2; exit 1; }
 
 $(PROTOS:%=$(B)/gen/%): $(B)/gen/%: % fsm/settings.h fsm/server_settings.h proto/settings.awk | compiler
 	@mkdir -p $(@D)
