@@ -109,10 +109,19 @@ deps:
 	@deploy/deps
 
 # Before the first file is made, and not for targets such as 'deps' and 'clean'.
-.PHONY: compiler
+.PHONY: compiler compiler-of-tests
+NO_COMPILER = Regent needs GCC 16 or clang 22, and '$(CC)' is neither. On Debian: apt install $(CLANG)$(if \
+    $(filter file,$(origin CC)),,$(NO_CC)) (docs/start/install.md)
+NO_CC := , and do not set CC
+NO_GCC := The tests need GCC 16 as 'gcc', also where clang builds Regent. tests/README.md says how to get it
+# The tests build with CC=gcc, whatever else there is; so then the advice to take clang would not help.
 compiler:
-	@[ -n '$(COMPILER)' ] || { echo "make: Regent needs GCC 16 or clang 22, or later, and '$(CC)' is neither." \
-	    "On Debian: apt install $(CLANG)." >&2; exit 1; }
+	@:$(if $(COMPILER),,$(error $(if $(and $(filter gcc,$(CC)),$(filter-out 0,$(MAKELEVEL))),$(NO_GCC),$(NO_COMPILER))))
+
+# These call gcc themselves, or would first install and build for minutes.
+compiler-of-tests:
+	@:$(if $(call kind_of,gcc),,$(error $(NO_GCC)))
+check test test-full test-versions test-dist integ tidy lint model: compiler-of-tests
 
 $(PROTOS:%=$(B)/gen/%): $(B)/gen/%: % fsm/settings.h fsm/server_settings.h proto/settings.awk | compiler
 	@mkdir -p $(@D)
