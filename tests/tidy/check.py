@@ -395,7 +395,7 @@ def check_libraft(root, found):
         for version, good in LIBRAFT.items():
             with open(os.path.join(fake, "raft.h"), "w") as f:
                 f.write(f"#define RAFT_VERSION_NUMBER {version}\n" if version else "")
-            done = subprocess.run(["cc", "-fsyntax-only", "-x", "c", "-I", fake, os.path.join(root, path)],
+            done = subprocess.run(["gcc", "-fsyntax-only", "-x", "c", "-I", fake, os.path.join(root, path)],
                                   capture_output=True, text=True, check=False)
             if (done.returncode == 0) != good or (not good and "too old" not in done.stderr + done.stdout
                                                   and "tested against" not in done.stderr):
@@ -517,7 +517,7 @@ def run_on(files):
                 build = os.path.join(root, "build")
                 out = os.path.join(build, "obj", path[:-2] + ".o")
                 os.makedirs(os.path.dirname(out), exist_ok=True)
-                subprocess.run(["cc", "-w", "-fno-builtin", "-c", "-o", out, full], check=True)
+                subprocess.run(["gcc", "-w", "-fno-builtin", "-c", "-o", out, full], check=True)
         return check_tree(root, build)
 
 
