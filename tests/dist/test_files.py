@@ -43,6 +43,17 @@ def test_each_library_has_its_licence(tree):
     assert ("libraft.so.0" in packages) == (tree / "sbin/regentd").exists() and (licences / "LGPL-2.1").exists()
 
 
+def elf_files(tree):
+    return [file for file in tree.rglob("*") if file.is_file() and not file.is_symlink()
+            and file.read_bytes().startswith(b"\x7fELF")]
+
+
+def test_no_file_looks_for_libraries_outside_the_tree(tree):
+    paths = {file: run("patchelf", "--print-rpath", file).strip() for file in elf_files(tree)}
+    assert {os.path.normpath(path.replace("$ORIGIN", str(file.parent))) for file, path in paths.items() if path} == {
+        f"{tree}/lib/regent"}
+
+
 def fetch_old_system(path):
     run("micromamba", "create", "--yes", "--prefix", f"{path}.new", "--override-channels", "--channel", "conda-forge",
         "sysroot_linux-64=2.34", "openssl=3.0", "libcurl")
@@ -55,8 +66,7 @@ def test_loads_with_glibc_2_34(tree, conda_forge):
     glibc = system / "x86_64-conda-linux-gnu/sysroot/lib64"
     loader = glibc / "ld-linux-x86-64.so.2", "--library-path", f"{glibc}:{tree}/lib/regent:{system}/lib"
     assert "version 2.34" in run(loader[0], "--version")
-    files = [file for file in tree.rglob("*") if file.is_file() and not file.is_symlink()
-             and file.read_bytes().startswith(b"\x7fELF")]
+    files = elf_files(tree)
     assert {"regent-agent", "caching_sha2_password.so"} <= {file.name for file in files}
     for file in files:  # As `ldd -r`: a symbol or a version that is missing makes a line of its own.
         said = run(*loader, file, env={"LD_TRACE_LOADED_OBJECTS": "1", "LD_BIND_NOW": "1", "LD_WARN": "1"})
