@@ -1,5 +1,5 @@
 /* Fuzz: the parameters of the API, as "PATH?QUERY" or "PATH BODY". What is taken must be a request that the leader
- * decodes. */
+ * decodes, unless each manager answers that route by itself. */
 #include "manager/http/http.h"
 #include "manager/http/routes.h"
 #include "tests/fuzz/fuzz.h"
@@ -32,7 +32,8 @@ static bool run(const uint8_t *data, size_t size)
     bool is_read = route != NULL && json_is_object(given);
     bool is_taken = is_read && route_read(route, given, &order, &e) == 0;
     json_decref(given);
-    if (is_taken) check_request(&order.request);
+    if (is_taken && route->op == CLIENT_none) MUST(order.request.op == CLIENT_none);
+    else if (is_taken) check_request(&order.request);
     else MUST(!is_read || e.text[0] != '\0');
     return is_taken;
 }
@@ -40,6 +41,7 @@ static bool run(const uint8_t *data, size_t size)
 static void seed(void)
 {
     fuzz_put_text("/v1/status");
+    fuzz_put_text("/v1/host/progress");
     fuzz_put_text("/v1/events?cluster=sh%6fp&since=12&follow=false");
     fuzz_put_text("/v1/switchover {\"cluster\": \"shop\", \"to\": \"db2\", \"kill_after\": \"30s\", \"epoch\": 3}");
     fuzz_put_text("/v1/maintenance/on {\"cluster\": \"shop\", \"reason\": \"kernel\", \"for\": \"2h\"}");
