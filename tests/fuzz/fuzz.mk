@@ -16,8 +16,9 @@ FUZZ_FLAGS := -O1 -g -fsanitize=fuzzer-no-link -DREGENT_BOUND_SWITCH
 
 .PHONY: fuzz fuzz-selftest fuzz-corpus fuzz-build fuzz-deps fuzz_bins
 
+# llvm-22 has the program that gives names and lines to the stack of a finding.
 fuzz-deps:
-	@deploy/deps --also $(CLANG_PACKAGES)
+	@deploy/deps --also $(CLANG_PACKAGES) llvm-22
 
 fuzz-build: fuzz-deps
 	@$(MAKE) --no-print-directory -j2 SAN=1 B=$(FUZZ_B) CC=$(CLANG) CFLAGS='$(FUZZ_FLAGS)' fuzz_bins
