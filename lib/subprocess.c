@@ -36,7 +36,9 @@ static bool place_fds(const struct subprocess_options *o)
 {
     for (int fd = 0; fd < FDS_N; fd++) {
         int source = source_of(o, fd);
-        if (source != 0 && dup2(source > 0 ? source : open("/dev/null", O_RDWR | O_CLOEXEC), fd) != fd) return false;
+        if (source == 0) continue;
+        if (source < 0) source = open("/dev/null", O_RDWR | O_CLOEXEC);
+        if (source < 0 || dup2(source, fd) != fd) return false;
     }
     return true;
 }

@@ -94,8 +94,10 @@ static int copy_segment(void *arg, const struct archive_segment *segment, struct
     }
     bool needs_file = r->scratch != NULL && (r->file == NULL || r->file_bytes >= FILE_BYTES);
     if (needs_file && begin_file(r, e) != 0) return e->code;
-    FILE *from = fdopen(dup(segment->fd), "r");
-    if (from == NULL) return err_errno(e, -errno, "cannot read %s", segment->name);
+    int fd = dup(segment->fd);
+    if (fd < 0) return err_errno(e, -errno, "cannot read %s", segment->name);
+    FILE *from = fdopen(fd, "r");
+    MUST(from != NULL);
     int rv = fseeko(from, (off_t)segment->offset + TAIL_MAGIC_SIZE, SEEK_SET) == 0 ? 0 : -EBADMSG;
     if (!excerpt_begin_log(r->excerpt, segment->limit, segment->until)) rv = -EBADMSG;
     while (rv == 0 && !is_at_end(from)) rv = copy_event(r, from, e);

@@ -188,6 +188,29 @@ static void test_detached_copy_becomes_a_program_that_gets_signals(void **state)
     assert_int_equal(WTERMSIG(status), SIGTERM);
 }
 
+/* Two descriptors are free: enough for the parent's pipe, but not for the child's /dev/null. */
+static void test_child_without_a_free_descriptor_says_so(void **state)
+{
+    (void)state;
+    int ends[2], spare[2];
+    struct rlimit before;
+    assert_int_equal(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends), 0);
+    assert_int_equal(pipe(spare), 0);
+    close(spare[0]);
+    close(spare[1]);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){(rlim_t)spare[1] + 1, before.rlim_max}), 0);
+    const struct subprocess_options o = {SH("true"), .pid_socket = ends[1], .has_own_group = true,
+                                         .closes_other_fds = true, .limit_ms = PATIENCE_MS};
+    int rv = subprocess_run(&o, &e);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
+    pid_t told;
+    assert_int_equal(recv(ends[0], &told, sizeof told, MSG_DONTWAIT), sizeof told); /* There was a child. */
+    close(ends[0]);
+    close(ends[1]);
+    assert_int_equal(rv, -EMFILE);
+}
+
 /* The program itself looks whether its pid has arrived, so the parent has no part in that. */
 static void test_pid_is_sent_before_the_program_runs(void **state)
 {
@@ -267,6 +290,7 @@ int main(void)
         cmocka_unit_test(test_environment_and_user),
         cmocka_unit_test(test_failures),
         cmocka_unit_test(test_descriptors),
+        cmocka_unit_test(test_child_without_a_free_descriptor_says_so),
         cmocka_unit_test(test_pid_is_sent_before_the_program_runs),
         cmocka_unit_test(test_group_ends_with_its_program),
         cmocka_unit_test(test_children_end_with_their_parent),
