@@ -102,7 +102,8 @@ static int await_record(const struct agent_config *config, struct record *record
     const struct agent_config *config = task->site->config;
     struct err e = {0};
     /* The agent's ports must be free for its successor. */
-    MUST(dup2(lock, SUBPROCESS_EXTRA_FD) == SUBPROCESS_EXTRA_FD);
+    lock = dup2(lock, SUBPROCESS_EXTRA_FD);
+    MUST(lock == SUBPROCESS_EXTRA_FD);
     closefrom(SUBPROCESS_EXTRA_FD + 1);
     (void)umask(022); /* What a package's scripts expect. */
     int log = open(LOG_PATH(config), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600);

@@ -99,6 +99,7 @@ static void take_probe(struct task *t, const struct db_result *result)
 static void take_login(struct task *t, const struct db_result *result)
 {
     struct survey_login *login = t->login;
+    MUST(login != NULL); /* Only such a task asks ASK_LOGIN. */
     struct text refusal = TEXT_ON(login->refusal);
     login->asked = result->status == DB_OK || probe_failure(result, &refusal) == VIEW_LOGIN_REFUSED;
     if (result->status == DB_OK) survey_read_login(result, login);

@@ -288,8 +288,9 @@ static int check_vip(const struct answers *a, const struct yaml_file *file, stru
 
 static bool is_backup_in_other_zone(const struct answers *a)
 {
-    const char *master = answers_find(a, HOST_MASTER)->zone, *backup = answers_find(a, HOST_BACKUP)->zone;
-    return master[0] != '\0' && backup[0] != '\0' && !text_equal(master, backup);
+    const struct answers_host *master = answers_find(a, HOST_MASTER), *backup = answers_find(a, HOST_BACKUP);
+    MUST(master != NULL && backup != NULL); /* By check_hosts(). */
+    return master->zone[0] != '\0' && backup->zone[0] != '\0' && !text_equal(master->zone, backup->zone);
 }
 
 /* The managers would tell only at the end of the deployment. */

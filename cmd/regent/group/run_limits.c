@@ -25,7 +25,9 @@ static void add_bounds(struct text *t, const struct cli *cli, enum fsm_limit lim
  * command line. */
 static enum client_code refuse_value(const struct cli *cli, enum fsm_limit limit, const char *setting)
 {
-    const char *value = strchr(setting, '=') + 1;
+    const char *value = strchr(setting, '=');
+    MUST(value != NULL); /* By take_setting(). */
+    value++;
     bool is_number = value[0] != '\0' && value[strspn(value, "0123456789")] == '\0';
     char problem[FSM_TEXT_SIZE];
     struct text t = TEXT_ON(problem);
