@@ -225,6 +225,13 @@ static bool make_room(struct sessions *s, const struct fsm_state *state, uint8_t
     return true;
 }
 
+bool sessions_has_room(const struct sessions *sessions, uint8_t cluster, uint8_t server)
+{
+    const struct cluster_links *cl = sessions->clusters[cluster];
+    if (cl && cl->links[server][PORT_CONTROL].conn) return true;
+    return sessions->files_max == 0 || sessions->controls_n < sessions->budget.ordinary_max;
+}
+
 /* A probe is refused with -ENOENT, which makes its server unknown. Other requests wait for room: -EBUSY. */
 static int check_files(struct link *l, char *error)
 {

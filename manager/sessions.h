@@ -31,6 +31,9 @@ struct sessions *sessions_new(struct uv_loop_s *loop, const struct sessions_hook
 /* Keeps the sessions within their part of so many open files. Without this call there is no bound. */
 void sessions_limit_files(struct sessions *sessions, unsigned files_max);
 
+/* True when a request in that server's control session would take the room of no other session. */
+bool sessions_has_room(const struct sessions *sessions, uint8_t cluster, uint8_t server);
+
 /* As ports.servers. */
 int sessions_query(struct sessions *sessions, const struct port_request *request) MUST_CHECK;
 void sessions_drop(struct sessions *sessions, uint8_t cluster, uint8_t server, enum port_session session);

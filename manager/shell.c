@@ -102,6 +102,7 @@ static void shell_round(struct shell *s)
     s->applied = false;
     round_run(&(struct round){s->observe, s->driver, s->execute, s->hand_over}, has_applied);
     accounts_run(s->accounts);
+    keep_alive_run(s->keep_alive, status.established);
     writers_run(s->writers);
     device_checks_run(s->device_checks);
     devices_run(s->devices);
@@ -259,6 +260,7 @@ static int start_modules(struct shell *s, struct err *e)
     s->device_checks = device_checks_new(s->config, &s->ports, s->observe);
     s->devices = devices_new(s->config, &s->ports, s->device_checks);
     if (s->observe && s->execute) s->driver = driver_new(&s->ports, s->observe, s->execute);
+    s->keep_alive = keep_alive_new(&s->ports, s->sessions, s->observe, s->execute);
     s->clients = clients_new(s->consensus, &clients_hooks);
     const struct agents_hooks agents_hooks = {s, shell_changed, shell_leader};
     s->agents = agents_new(&s->ports, s->driver, &agents_hooks);
@@ -267,7 +269,7 @@ static int start_modules(struct shell *s, struct err *e)
     members_init(&s->members, s->consensus);
     s->relays = relays_new(&s->net, s->agents);
     if (s->relays) s->verifier = verifier_new(&s->ports, s->relays, s->driver);
-    bool has_servers = s->sessions && s->accounts && s->writers && s->driver;
+    bool has_servers = s->sessions && s->accounts && s->writers && s->driver && s->keep_alive;
     if (has_servers && s->peers && s->clients && s->agents && s->leases && s->hand_over && s->verifier) return 0;
     return err_set(e, -ENOMEM, "out of memory");
 }
@@ -297,6 +299,7 @@ static void free_all(struct shell *s)
     if (s->driver) driver_free(s->driver);
     if (s->execute) execute_free(s->execute);
     accounts_free(s->accounts);
+    keep_alive_free(s->keep_alive);
     writers_free(s->writers);
     devices_free(s->devices);
     device_checks_free(s->device_checks);

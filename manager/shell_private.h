@@ -24,6 +24,7 @@
 #include "manager/hooks/deliveries.h"
 #include "manager/hooks/gates.h"
 #include "manager/http/api.h"
+#include "manager/keep_alive.h"
 #include "manager/leases.h"
 #include "manager/ops/clients.h"
 #include "manager/ops/procedure/leader.h"
@@ -57,6 +58,7 @@ struct shell {
     struct device_checks *device_checks;
     struct devices *devices;
     struct execute *execute;
+    struct keep_alive *keep_alive;
     struct driver *driver;
     struct clients *clients;
     struct procedures procedures;

@@ -2,6 +2,7 @@
 #include "mysql/accounts.h"
 
 #include "model/words.h"
+#include "mysql/facts.h"
 #include "mysql/flavour.h"
 
 void accounts_replication_group(char to[ACCOUNTS_GROUP_SIZE], const char *group, const char *server)
@@ -165,4 +166,19 @@ const char *accounts_find_lacking(enum fsm_flavour flavour, enum survey_account 
     if (account == SURVEY_CONTROL && has_privilege(grants, "SUPER")) return NULL; /* It stands for most of them. */
     while (*needed != NULL && has_privilege(grants, *needed)) needed++;
     return *needed;
+}
+
+const char accounts_session_question[] = "SELECT CONNECTION_ID();\nSHOW GRANTS";
+
+uint64_t accounts_mark_session(const struct db_result *result)
+{
+    uint64_t mark = 0;
+
+    for (unsigned n = 0; n < result->sets_n; n++) {
+        const struct db_set *set = &result->sets[n];
+        for (size_t i = 0; i < (size_t)set->rows_n * set->columns_n; i++) {
+            if (set->cells[i] != NULL) mark = facts_mark(mark, set->cells[i]);
+        }
+    }
+    return mark;
 }

@@ -50,6 +50,10 @@ bool accounts_read_password(enum fsm_flavour flavour, const struct db_result *re
 const char *accounts_find_lacking(enum fsm_flavour flavour, enum survey_account account,
                                   const struct db_result *result);
 
+/* Asks for the session's id and the present grants of its account. The mark of an answer changes with either. */
+extern const char accounts_session_question[];
+uint64_t accounts_mark_session(const struct db_result *result);
+
 /* --- for the modules of flavours --- */
 
 struct accounts_grant {

@@ -116,7 +116,8 @@ static bool is_about_accounts(const char *sql)
         struct text text = TEXT_ON(privileged);
         writers_write_accounts(&text);
     }
-    return text_equal(sql, accounts_password_question) || strstr(sql, privileged) != NULL;
+    if (text_equal(sql, accounts_password_question) || text_equal(sql, accounts_session_question)) return true;
+    return strstr(sql, privileged) != NULL;
 }
 
 static void move(struct socket *s, int from, int to)
