@@ -39,6 +39,7 @@ from server_tls import use_tls  # noqa: E402
 from verdict import CannotRun, expect, judge, part, require  # noqa: E402
 
 KILLS_N, RACK_N = 5, 100
+SETTLE_S = 50  # Until no session of the enrolment is left, as in a group that has run for long.
 
 
 def idle_cores(managers):
@@ -133,7 +134,7 @@ def measure(scene, clusters_n, runs):
     fleet.declare()
     for cluster in range(10, clusters_n, 10):
         fleet.order("lag", cluster, cluster)
-    time.sleep(5)
+    time.sleep(SETTLE_S)
     leader = group.wait_leader()
     managers = sorted(group.managers, key=lambda m: m is not leader)
     cores, memory = idle_cores(managers), [rss_mb(m) for m in managers]
