@@ -271,11 +271,10 @@ static void test_leader_that_cannot_read_its_snapshot_stops(void **state)
     char pattern[400];
     glob_t found;
     fixture_small_snapshots(f);
-    fixture_start(f);
-    fixture_elect(f);
-    WAIT_UNTIL(f, fixture_follower(f) != NULL);
-    struct member *behind = fixture_follower(f);
-    member_stop(behind);
+    fixture_bootstrap(f);
+    /* It starts late. For a member that the leader has heard, a good snapshot could already be on its way. */
+    struct member *behind = &f->members[f->n - 1];
+    for (struct member *m = f->members; m < behind; m++) member_start(m);
     fixture_propose(f, 500);
     struct member *leader = fixture_elect(f);
     /* Else a stall of this machine could make another one the leader, which sends a good snapshot. */
