@@ -396,6 +396,8 @@ int sessions_query(struct sessions *sessions, const struct port_request *request
         link_close(l);
     }
     int rc = check_files(l, request->error);
+    /* The request on a connection that was just closed has still to end, and may be another caller's. */
+    if (rc == 0 && l->asked_n > 0) rc = -EBUSY;
     if (rc == 0 && !l->conn) rc = link_open(l, declared, request->error);
     if (rc != 0) return rc;
     if (db_query(l->conn, request->sql, request->deadline_ms, answered, l) != 0) return -EBUSY;
