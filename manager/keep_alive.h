@@ -1,7 +1,7 @@
 /* Keeps the leader logged in at the replicas, so that a failover waits for no login.
  *
  * A server ends a control session 30 s after its last verb, and a new leader has none. With TLS the logins would take
- * as long as the rest of step `revoke`, and most of the leader's time when many masters fail at once.
+ * as long as the rest of step `revoke`, and a third of the leader's time when many masters fail at once.
  *
  * Happy path: every 20 s one question goes to each replica, one after the other, and logs in where needed. A session
  * keeps the privileges of its login, so it is replaced when the account's grants have changed, or when a verb has
