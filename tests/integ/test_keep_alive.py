@@ -1,4 +1,6 @@
 """The leader stays logged in at the replicas, so a failover waits for no login, however long nothing has happened."""
+import re
+
 import pytest
 from jepsen.stage.scene import wait_for
 
@@ -15,14 +17,19 @@ def await_session(stage, server, newer_than=0):
 
 
 def fail_over(stage):
-    """Returns the session in which the backup was promoted."""
+    """Returns the session in which the backup was promoted. Only the general log tells: once clients write, the next
+    verb may replace an OPEN whose answer is late, and its session with it."""
+    path = stage.scene.path("backup.general")
+    stage.cluster.backup.sql(f"SET GLOBAL general_log_file = '{path}', GLOBAL general_log = 1")
     stage.write(10)
     stage.fault("kill")
     stage.write(10)
-    session = stage.cluster.backup.value("IS_USED_LOCK('regent.control')")
     stage.wait_replaced()
     assert stage.finish()[2] == []
-    return session
+    with open(path, errors="replace") as f:
+        log = f.read()
+    promotion = re.search(r"SET GLOBAL rpl_semi_sync_(master|source)_enabled = 1", log)
+    return int(re.findall(r"(\d+) Query\t", log[:promotion.start()])[-1])
 
 
 def test_new_leader_logs_in_before_a_failover(stage):
