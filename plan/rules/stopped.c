@@ -94,13 +94,19 @@ static const struct fsm_plan *find_previous(const struct work *w, const struct f
     return previous;
 }
 
-/* PROTECT stops no applier. One that is stopped may be that of a failed candidate, whose flag it has switched off. */
+/* PROTECT stops no applier. One that is stopped may be that of a failed candidate, whose flag it has switched off; also
+ * when a later failover has revoked that server, and could not repoint it. */
 static bool hides_stopped_applier(const struct work *w, const struct fsm_plan *p, uint8_t server)
 {
     if (p->kind != PLAN_PROTECT || facts_of(w, server)->channels[0].applier) return false;
     const struct fsm_plan *previous = find_previous(w, p, server);
-    if (previous == NULL || previous->to != server || !fsm_plan_moves_master(previous)) return false;
-    if (previous->state == PLAN_STATE_FINISHED) return false;
+    if (previous == NULL || !fsm_plan_moves_master(previous)) return false;
+    if (previous->state == PLAN_STATE_FINISHED) {
+        if (!previous->found[server].set) return false; /* Then its channel does not show who stopped it. */
+        MARK(protect_hides_finished_move);
+        return true;
+    }
+    if (previous->to != server) return false;
     MARK(protect_hides_failed_candidate);
     return true;
 }

@@ -462,6 +462,23 @@ static void a_failover_explains_the_stop_of_a_replica_that_it_has_not_revoked(vo
     assert_true(is_by_hand_after(&failover, 1));
 }
 
+/* db3 is a failed candidate that the next failover has revoked and could not repoint. */
+static void protect_hides_no_finished_failover(void **state)
+{
+    (void)state;
+    static struct fsm_plan plans[] = {{.kind = PLAN_FAILOVER, .state = PLAN_STATE_FINISHED, .from = DB2, .to = DB1},
+                                      {.kind = PLAN_PROTECT, .state = PLAN_STATE_FINISHED}};
+    w = world_begin(4, DURABILITY_PREFER_LOSSLESS);
+    struct view_channel *ch = &w->view->managers[w->view->self].servers[DB3].facts.channels[0];
+    ch->applier = false;
+    (void)TEXT_COPY(plans[0].target, ch->received);
+    assert_true(is_by_hand_after(plans, 2));
+    plans[0].found[DB3].set = true;
+    assert_false(is_by_hand_after(plans, 2));
+    (void)TEXT_COPY(plans[0].target, ""); /* It has received more since, so it was repointed. */
+    assert_true(is_by_hand_after(plans, 2));
+}
+
 /* db3 has got the reign row through the old master. A probe falls between its CHANGE and its START. */
 static void a_switchover_explains_the_stop_of_a_replica_that_has_not_connected_yet(void **state)
 {
@@ -606,7 +623,7 @@ int main(void)
         T(a_failover_names_a_stop_that_has_lasted), T(a_plan_that_starts_no_receiver_hides_no_failed_one),
         T(a_failover_explains_the_stop_of_a_replica_that_it_has_not_revoked),
         T(a_switchover_explains_the_stop_of_a_replica_that_has_not_connected_yet),
-        T(the_detach_of_a_lost_acker_hides_no_unfinished_repointing),
+        T(the_detach_of_a_lost_acker_hides_no_unfinished_repointing), T(protect_hides_no_finished_failover),
         T(nor_does_it_bring_back_a_switchover_that_was_aborted_long_ago),
         T(a_failed_discard_explains_a_stop_with_a_backlog),
         T(a_failed_failover_explains_a_stop_after_its_record_is_gone),
