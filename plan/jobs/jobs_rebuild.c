@@ -83,6 +83,23 @@ static bool is_purged(const struct work *w, uint8_t server, const struct view_ch
     return position_contains(w->cluster->flavour, logged, f->executed);
 }
 
+/* MariaDB: it has followed a replica whose errant transactions may change rows, and the master refuses it for those. No
+ * plan judges it, since it has written nothing itself. */
+static bool has_inherited_errant(const struct work *w, uint8_t server, const struct view_channel *ch)
+{
+    if (ch->io != VIEW_IO_NO || !passing_source_refuses(ch->io_errno)) return false;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *author = &w->cluster->servers[i];
+        if (!fsm_server_is_errant(author) || !author->is_judged) continue;
+        const char *replicated = evidence_last_facts(w->in->view, i)->executed;
+        if (position_is_ahead(w->cluster->flavour, facts_of(w, server)->executed, replicated, author->server_id)) {
+            MARK(job_replaces_inherited);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True when it has executed nothing of this reign. The master may have had an earlier one, whose tail was undone. */
 static bool is_before_reign(const struct work *w, uint8_t server)
 {
@@ -168,6 +185,10 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
     if (s->state == SERVER_MEMBER && ch != NULL) {
         if (privileged_has_written(w->cluster, w->in->view, server) && !MUTANT(deletes_own_rows))
             *flags |= JOB_KEEPS_OLD;
+        if (has_inherited_errant(w, server, ch)) {
+            *flags |= JOB_KEEPS_OLD;
+            return "it has errant transactions of the replica that it followed";
+        }
         if (is_purged(w, server, ch)) {
             if (may_have_more(w, server)) MARK(job_keeps_refused_data);
             if (may_have_more(w, server)) *flags |= JOB_KEEPS_OLD;
