@@ -125,14 +125,26 @@ uint8_t attach_find_successor(const struct work *w, uint8_t server)
     return next != FSM_SERVER_NONE ? next : choose_backup(w, ~listed & others);
 }
 
-/* On an idle master no waiting commit shows that. A restarted or failed receiver is left to plan FOLLOW. */
+/* True when the master refuses it, and no plan will change that. */
+static bool stays_refused(const struct work *w, uint8_t server, const struct view_channel *ch)
+{
+    if (!passing_source_refuses(ch->io_errno)) return false;
+    if (follow_tries_again(w, server) || neutralise_spares(w, server)) return false;
+    MARK(attach_replaces_refused);
+    return true;
+}
+
+/* No waiting commit shows that on an idle master, or while the former backup still acknowledges. A receiver that was
+ * restarted, or has failed otherwise, is left to plan FOLLOW. */
 static bool has_stopped_receiving(const struct work *w, uint8_t backup)
 {
     enum { RECONNECT_MS = 5000 };
     const struct view_facts *f = facts_of(w, backup);
     const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
     if (ch == NULL || !work_reads(w, backup) || !work_is_read_since(w, backup)) return false;
-    if (ch->io == VIEW_IO_NO) return w->cluster->servers[backup].stopped != fsm_thread_none;
+    if (ch->io == VIEW_IO_NO) {
+        return w->cluster->servers[backup].stopped != fsm_thread_none || stays_refused(w, backup, ch);
+    }
     if (ch->io == VIEW_IO_YES || ch->idle_ms < (int64_t)w->cluster->timeout_ms + RECONNECT_MS) return false;
     if (facts_of(w, w->cluster->master)->wait_sessions == 0) MARK(attach_replaces_on_idle_master);
     return true;
