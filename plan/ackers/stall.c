@@ -12,7 +12,7 @@
  *   comes and goes before the thread that reads acknowledgements has run. The connection of ACKNOWLEDGE wakes it.
  *
  * Where enough others acknowledge, an acker that is back leaves A by the same kind of plan, as a plain replica (A2). A
- * replica that acknowledges without being in A becomes one, too (A6).
+ * replica that acknowledges without being in A becomes one, too (A6). The backup is attached beside its predecessor.
  *
  * An acker that is gone, or that restarted and does not replicate: plan/repair/kind_follow.c, when it is back.
  * Failure modes: the master must be replaced (it ends at once); the acker lacks some of the waiting transactions and
@@ -120,6 +120,16 @@ static bool is_stranger(const struct work *w, const struct fsm_reign *reign, uin
     return reign->k > 0 && facts_of(w, reign->master)->source_clients > reign->k;
 }
 
+/* The backup has followed again while its predecessor was still attached. DETACH takes that one out of A only when the
+ * backup acknowledges, so each would wait for the other. */
+static bool is_to_relieve(const struct work *w, uint8_t server)
+{
+    if (w->in->state->version < 2 || ackers_are_several(w) || server != w->cluster->backup) return false;
+    if (!repair_is_current(w, server)) return false;
+    MARK(backup_relieves_predecessor);
+    return true;
+}
+
 /* Why 'server' is to be attached again: the verdict of the plan; NULL: it is not. */
 static const char *find_cause(const struct work *w, const struct fsm_reign *reign, uint8_t server)
 {
@@ -131,7 +141,7 @@ static const char *find_cause(const struct work *w, const struct fsm_reign *reig
     if (errant_is_in(w, facts_of(w, server)->executed)) return NULL;
     bool is_needed = follow_is_to_acknowledge(w, server);
     if (!is_needed && server != w->cluster->backup && w->in->state->version < 2) return surplus; /* Else: DETACH. */
-    if (!facts_of(w, server)->replica_on) return is_needed ? "acker-detached" : NULL;
+    if (!facts_of(w, server)->replica_on) return is_needed || is_to_relieve(w, server) ? "acker-detached" : NULL;
     if (reign->k > 1 && fsm_set_count(ackers_having(w, facts_of(w, reign->master)->binlog)) < reign->k) return NULL;
     if (has_what_waits(w, server)) return is_never_heard(w, server) ? NULL : lost;
     return is_uncounted(w, server) ? "acker-detached" : NULL;
