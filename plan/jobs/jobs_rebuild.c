@@ -83,11 +83,10 @@ static bool is_purged(const struct work *w, uint8_t server, const struct view_ch
     return position_contains(w->cluster->flavour, logged, f->executed);
 }
 
-/* MariaDB: it has followed a replica whose errant transactions may change rows, and the master refuses it for those. No
- * plan judges it, since it has written nothing itself. */
-static bool has_inherited_errant(const struct work *w, uint8_t server, const struct view_channel *ch)
+/* MariaDB: it has executed errant transactions of another replica, which may change rows. They have the numbers of the
+ * master's next ones, so it gets no further from any source. No plan judges it, since it has written nothing itself. */
+static bool has_inherited_errant(const struct work *w, uint8_t server)
 {
-    if (ch->io != VIEW_IO_NO || !passing_source_refuses(ch->io_errno)) return false;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         const struct fsm_server *author = &w->cluster->servers[i];
         if (!fsm_server_is_errant(author) || !author->is_judged) continue;
@@ -185,7 +184,7 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
     if (s->state == SERVER_MEMBER && ch != NULL) {
         if (privileged_has_written(w->cluster, w->in->view, server) && !MUTANT(deletes_own_rows))
             *flags |= JOB_KEEPS_OLD;
-        if (has_inherited_errant(w, server, ch)) {
+        if (has_inherited_errant(w, server)) {
             *flags |= JOB_KEEPS_OLD;
             return "it has errant transactions of the replica that it followed";
         }
@@ -589,6 +588,7 @@ static bool has_recovered(const struct work *w, uint8_t server)
     if ((s->job.flags & JOB_BY_OPERATOR) != 0) return false; /* The operator may know of a fault that we do not see. */
     const struct view_channel *ch = feed_of(w, server);
     if (s->state != SERVER_MEMBER || ch == NULL) return false;
+    if (has_inherited_errant(w, server)) return false; /* It has no lag only because its source has stopped. */
     return ch->io == VIEW_IO_YES && repair_has_no_lag(facts_of(w, server));
 }
 

@@ -295,6 +295,27 @@ def test_diverged_replica_is_rebuilt_from_a_replica_and_its_data_kept(scene):
     finish(stage)
 
 
+@pytest.mark.mariadb_in_full
+def test_write_on_the_backup_has_reached_the_replica_behind_it(scene):
+    stage = Stage(scene, servers_n=3)
+    stage.cluster.give_own_accounts()
+    stage.set_up(durability="lossless", replicas_from="backup")
+    stage.add_agents()
+    backup, master, replica = stage.cluster.servers
+    stage.write(20)
+    regent(stage, "switchover", "shop", "--yes")  # Only then do positions tell the author of an errant write.
+    stage.cluster.wait_followers(backup, [replica], 90)
+    stage.write(20)
+    with stage.group.paused():
+        backup.force("INSERT INTO shop.writes VALUES (999999, 0, 'own')")
+        wait_for("the replica has that row", 20, lambda: replica.value("COUNT(*) FROM shop.writes WHERE seq = 999999"))
+    for server in (replica, backup):
+        assert wait_rebuilt(stage, server)["state"] == "finished"
+        assert len(stage.agents[server.name].old_data()) == 1
+    assert "errant transactions of the replica that it followed" in "".join(events(stage, "job.begin"))
+    finish(stage, master, backup)
+
+
 @pytest.mark.only_in_full
 def test_server_that_does_not_start_is_rebuilt(scene):
     stage = set_up(scene)
