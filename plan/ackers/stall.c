@@ -125,7 +125,7 @@ static bool is_stranger(const struct work *w, const struct fsm_reign *reign, uin
 static bool is_to_relieve(const struct work *w, uint8_t server)
 {
     if (w->in->state->version < 2 || ackers_are_several(w) || server != w->cluster->backup) return false;
-    if (!repair_is_current(w, server)) return false;
+    if (!repair_is_current(w, server) || !attach_is_fit(w, server)) return false; /* No commit waits for it (A6). */
     MARK(backup_relieves_predecessor);
     return true;
 }
