@@ -102,7 +102,8 @@ static bool hides_stopped_applier(const struct work *w, const struct fsm_plan *p
     const struct fsm_plan *previous = find_previous(w, p, server);
     if (previous == NULL || !fsm_plan_moves_master(previous)) return false;
     if (previous->state == PLAN_STATE_FINISHED) {
-        if (!previous->found[server].set) return false; /* Then its channel does not show who stopped it. */
+        if (!previous->found[server].set) return false;            /* Its channel does not show who stopped it. */
+        if (fsm_set_has(fsm_plan_ackers(p), server)) return false; /* It has replicated since. */
         MARK(protect_hides_finished_move);
         return true;
     }

@@ -475,6 +475,9 @@ static void protect_hides_no_finished_failover(void **state)
     assert_true(is_by_hand_after(plans, 2));
     plans[0].found[DB3].set = true;
     assert_false(is_by_hand_after(plans, 2));
+    plans[1].partners = FSM_BIT(DB3);
+    assert_true(is_by_hand_after(plans, 2));
+    plans[1].partners = 0;
     (void)TEXT_COPY(plans[0].target, ""); /* It has received more since, so it was repointed. */
     assert_true(is_by_hand_after(plans, 2));
 }
