@@ -316,7 +316,7 @@ static void begin_start(struct work *w, uint8_t server)
     (void)TEXT_COPY(c->text, "its mysqld does not run");
 }
 
-static bool is_left_alone(const struct fsm_cluster *cluster, const struct fsm_server *s, const struct host_report *r)
+bool jobs_is_left_alone(const struct fsm_cluster *cluster, const struct fsm_server *s, const struct host_report *r)
 {
     if (cluster->paused || fsm_window_runs(&s->window) || s->leaving != 0) return true;
     return r->package_problem[0] != '\0'; /* The package's scripts stop and start it. */
@@ -334,7 +334,7 @@ bool jobs_starts_server(const struct plan_input *input, uint8_t server)
     if (!jobs_are_used(input) || !jobs_has_agent(input, server)) return false;
     const struct host_report *r = &input->hosts[server]->report;
     if (s->job.kind == JOB_START && fsm_job_runs(&s->job)) return true;
-    if (is_left_alone(cluster, s, r) || s->identity[0] == '\0' || returning_is_being_rebuilt(s)) return false;
+    if (jobs_is_left_alone(cluster, s, r) || s->identity[0] == '\0' || returning_is_being_rebuilt(s)) return false;
     if (s->is_abandoned) return false;
     if (!r->is_running) return true;
     /* Just after the end of a process, and after its start, the report and the probes disagree. */
@@ -354,7 +354,7 @@ static void begin(struct work *w, uint8_t server)
         (void)jobs_propose(w, server, JOB_ACT_CONFIRM);
         return;
     }
-    if (is_left_alone(w->cluster, s, r) || restore_stop(w, server)) return;
+    if (jobs_is_left_alone(w->cluster, s, r) || restore_stop(w, server)) return;
     if (!rebuild_begin(w, server) && is_start_due(w, server)) begin_start(w, server);
     if (!w->update->propose) prove_begin(w, server);
 }

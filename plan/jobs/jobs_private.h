@@ -18,6 +18,9 @@ const char *jobs_agent_problem(const struct work *w, uint8_t server);
 /* True when its agent has had a later order from managers that were then lost, and `regent recover` lacks that. */
 bool jobs_agent_is_ahead(const struct work *w, uint8_t server);
 
+/* True when no job begins there by itself. */
+bool jobs_is_left_alone(const struct fsm_cluster *cluster, const struct fsm_server *s, const struct host_report *r);
+
 /* True when its agent has been missing for longer than a restart takes. */
 bool jobs_is_away(const struct work *w, uint8_t server);
 

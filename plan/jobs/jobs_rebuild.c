@@ -83,18 +83,25 @@ static bool is_purged(const struct work *w, uint8_t server, const struct view_ch
     return position_contains(w->cluster->flavour, logged, f->executed);
 }
 
-/* MariaDB: it has executed errant transactions of another replica, which may change rows. They have the numbers of the
- * master's next ones, so it gets no further from any source. No plan judges it, since it has written nothing itself. */
+/* MariaDB: it has executed errant transactions of 'author', which may change rows, and gets no further for them. No
+ * plan judges it, since it has written nothing itself. */
+static bool has_errant_of(const struct work *w, uint8_t server, uint8_t author)
+{
+    const struct fsm_server *s = &w->cluster->servers[author];
+    if (!fsm_server_is_errant(s) || !s->is_judged) return false;
+    /* In a domain that no master uses they stop neither of the two. */
+    bool is_refused = passing_source_refuses(facts_of(w, server)->channels[0].io_errno);
+    if (!is_refused && !errant_wants_rebuild(w, author)) return false;
+    const char *replicated = evidence_last_facts(w->in->view, author)->executed;
+    return position_is_ahead(w->cluster->flavour, facts_of(w, server)->executed, replicated, s->server_id);
+}
+
 static bool has_inherited_errant(const struct work *w, uint8_t server)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        const struct fsm_server *author = &w->cluster->servers[i];
-        if (!fsm_server_is_errant(author) || !author->is_judged) continue;
-        const char *replicated = evidence_last_facts(w->in->view, i)->executed;
-        if (position_is_ahead(w->cluster->flavour, facts_of(w, server)->executed, replicated, author->server_id)) {
-            MARK(job_replaces_inherited);
-            return true;
-        }
+        if (!has_errant_of(w, server, i)) continue;
+        MARK(job_replaces_inherited);
+        return true;
     }
     return false;
 }
@@ -181,13 +188,13 @@ const char *rebuild_find_cause(const struct work *w, uint8_t server, uint32_t *f
     if (neutralise_spares(w, server)) return NULL;
     bool may_master_be_wrong = w->cluster->servers[w->cluster->master].difference.is_found;
     if (may_master_be_wrong) *flags |= JOB_KEEPS_OLD;
+    if (s->state == SERVER_MEMBER && work_reads(w, server) && has_inherited_errant(w, server)) {
+        *flags |= JOB_KEEPS_OLD;
+        return "it has errant transactions of the replica that it followed";
+    }
     if (s->state == SERVER_MEMBER && ch != NULL) {
         if (privileged_has_written(w->cluster, w->in->view, server) && !MUTANT(deletes_own_rows))
             *flags |= JOB_KEEPS_OLD;
-        if (has_inherited_errant(w, server)) {
-            *flags |= JOB_KEEPS_OLD;
-            return "it has errant transactions of the replica that it followed";
-        }
         if (is_purged(w, server, ch)) {
             if (may_have_more(w, server)) MARK(job_keeps_refused_data);
             if (may_have_more(w, server)) *flags |= JOB_KEEPS_OLD;
@@ -532,6 +539,25 @@ static bool is_kept_by_hand(const struct work *w, uint8_t server)
     return (s->job.flags & JOB_BY_OPERATOR) == 0 && !returning_is_being_rebuilt(s) && stopped_by_hand(w, server);
 }
 
+/* True when a replica that has errant transactions of 'author' could be rebuilt now. It comes first, since only the old
+ * data of 'author' shows what it has. */
+static bool has_follower_to_rebuild(const struct work *w, uint8_t author)
+{
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        const struct host_report *r = jobs_agent(w, i);
+        struct fsm_cmd_job job = {0};
+        if (s->state != SERVER_MEMBER || !has_errant_of(w, i, author)) continue;
+        if (r == NULL || jobs_is_left_alone(w->cluster, s, r)) continue;
+        if (fsm_job_problem(w->cluster, i, JOB_REBUILD) != NULL) continue;
+        if (rebuild_find_cause(w, i, &job.flags) == NULL || rebuild_find_hindrance(w, i) != NULL) continue;
+        if (rebuild_prepare(w, i, &job) != NULL) continue;
+        MARK(job_rebuilds_follower_first);
+        return true;
+    }
+    return false;
+}
+
 bool rebuild_begin(struct work *w, uint8_t server)
 {
     const struct fsm_server *s = &w->cluster->servers[server];
@@ -548,6 +574,7 @@ bool rebuild_begin(struct work *w, uint8_t server)
         if (work_may_answer_soon(w, server)) return false; /* It may be the last candidate. */
         cause = rebuild_find_cause(w, server, &job.flags);
         if (cause == NULL || rebuild_find_hindrance(w, server) != NULL) return false;
+        if (has_follower_to_rebuild(w, server)) return false;
     }
     if (rebuild_prepare(w, server, &job) != NULL) return false;
     MARK(job_rebuilds);

@@ -296,10 +296,11 @@ def test_diverged_replica_is_rebuilt_from_a_replica_and_its_data_kept(scene):
 
 
 @pytest.mark.mariadb_in_full
-def test_write_on_the_backup_has_reached_the_replica_behind_it(scene):
+@pytest.mark.parametrize("durability", ["lossless", "prefer-lossless"])
+def test_write_on_the_backup_has_reached_the_replica_behind_it(scene, durability):
     stage = Stage(scene, servers_n=3)
     stage.cluster.give_own_accounts()
-    stage.set_up(durability="lossless", replicas_from="backup")
+    stage.set_up(durability=durability, replicas_from="backup")
     stage.add_agents()
     backup, master, replica = stage.cluster.servers
     stage.write(20)
