@@ -2,6 +2,7 @@
 #include "fsm/kind.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
+#include "model/passing.h"
 #include "model/position.h"
 #include "model/relay_log.h"
 #include "plan/doubt.h"
@@ -148,13 +149,27 @@ static uint8_t find_other_holder(const struct work *w, struct revoke *r, uint8_t
     return FSM_SERVER_NONE;
 }
 
-/* After a failure the others get their turn. Else the best is one that has already executed all of the target. */
-static bool is_better_holder(const struct work *w, const struct revoke *r, uint8_t server, uint8_t than)
+/* As for purged binary logs: a fetch would be refused too. */
+static bool has_refused(const struct work *w, uint8_t source, uint8_t to)
+{
+    const struct view_channel *ch = evidence_channel_from(w->cluster, facts_of(w, to), source);
+    return ch != NULL && passing_source_refuses(ch->io_errno);
+}
+
+/* After a failure the others get their turn. Else the best is one that has not refused the candidate, and has already
+ * executed all of the target. */
+static bool is_better_holder(const struct work *w, const struct revoke *r, uint8_t to, uint8_t server, uint8_t than)
 {
     unsigned its = choose_failed_fetches_n(w, server), others = choose_failed_fetches_n(w, than);
-    if (its == others) return has_executed_target(w, r, server) && !has_executed_target(w, r, than);
-    MARK(revoke_tries_other_holder);
-    return its < others;
+    if (its != others) {
+        MARK(revoke_tries_other_holder);
+        return its < others;
+    }
+    if (has_refused(w, server, to) != has_refused(w, than, to)) {
+        MARK(revoke_avoids_refusing_holder);
+        return has_refused(w, than, to);
+    }
+    return has_executed_target(w, r, server) && !has_executed_target(w, r, than);
 }
 
 /* The server from which the candidate can fetch the target. */
@@ -163,7 +178,7 @@ static uint8_t find_holder(const struct work *w, struct revoke *r, uint8_t to, f
     uint8_t holder = FSM_SERVER_NONE;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (i == to || !fsm_set_has(among, i) || !revoke_can_hold(w, r, i)) continue;
-        if (holder == FSM_SERVER_NONE || is_better_holder(w, r, i, holder)) holder = i;
+        if (holder == FSM_SERVER_NONE || is_better_holder(w, r, to, i, holder)) holder = i;
     }
     return holder != FSM_SERVER_NONE ? holder : find_other_holder(w, r, to);
 }
