@@ -194,7 +194,7 @@ bool stopped_by_plan(const struct work *w, uint8_t server)
 }
 
 /* After a restart FOLLOW starts the receiver only when the relay log is executed, and may end before. That log can have
- * the reign row. */
+ * the reign row, or the server has executed that row before a restart during the plan. */
 static bool is_draining_after_restart(const struct work *w, uint8_t server, const struct fsm_plan *promotion)
 {
     const struct view_facts *f = facts_of(w, server);
@@ -202,7 +202,11 @@ static bool is_draining_after_restart(const struct work *w, uint8_t server, cons
     if (!f->channels[0].applier || !received_before_restart(w, server)) return false;
     (void)TEXT_COPY(executed, f->executed);
     errant_leave_out(w, executed);
-    return position_contains(w->cluster->flavour, promotion->target, executed);
+    if (position_contains(w->cluster->flavour, promotion->target, executed)) return true;
+    /* By two clocks. A difference matters only if an operator starts the applier alone after a restart that close. */
+    if ((int64_t)f->started_s > promotion->ended.us / 1000000) return false;
+    MARK(stopped_after_restart_in_plan);
+    return true;
 }
 
 /* True when the server has not executed the reign row of that promotion. */
