@@ -423,12 +423,26 @@ static bool is_restarting_applier(struct work *w, const struct revoke *r)
     return false;
 }
 
+static void name_tail_keeper(const struct work *w, uint8_t keeper, struct text *reason)
+{
+    char advice[FSM_TEXT_SIZE];
+    const char *to = work_name(w, choose_indispensable(w)), *name = work_name(w, keeper);
+    MARK(revoke_names_tail_keeper);
+    TEXT_FORMAT(advice, "to continue without what was written on %s: regent failover %s --to %s --accept-loss", to,
+                w->cluster->name, name);
+    WORK_SAY(w, reason, cannot_fetch, to, name, advice, "both have used the same GTID numbers");
+}
+
 static void fail_diverged(struct work *w, const struct revoke *r)
 {
     MARK(revoke_diverged);
     struct text reason = work_fail(w);
     if (w->plan->to == w->plan->from) {
         WORK_SAY(w, &reason, cannot_resume, work_name(w, w->plan->from));
+        return;
+    }
+    if (r->tail_keeper != FSM_SERVER_NONE) {
+        name_tail_keeper(w, r->tail_keeper, &reason);
         return;
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
@@ -844,7 +858,7 @@ static bool has_lost_choice(const struct work *w, const struct revoke *r)
 
 void revoke_step(struct work *w)
 {
-    struct revoke r = {.ackers = choose_ackers(w->cluster)};
+    struct revoke r = {.ackers = choose_ackers(w->cluster), .tail_keeper = FSM_SERVER_NONE};
     if (can_be_closed(w)) {
         r.asked |= FSM_BIT(old_master(w));
         close_old_master(w);

@@ -21,6 +21,7 @@ struct revoke {
     uint64_t started_s[FSM_SERVERS_MAX]; /* Their incarnations. */
     bool is_closed;  /* The old master is closed. */
     bool is_apart;   /* It lacks transactions that the followers have, and they lack some of its own. */
+    uint8_t tail_keeper; /* A replica with its tail, which the candidate cannot fetch; or FSM_SERVER_NONE. */
     struct stop stop; /* Of the old master, from outside. */
     bool is_spared;   /* It is not stopped, since no server could send the target. */
     int64_t last_ms; /* Age of the youngest outcome that is needed. */

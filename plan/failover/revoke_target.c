@@ -183,6 +183,28 @@ static uint8_t find_holder(const struct work *w, struct revoke *r, uint8_t to, f
     return holder != FSM_SERVER_NONE ? holder : find_other_holder(w, r, to);
 }
 
+/* MariaDB: the candidate of a failed failover has written its reign row under the first number of the old master's
+ * tail, so it can fetch none of that. Where another server can be promoted, the failed fetch makes room for it. */
+static bool has_row_before_tail(const struct work *w, const struct revoke *r, uint8_t to)
+{
+    const struct view_facts *f = facts_of(w, to);
+    if (!traits_of(w->cluster)->has_gtid_domains || choose_indispensable(w) != to) return false;
+    if (revoke_has_target(w, r, to)) return false;
+    return position_is_own(w->cluster->flavour, f->binlog, f->executed, w->cluster->servers[to].server_id);
+}
+
+/* The replica with most of that tail, of those that an operator could promote; FSM_SERVER_NONE: none has any. */
+static uint8_t find_tail_keeper(const struct work *w, const struct revoke *r, uint8_t to)
+{
+    uint8_t best = to;
+    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
+        if (!fsm_set_has(r->done, i) || !is_fit_to_send(w, r, i)) continue;
+        if (choose_problem_of_named(w, i, true) != NULL) continue;
+        if (!position_contains(w->cluster->flavour, r->found[best].received, r->found[i].received)) best = i;
+    }
+    return best != to ? best : FSM_SERVER_NONE;
+}
+
 /* Makes what 'sources' received the target. True when the candidate has it, or else '*holder'. */
 static bool choose_among(const struct work *w, struct revoke *r, fsm_set sources, uint8_t to, uint8_t *holder)
 {
@@ -192,6 +214,7 @@ static bool choose_among(const struct work *w, struct revoke *r, fsm_set sources
     if (choose_was_promoted(w, to) && position_conflicts(w->cluster->flavour, r->found[to].received, r->target))
         return false;
     if (revoke_has_target(w, r, to)) return true;
+    if (has_row_before_tail(w, r, to)) return false;
     /* A master that continues fetches nothing: a server that has more of its reigns is promoted instead. */
     if (to == old_master(w)) return false;
     *holder = find_holder(w, r, to, sources & ~r->set_aside);
@@ -321,6 +344,15 @@ bool revoke_choose_target(const struct work *w, struct revoke *r, bool with_mast
     }
     if (MUTANT(target_own)) sources = FSM_BIT(to);
     if (leaves_slow_holder(w, r, sources, to, holder) || choose_among(w, r, sources, to, holder)) return true;
+
+    /* Clients may have got OK for the tail, and from that candidate. Only an operator gives up either, and a replica
+     * that can keep the tail comes first. */
+    if (has_row_before_tail(w, r, to)) {
+        MARK(revoke_row_before_tail);
+        r->tail_keeper = find_tail_keeper(w, r, to);
+        r->is_apart = !w->plan->accept_loss || r->tail_keeper != FSM_SERVER_NONE;
+        if (r->is_apart) return false;
+    }
 
     MARK(revoke_contradiction);
     /* No server can send the union. Followers that prove nothing are left behind: first those that cannot send what

@@ -115,6 +115,28 @@ static bool judge_return(const struct request *r, const struct plan_input *in, s
     return plan_operator_failover(in, FSM_SERVER_NONE, is_master_apart(in), command, said) == FSM_OK;
 }
 
+/* Only as the last failover has advised it, and never where no write may be lost. */
+static bool judge_accepting_loss(const struct request *r, const struct plan_input *in, struct fsm_command *command,
+                                 struct text *said)
+{
+    const struct fsm_cluster *c = &in->state->clusters[in->cluster];
+    const struct fsm_plan *plans = fsm_plans_of(in->state, in->cluster);
+    (void)r;
+    if (c->durability == DURABILITY_LOSSLESS) return false;
+    for (const struct fsm_plan *p = plans; p < plans + FSM_PLANS_MAX; p++) {
+        if (p->cluster != in->cluster || p->kind != PLAN_FAILOVER || p->epoch != c->epoch_used) continue;
+        if (phrase_has(p->reason, PHRASE_master_is_apart))
+            return plan_operator_failover(in, FSM_SERVER_NONE, true, command, said) == FSM_OK;
+        for (uint8_t i = 0; i < c->servers_n; i++) {
+            char options[FSM_TEXT_SIZE];
+            TEXT_FORMAT(options, " --to %s --accept-loss", c->servers[i].name);
+            if (!strstr(PHRASE_SHOWN(p->reason), options)) continue;
+            return plan_operator_failover(in, i, true, command, said) == FSM_OK;
+        }
+    }
+    return false;
+}
+
 static bool judge_rebuild(const struct request *r, const struct plan_input *in, struct fsm_command *command,
                        struct text *said)
 {
@@ -229,6 +251,8 @@ void nemesis_look_after_links(void *arg)
         ask((struct request){.name = "the return of", .judge = judge_return, .site = o->site});
     if (o->n->is_over && c->site.stage == SITE_CATCHING_UP)
         ask((struct request){.name = "the opening of", .judge = judge_stop_waiting, .site = o->site});
+    if (w->is_settling && c->epoch_used > c->epoch && c->ring.absence != ABSENCE_LOST)
+        ask((struct request){.name = "a failover with loss in", .judge = judge_accepting_loss, .site = o->site});
     if (w->is_settling) start_broken_appliers(o->site, c);
     if (w->is_settling && w->options.has_agents) rebuild_quarantined(o->site, c);
 }
