@@ -283,6 +283,20 @@ static void servers_that_fail_to_attach_take_turns_and_pause_together(void **sta
     assert_int_equal(begins(stall_begin, DIAGNOSIS_OK)->from, DB4);
 }
 
+/* db3 was the backup before db2, and still acknowledges. */
+static void only_a_fit_backup_is_attached_beside_its_predecessor(void **state)
+{
+    (void)state;
+    h->state.version = 2;
+    cluster->reigns[0].ackers |= FSM_BIT(DB3);
+    HANDMADE_FACTS(h, DB3, f->replica_enabled = f->replica_on = true);
+    HANDMADE_FACTS(h, DB2, f->replica_enabled = f->replica_on = false);
+    assert_non_null(begins(stall_begin, DIAGNOSIS_OK));
+    assert_int_equal(update.command.u.plan_begin.acker, DB2);
+    HANDMADE_FACTS(h, DB2, TEXT_FORMAT(f->binlog, "0-%u-99999", f->server_id));
+    assert_null(begins(stall_begin, DIAGNOSIS_OK));
+}
+
 /* Whether a plan FOLLOW of db3 that has run for so long is to end. */
 static bool yields(int64_t step_ms)
 {
@@ -324,6 +338,7 @@ int main(void)
         TEST(servers_without_a_fence_take_turns),
         TEST(a_fence_waits_only_after_a_failure_of_its_kind),
         TEST(servers_that_fail_to_attach_take_turns_and_pause_together),
+        TEST(only_a_fit_backup_is_attached_beside_its_predecessor),
         TEST(a_plan_gives_way_to_an_acker_once_in_a_stall),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

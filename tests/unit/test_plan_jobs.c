@@ -503,6 +503,34 @@ static void a_replica_at_a_torn_log_is_not_rebuilt_at_once(void **state)
     assert_non_null(rebuild_find_cause(&work, DB4, &flags));
 }
 
+/* db4 has executed a write that was made on db3. In a domain that no master uses, that stops neither of them. */
+static void an_inherited_write_is_a_cause_only_when_it_stops_replication(void **state)
+{
+    struct plan_input in;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    uint32_t flags = 0;
+    (void)state;
+    run(1000);
+    world_input(w, &in, outcomes);
+    for (uint8_t i = 0; i < SERVERS_N; i++) in.hosts[i] = &hosts[i];
+    static struct fsm_state judged;
+    judged = *w->state;
+    in.state = &judged;
+    struct fsm_server *author = &judged.clusters[0].servers[DB3];
+    struct text reason = TEXT_ON(author->reason);
+    PHRASE_ADD(&reason, w->state->version, errant);
+    author->state = SERVER_QUARANTINED;
+    author->is_judged = true;
+    struct view_observation *seen = w->view->managers[w->view->self].servers;
+    TEXT_FORMAT(seen[DB4].facts.executed, "0-%u-99999", author->server_id);
+    const struct work work = {.in = &in, .cluster = &judged.clusters[0], .update = w->update};
+    assert_null(rebuild_find_cause(&work, DB4, &flags));
+    seen[DB3].facts.channels[0].sql_errno = 1950;
+    flags = 0;
+    assert_non_null(rebuild_find_cause(&work, DB4, &flags));
+    assert_true(flags & JOB_KEEPS_OLD);
+}
+
 /* The master wrote them in an earlier reign, and they were undone there before it was promoted again. */
 static void a_refused_replica_keeps_what_it_has_from_before_the_reign(void **state)
 {
@@ -979,6 +1007,7 @@ int main(void)
         TEST(a_rebuild_fails_when_its_copy_stops_replicating),
         TEST(a_copy_in_service_is_not_made_again_after_a_reboot),
         TEST(nor_when_the_old_data_cannot_be_deleted),
+        TEST(an_inherited_write_is_a_cause_only_when_it_stops_replication),
         TEST(data_is_swapped_only_in_quarantine),
         TEST(jobs_that_would_hurt_the_master_are_refused),
         TEST(a_proof_runs_on_its_schedule_beside_a_replica),

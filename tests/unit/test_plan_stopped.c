@@ -482,6 +482,27 @@ static void protect_hides_no_finished_failover(void **state)
     assert_true(is_by_hand_after(plans, 2));
 }
 
+/* MySQL: db3 has the reign row, and only its applier was started since its restart. */
+static void a_switchover_explains_no_restart_after_its_end(void **state)
+{
+    (void)state;
+    static struct fsm_plan switchover = {.kind = PLAN_SWITCHOVER, .state = PLAN_STATE_FINISHED, .from = DB3, .to = DB1};
+    w = world_begin(4, DURABILITY_LOSSLESS);
+    world_cluster(w)->flavour = FLAVOUR_MYSQL;
+    struct view_facts *f = &w->view->managers[w->view->self].servers[DB3].facts;
+    struct view_facts *master = &w->view->managers[w->view->self].servers[DB1].facts;
+    (void)TEXT_COPY(switchover.target, "00000000-0000-0000-0000-000000000001:1-5");
+    (void)TEXT_COPY(f->executed, "00000000-0000-0000-0000-000000000001:1-6");
+    (void)TEXT_COPY(f->channels[0].received, "00000000-0000-0000-0000-000000000001:1-9");
+    (void)TEXT_COPY(master->binlog, f->channels[0].received);
+    (void)TEXT_COPY(master->executed, f->channels[0].received);
+    f->channels[0].source_server_id = 0;
+    f->started_s = 3599; /* The plan has ended at 3600. */
+    assert_false(is_by_hand_after(&switchover, 1));
+    f->started_s = 3601;
+    assert_true(is_by_hand_after(&switchover, 1));
+}
+
 /* db3 has got the reign row through the old master. A probe falls between its CHANGE and its START. */
 static void a_switchover_explains_the_stop_of_a_replica_that_has_not_connected_yet(void **state)
 {
@@ -627,6 +648,7 @@ int main(void)
         T(a_failover_explains_the_stop_of_a_replica_that_it_has_not_revoked),
         T(a_switchover_explains_the_stop_of_a_replica_that_has_not_connected_yet),
         T(the_detach_of_a_lost_acker_hides_no_unfinished_repointing), T(protect_hides_no_finished_failover),
+        T(a_switchover_explains_no_restart_after_its_end),
         T(nor_does_it_bring_back_a_switchover_that_was_aborted_long_ago),
         T(a_failed_discard_explains_a_stop_with_a_backlog),
         T(a_failed_failover_explains_a_stop_after_its_record_is_gone),
