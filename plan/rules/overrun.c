@@ -762,13 +762,14 @@ uint8_t overrun_find_awaited(const struct work *w, uint8_t server)
     return saved->is_undone && (is_applying || overrun_is_undone(w, server, end)) ? end->from : FSM_SERVER_NONE;
 }
 
-/* MariaDB in a ring: with gtid_ignore_duplicates the former master takes a replica that has its undone tail, and sends
- * it only the other clusters' transactions. After those, the tail cannot be undone any more. */
+/* MariaDB in a ring or with sites: with gtid_ignore_duplicates the former master takes a replica that has its undone
+ * tail, and sends it only the other clusters' transactions. After those, the tail cannot be undone any more. */
 static bool set_aside_beyond_tail(struct work *w, uint8_t server)
 {
     const struct fsm_cluster *c = w->cluster;
     const struct view_facts *f = facts_of(w, server);
-    if (!traits_of(c)->has_gtid_domains || c->channels_n == 0 || fsm_site_is_in_set(c)) return false;
+    if (!traits_of(c)->has_gtid_domains) return false;
+    if (c->channels_n == 0 && !fsm_site_is_in_set(c)) return false; /* No other cluster's writes get here. */
     if (server == c->master || !work_may_touch(w, server) || !work_reads(w, server)) return false;
     if (f->outside_n > 0 || !work_is_read_since(w, server)) return false;
     FOR_EACH_PLAN(w, end) {
@@ -779,7 +780,8 @@ static bool set_aside_beyond_tail(struct work *w, uint8_t server)
         /* It may have the only copy of the rest. */
         if (position_is_ahead(c->flavour, f->binlog, saved->tail.until, c->servers[end->from].server_id)) continue;
         if (position_contains(c->flavour, saved->tail.until, f->binlog)) continue; /* It can still rejoin. */
-        MARK(overrun_goes_on_behind_tail);
+        if (fsm_site_is_in_set(c)) MARK(overrun_goes_on_in_site);
+        else MARK(overrun_goes_on_behind_tail);
         struct text reason = work_set_state(w, server, SERVER_QUARANTINED);
         WORK_SAY(w, &reason, ahead_of_master);
         WORK_WHY(w, "%s has replicated past transactions that were undone on %s", work_name(w, server),
