@@ -97,8 +97,8 @@ static const char *find_verdict(const struct work *w, uint8_t server)
     if (ch->io != VIEW_IO_NO) return ch->applier ? DETACH_SURPLUS_VERDICT : STOPPED_APPLIER_VERDICT;
     if (stopped_by_hand(w, server)) return STOPPED_RECEIVER_VERDICT;
     if (stopped_awaits_repointing(w, server)) MARK(detach_of_unpointed);
-    bool is_left = stopped_by_plan(w, server) || stopped_awaits_repointing(w, server);
-    return is_left ? STOPPED_LEFT_VERDICT : DETACH_SURPLUS_VERDICT;
+    if (stopped_by_plan(w, server) || stopped_awaits_repointing(w, server)) return STOPPED_LEFT_VERDICT;
+    return stopped_by_restart(w->cluster->flavour, ch) ? STOPPED_RESTARTED_VERDICT : DETACH_SURPLUS_VERDICT;
 }
 
 /* Only the token of that plan explains the stop of its applier, and DETACH would replace the token. */

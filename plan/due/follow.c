@@ -641,7 +641,7 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
     }
     if (was_restarted(w, ch)) {
         *text = "restarted since it last received";
-        return "replica-restarted";
+        return STOPPED_RESTARTED_VERDICT;
     }
     const struct fsm_plan *last = fsm_plan_find(w->in->state, facts_of(w, server)->token);
     if (last != NULL && text_equal(last->verdict, STOPPED_APPLIER_VERDICT)) {

@@ -48,6 +48,11 @@ static bool may_have_left_stopped(const struct fsm_plan *p)
 /* DETACH starts nothing, and its token replaces that of the plan which has stopped the server. */
 static bool hides_failed_plan(const struct work *w, const struct fsm_plan *detach)
 {
+    /* After the reading that showed the restart, a late verb of the plan before may have started the applier alone. */
+    if (text_equal(detach->verdict, STOPPED_RESTARTED_VERDICT)) {
+        MARK(detach_hides_late_start);
+        return true;
+    }
     if (!text_equal(detach->verdict, STOPPED_LOST_VERDICT)) return text_equal(detach->verdict, STOPPED_LEFT_VERDICT);
     FOR_EACH_PLAN(w, p) {
         if (p->token >= detach->token) continue;

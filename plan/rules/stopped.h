@@ -12,6 +12,8 @@
 /* Of one whose server an earlier plan has left stopped; and of one whose server cannot be read. */
 #define STOPPED_LEFT_VERDICT "replica-left"
 #define STOPPED_LOST_VERDICT "acker-lost"
+/* Of one whose server has not replicated since its restart; also of a plan FOLLOW. */
+#define STOPPED_RESTARTED_VERDICT "replica-restarted"
 
 /* True when no thread of the channel was started since its server was. */
 bool stopped_by_restart(enum fsm_flavour flavour, const struct view_channel *channel);
