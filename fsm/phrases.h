@@ -187,6 +187,8 @@ PHRASE(positions_contradict, "plan.", "no replica has all that the others receiv
        "without loss: bring back the old master (last resort: regent failover {cluster} --accept-loss)", cluster)
 PHRASE(master_is_apart, "plan.", "{master} and its replicas each have transactions that the other lacks. To continue "
        "without those of {master}, which are saved: regent failover {cluster} --accept-loss", master, cluster)
+PHRASE(same_gtids, "plan.", "{master} and {holder} have different transactions under the same GTIDs. To continue "
+       "without those of {master}: regent failover {cluster} --to {holder} --accept-loss", master, holder, cluster)
 PHRASE(no_proof, "plan.", "a failover could lose writes, because a semi-sync replica was restarted since it "
        "acknowledged, or writes were not protected: bring back the old master {old}", old)
 PHRASE(candidate_unfit, "plan.", "the semi-sync replicas are stopped, but {master} cannot be promoted: ", master)

@@ -423,16 +423,6 @@ static bool is_restarting_applier(struct work *w, const struct revoke *r)
     return false;
 }
 
-static void name_tail_keeper(const struct work *w, uint8_t keeper, struct text *reason)
-{
-    char advice[FSM_TEXT_SIZE];
-    const char *to = work_name(w, choose_indispensable(w)), *name = work_name(w, keeper);
-    MARK(revoke_names_tail_keeper);
-    TEXT_FORMAT(advice, "to continue without what was written on %s: regent failover %s --to %s --accept-loss", to,
-                w->cluster->name, name);
-    WORK_SAY(w, reason, cannot_fetch, to, name, advice, "both have used the same GTID numbers");
-}
-
 static void fail_diverged(struct work *w, const struct revoke *r)
 {
     MARK(revoke_diverged);
@@ -442,7 +432,9 @@ static void fail_diverged(struct work *w, const struct revoke *r)
         return;
     }
     if (r->tail_keeper != FSM_SERVER_NONE) {
-        name_tail_keeper(w, r->tail_keeper, &reason);
+        MARK(revoke_names_tail_keeper);
+        WORK_SAY(w, &reason, same_gtids, work_name(w, choose_indispensable(w)), work_name(w, r->tail_keeper),
+                 w->cluster->name);
         return;
     }
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {

@@ -127,12 +127,9 @@ static bool judge_accepting_loss(const struct request *r, const struct plan_inpu
         if (p->cluster != in->cluster || p->kind != PLAN_FAILOVER || p->epoch != c->epoch_used) continue;
         if (phrase_has(p->reason, PHRASE_master_is_apart))
             return plan_operator_failover(in, FSM_SERVER_NONE, true, command, said) == FSM_OK;
-        for (uint8_t i = 0; i < c->servers_n; i++) {
-            char options[FSM_TEXT_SIZE];
-            TEXT_FORMAT(options, " --to %s --accept-loss", c->servers[i].name);
-            if (!strstr(PHRASE_SHOWN(p->reason), options)) continue;
-            return plan_operator_failover(in, i, true, command, said) == FSM_OK;
-        }
+        if (!phrase_has(p->reason, PHRASE_same_gtids)) continue;
+        uint8_t holder = fsm_server_find(c, PHRASE_FIELD(OF_PLAN, p->reason, "holder"));
+        return plan_operator_failover(in, holder, true, command, said) == FSM_OK;
     }
     return false;
 }
