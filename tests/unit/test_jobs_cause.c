@@ -9,31 +9,39 @@
 #include "jobs_world.h"
 #include "plan/jobs.h"
 
+/* What the planner sees of a healthy cluster, with a state that a test may change. */
+static struct fsm_state judged;
+static struct view_observation *seen;
+
+static struct work healthy_work(void)
+{
+    static struct plan_input in;
+    static struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    run(1000);
+    world_input(w, &in, outcomes);
+    judged = *w->state;
+    in.state = &judged;
+    for (uint8_t i = 0; i < SERVERS_N; i++) in.hosts[i] = &hosts[i];
+    seen = w->view->managers[w->view->self].servers;
+    return (struct work){.in = &in, .cluster = &judged.clusters[0], .update = w->update};
+}
+
 /* The flags of the rebuild of db4, which the master refuses. The master was promoted at 'target'. */
 static uint32_t flags_when_refused(const char *target)
 {
-    static struct fsm_state state;
-    struct plan_input in;
-    struct verb_outcome outcomes[FSM_SERVERS_MAX];
-    run(1000);
-    world_input(w, &in, outcomes);
-    state = *w->state;
-    in.state = &state;
-    for (uint8_t i = 0; i < SERVERS_N; i++) in.hosts[i] = &hosts[i];
-    struct fsm_plan *promotion = &state.plans[0];
+    const struct work work = healthy_work();
+    struct fsm_plan *promotion = &judged.plans[0];
     *promotion = (struct fsm_plan){.token = 1, .kind = PLAN_FAILOVER, .state = PLAN_STATE_FINISHED, .step = STEP_DONE,
-                                   .from = DB2, .to = DB1, .epoch = state.clusters[0].epoch};
+                                   .from = DB2, .to = DB1, .epoch = work.cluster->epoch};
     (void)TEXT_COPY(promotion->target, target);
     char own[FSM_GTID_SIZE];
-    TEXT_FORMAT(own, "0-%u-472", state.clusters[0].servers[DB1].server_id);
-    struct view_observation *seen = w->view->managers[w->view->self].servers;
-    TEXT_FORMAT(seen[DB1].facts.binlog, "0-%u-900", state.clusters[0].servers[DB1].server_id);
+    TEXT_FORMAT(own, "0-%u-472", work.cluster->servers[DB1].server_id);
+    TEXT_FORMAT(seen[DB1].facts.binlog, "0-%u-900", work.cluster->servers[DB1].server_id);
     (void)TEXT_COPY(seen[DB4].facts.executed, own);
     (void)TEXT_COPY(seen[DB4].facts.binlog, own);
     seen[DB4].facts.channels[0].io = VIEW_IO_NO;
     seen[DB4].facts.channels[0].io_errno = 1236;
     seen[DB4].facts.channels[0].source_log[0] = '\0'; /* GT-4 */
-    const struct work work = {.in = &in, .cluster = &state.clusters[0], .update = w->update};
     uint32_t flags = 0;
     assert_string_equal(rebuild_find_cause(&work, DB4, &flags), "the binary logs that it needs are gone");
     return flags;
@@ -41,15 +49,10 @@ static uint32_t flags_when_refused(const char *target)
 
 static void a_replica_at_a_torn_log_is_not_rebuilt_at_once(void **state)
 {
-    struct plan_input in;
-    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    const struct work work = healthy_work();
+    struct view_channel *ch = &seen[DB4].facts.channels[0];
     uint32_t flags = 0;
     (void)state;
-    run(1000);
-    world_input(w, &in, outcomes);
-    for (uint8_t i = 0; i < SERVERS_N; i++) in.hosts[i] = &hosts[i];
-    struct view_channel *ch = &w->view->managers[w->view->self].servers[DB4].facts.channels[0];
-    const struct work work = {.in = &in, .cluster = world_cluster(w), .update = w->update};
     ch->io = VIEW_IO_NO;
     ch->io_errno = 1236;
     assert_null(rebuild_find_cause(&work, DB4, &flags));
@@ -60,24 +63,15 @@ static void a_replica_at_a_torn_log_is_not_rebuilt_at_once(void **state)
 /* db4 has executed a write that was made on db3. In a domain that no master uses, that stops neither of them. */
 static void an_inherited_write_is_a_cause_only_when_it_stops_replication(void **state)
 {
-    struct plan_input in;
-    struct verb_outcome outcomes[FSM_SERVERS_MAX];
-    uint32_t flags = 0;
-    (void)state;
-    run(1000);
-    world_input(w, &in, outcomes);
-    for (uint8_t i = 0; i < SERVERS_N; i++) in.hosts[i] = &hosts[i];
-    static struct fsm_state judged;
-    judged = *w->state;
-    in.state = &judged;
+    const struct work work = healthy_work();
     struct fsm_server *author = &judged.clusters[0].servers[DB3];
     struct text reason = TEXT_ON(author->reason);
+    uint32_t flags = 0;
+    (void)state;
     PHRASE_ADD(&reason, w->state->version, errant);
     author->state = SERVER_QUARANTINED;
     author->is_judged = true;
-    struct view_observation *seen = w->view->managers[w->view->self].servers;
     TEXT_FORMAT(seen[DB4].facts.executed, "0-%u-99999", author->server_id);
-    const struct work work = {.in = &in, .cluster = &judged.clusters[0], .update = w->update};
     assert_null(rebuild_find_cause(&work, DB4, &flags));
     seen[DB3].facts.channels[0].sql_errno = 1950;
     flags = 0;
