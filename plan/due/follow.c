@@ -373,6 +373,7 @@ static bool is_diverged(const struct work *w, uint8_t server)
     /* A transaction that waits for an acknowledgement is in its binary log, and not executed yet; the verb checks its
      * origin. */
     if (is_still_source(w, f)) return choose_is_errant(w, f->executed);
+    if (overrun_find_lasting(w, server) != NULL) return true; /* The master would accept it all the same. */
     /* A replica that still receives may be ahead of an older reading of the master. */
     bool may_receive = has_old_address(w, f) || is_returning(w, server);
     if (may_receive && only_channel(f)->io == VIEW_IO_YES) return choose_is_errant(w, f->binlog);

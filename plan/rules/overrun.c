@@ -762,33 +762,58 @@ uint8_t overrun_find_awaited(const struct work *w, uint8_t server)
     return saved->is_undone && (is_applying || overrun_is_undone(w, server, end)) ? end->from : FSM_SERVER_NONE;
 }
 
-/* MariaDB in a ring or with sites: with gtid_ignore_duplicates the former master takes a replica that has its undone
- * tail, and sends it only the other clusters' transactions. After those, the tail cannot be undone any more. */
-static bool set_aside_beyond_tail(struct work *w, uint8_t server)
+/* True when the replica has got other clusters' transactions behind the tail that was undone on its old master. */
+static bool is_beyond_undone_tail(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, end->from);
+    if (saved == NULL || !saved->is_undone || saved->id < end->token) return false;
+    if (!text_equal(saved->tail.after, end->target)) return false;
+    /* It may have the only copy of the rest. */
+    if (position_is_ahead(c->flavour, f->binlog, saved->tail.until, c->servers[end->from].server_id)) return false;
+    if (position_contains(c->flavour, saved->tail.until, f->binlog)) return false; /* It can still rejoin. */
+    if (fsm_site_is_in_set(c)) MARK(overrun_goes_on_in_site);
+    else MARK(overrun_goes_on_behind_tail);
+    return true;
+}
+
+/* True when it receives from its old master, which is a replica again, and no undo covers what it has. A rebuild has
+ * removed the tail there, or a crash. */
+static bool is_fed_without_undo(const struct work *w, uint8_t server, const struct fsm_plan *end)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_channel *ch = evidence_channel_from(c, facts_of(w, server), end->from);
+    if (ch == NULL || ch->io != VIEW_IO_YES) return false;
+    if (end->from == c->master || c->servers[end->from].state != SERVER_MEMBER) return false;
+    if (overrun_is_undone(w, server, end)) return false; /* It can still rejoin. */
+    MARK(overrun_is_fed_without_undo);
+    return true;
+}
+
+const struct fsm_plan *overrun_find_lasting(const struct work *w, uint8_t server)
 {
     const struct fsm_cluster *c = w->cluster;
     const struct view_facts *f = facts_of(w, server);
-    if (!traits_of(c)->has_gtid_domains) return false;
-    if (c->channels_n == 0 && !fsm_site_is_in_set(c)) return false; /* No other cluster's writes get here. */
-    if (server == c->master || !work_may_touch(w, server) || !work_reads(w, server)) return false;
-    if (f->outside_n > 0 || !work_is_read_since(w, server)) return false;
+    if (!traits_of(c)->has_gtid_domains) return NULL;
+    if (c->channels_n == 0 && !fsm_site_is_in_set(c)) return NULL; /* No other cluster's writes get here. */
     FOR_EACH_PLAN(w, end) {
         if (!has_replaced(end) || !is_past(w, f, end)) continue;
-        const struct fsm_salvage *saved = fsm_salvage_newest(w->in->state, c, end->from);
-        if (saved == NULL || !saved->is_undone || saved->id < end->token) continue;
-        if (!text_equal(saved->tail.after, end->target)) continue;
-        /* It may have the only copy of the rest. */
-        if (position_is_ahead(c->flavour, f->binlog, saved->tail.until, c->servers[end->from].server_id)) continue;
-        if (position_contains(c->flavour, saved->tail.until, f->binlog)) continue; /* It can still rejoin. */
-        if (fsm_site_is_in_set(c)) MARK(overrun_goes_on_in_site);
-        else MARK(overrun_goes_on_behind_tail);
-        struct text reason = work_set_state(w, server, SERVER_QUARANTINED);
-        WORK_SAY(w, &reason, ahead_of_master);
-        WORK_WHY(w, "%s has replicated past transactions that were undone on %s", work_name(w, server),
-                 work_name(w, end->from));
-        return true;
+        if (is_beyond_undone_tail(w, f, end) || is_fed_without_undo(w, server, end)) return end;
     }
-    return false;
+    return NULL;
+}
+
+static bool set_aside_beyond_tail(struct work *w, uint8_t server)
+{
+    if (server == w->cluster->master || !work_may_touch(w, server) || !work_reads(w, server)) return false;
+    if (facts_of(w, server)->outside_n > 0 || !work_is_read_since(w, server)) return false;
+    const struct fsm_plan *end = overrun_find_lasting(w, server);
+    if (end == NULL) return false;
+    struct text reason = work_set_state(w, server, SERVER_QUARANTINED);
+    WORK_SAY(w, &reason, ahead_of_master);
+    WORK_WHY(w, "%s has replicated past transactions that %s no longer has", work_name(w, server),
+             work_name(w, end->from));
+    return true;
 }
 
 bool overrun_set_aside(struct work *w)
