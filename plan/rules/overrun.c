@@ -790,6 +790,28 @@ static bool is_fed_without_undo(const struct work *w, uint8_t server, const stru
     return true;
 }
 
+/* True when the replaced master may have written the last GTID of the replica in a later reign. */
+static bool may_be_of_later_reign(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
+{
+    const struct fsm_cluster *c = w->cluster;
+    FOR_EACH_PLAN(w, p) {
+        if (!fsm_plan_is_promotion(p) || p->token <= end->token || p->to != end->from) continue;
+        if (!is_row_in_history(w, p->epoch)) continue; /* A head writes nothing. */
+        if (position_is_own(c->flavour, f->binlog, p->target, c->servers[p->to].server_id)) return true;
+    }
+    return false;
+}
+
+/* True when the master has accepted it with the tail. It would look sound, or only seem to lag: the master skips that
+ * domain until it finds the last GTID of the tail. */
+static bool is_fed_by_master(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
+{
+    const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
+    if (ch == NULL || ch->io != VIEW_IO_YES || may_be_of_later_reign(w, f, end)) return false;
+    MARK(overrun_is_fed_by_master);
+    return true;
+}
+
 const struct fsm_plan *overrun_find_lasting(const struct work *w, uint8_t server)
 {
     const struct fsm_cluster *c = w->cluster;
@@ -798,7 +820,9 @@ const struct fsm_plan *overrun_find_lasting(const struct work *w, uint8_t server
     if (c->channels_n == 0 && !fsm_site_is_in_set(c)) return NULL; /* No other cluster's writes get here. */
     FOR_EACH_PLAN(w, end) {
         if (!has_replaced(end) || !is_past(w, f, end)) continue;
-        if (is_beyond_undone_tail(w, f, end) || is_fed_without_undo(w, server, end)) return end;
+        if (is_beyond_undone_tail(w, f, end)) return end;
+        if (is_fed_without_undo(w, server, end)) return end;
+        if (is_fed_by_master(w, f, end)) return end;
     }
     return NULL;
 }
@@ -811,7 +835,7 @@ static bool set_aside_beyond_tail(struct work *w, uint8_t server)
     if (end == NULL) return false;
     struct text reason = work_set_state(w, server, SERVER_QUARANTINED);
     WORK_SAY(w, &reason, ahead_of_master);
-    WORK_WHY(w, "%s has replicated past transactions that %s no longer has", work_name(w, server),
+    WORK_WHY(w, "%s has transactions that %s no longer has", work_name(w, server),
              work_name(w, end->from));
     return true;
 }
