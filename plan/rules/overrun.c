@@ -777,38 +777,48 @@ static bool is_beyond_undone_tail(const struct work *w, const struct view_facts 
     return true;
 }
 
-/* True when it receives from its old master, which is a replica again, and no undo covers what it has. A rebuild has
- * removed the tail there, or a crash. */
-static bool is_fed_without_undo(const struct work *w, uint8_t server, const struct fsm_plan *end)
-{
-    const struct fsm_cluster *c = w->cluster;
-    const struct view_channel *ch = evidence_channel_from(c, facts_of(w, server), end->from);
-    if (ch == NULL || ch->io != VIEW_IO_YES) return false;
-    if (end->from == c->master || c->servers[end->from].state != SERVER_MEMBER) return false;
-    if (overrun_is_undone(w, server, end)) return false; /* It can still rejoin. */
-    MARK(overrun_is_fed_without_undo);
-    return true;
-}
-
-/* True when the replaced master may have written the last GTID of the replica in a later reign. */
+/* True when the replaced master may have written the last GTID of the replica in a later reign. The replica then lacks
+ * reign rows for another reason, as after a dump without Regent's schema. */
 static bool may_be_of_later_reign(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
 {
-    const struct fsm_cluster *c = w->cluster;
+    enum fsm_flavour flavour = w->cluster->flavour;
+    uint32_t author = w->cluster->servers[end->from].server_id;
     FOR_EACH_PLAN(w, p) {
         if (!fsm_plan_is_promotion(p) || p->token <= end->token || p->to != end->from) continue;
         if (!is_row_in_history(w, p->epoch)) continue; /* A head writes nothing. */
-        if (position_is_own(c->flavour, f->binlog, p->target, c->servers[p->to].server_id)) return true;
+        /* The target of a failover ends with its reign row. */
+        bool is_at_row = position_is_own(flavour, p->target, end->target, author) &&
+                         position_contains(flavour, f->binlog, p->target);
+        if (!is_at_row && !position_is_own(flavour, f->binlog, p->target, author)) continue;
+        MARK(overrun_spares_later_reign);
+        return true;
     }
     return false;
 }
 
-/* True when the master has accepted it with the tail. It would look sound, or only seem to lag: the master skips that
- * domain until it finds the last GTID of the tail. */
-static bool is_fed_by_master(const struct work *w, const struct view_facts *f, const struct fsm_plan *end)
+static bool receives_from(const struct work *w, const struct view_facts *f, uint8_t source)
 {
-    const struct view_channel *ch = evidence_channel_from(w->cluster, f, w->cluster->master);
-    if (ch == NULL || ch->io != VIEW_IO_YES || may_be_of_later_reign(w, f, end)) return false;
-    MARK(overrun_is_fed_by_master);
+    const struct view_channel *ch = evidence_channel_from(w->cluster, f, source);
+    return ch != NULL && ch->io == VIEW_IO_YES;
+}
+
+/* True when a source in service has accepted it with the tail. It would look sound, or only seem to lag: the source
+ * skips that domain until it finds the last GTID of the tail. */
+static bool is_accepted_with_tail(const struct work *w, uint8_t server, const struct fsm_plan *end)
+{
+    const struct fsm_cluster *c = w->cluster;
+    const struct view_facts *f = facts_of(w, server);
+    /* Its site became a standby meanwhile, and may have got that tail back from the primary site. */
+    if (end->step_at[STEP_OPEN].us == 0) return false;
+    if (may_be_of_later_reign(w, f, end)) return false;
+    if (receives_from(w, f, c->master)) {
+        MARK(overrun_is_fed_by_master);
+        return true;
+    }
+    if (c->servers[end->from].state != SERVER_MEMBER || !receives_from(w, f, end->from)) return false;
+    /* Unless a rebuild or a crash has removed the tail there, the same undo can still repair it. */
+    if (overrun_is_undone(w, server, end)) return false;
+    MARK(overrun_is_fed_without_undo);
     return true;
 }
 
@@ -820,9 +830,7 @@ const struct fsm_plan *overrun_find_lasting(const struct work *w, uint8_t server
     if (c->channels_n == 0 && !fsm_site_is_in_set(c)) return NULL; /* No other cluster's writes get here. */
     FOR_EACH_PLAN(w, end) {
         if (!has_replaced(end) || !is_past(w, f, end)) continue;
-        if (is_beyond_undone_tail(w, f, end)) return end;
-        if (is_fed_without_undo(w, server, end)) return end;
-        if (is_fed_by_master(w, f, end)) return end;
+        if (is_beyond_undone_tail(w, f, end) || is_accepted_with_tail(w, server, end)) return end;
     }
     return NULL;
 }
@@ -835,7 +843,7 @@ static bool set_aside_beyond_tail(struct work *w, uint8_t server)
     if (end == NULL) return false;
     struct text reason = work_set_state(w, server, SERVER_QUARANTINED);
     WORK_SAY(w, &reason, ahead_of_master);
-    WORK_WHY(w, "%s has transactions that %s no longer has", work_name(w, server),
+    WORK_WHY(w, "%s has transactions of the old master %s that its successor lacks", work_name(w, server),
              work_name(w, end->from));
     return true;
 }

@@ -16,7 +16,7 @@ bool overrun_has_tail_since(const struct work *w, uint8_t server, uint64_t token
 bool overrun_may_send_tail(const struct work *w, uint8_t server);
 /* True when all that the server has after the target of 'end' was undone on the former master. */
 bool overrun_is_undone(const struct work *w, uint8_t server, const struct fsm_plan *end);
-/* MariaDB in a ring or with sites: the failover whose tail this replica has, when no undo can remove that any more;
+/* MariaDB in a ring or with sites: the failover whose tail this replica has, when it needs a rebuild for that;
  * else NULL. With gtid_ignore_duplicates a source accepts such a replica, so no error shows that its rows differ. */
 const struct fsm_plan *overrun_find_lasting(const struct work *w, uint8_t server);
 /* Quarantines such a replica, so that it rejoins; or for a rebuild, when it is too late. True when it proposed. */
