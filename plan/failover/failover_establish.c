@@ -434,7 +434,9 @@ static bool can_master_continue(const struct work *w)
     const struct view_facts *f = facts_of(w, p->from);
     bool was_away = text_equal(p->verdict, diagnosis_name(DIAGNOSIS_GONE)) ||
                     text_equal(p->verdict, diagnosis_name(DIAGNOSIS_SILENT));
-    if (!was_away || !work_reads(w, p->from)) return false;
+    /* It may have been back before the plan began. */
+    bool was_back = text_equal(p->verdict, diagnosis_name(DIAGNOSIS_RESTARTED)) && p->from != p->to && f->read_only;
+    if ((!was_away && !was_back) || !work_reads(w, p->from)) return false;
     if (!f->durable || !position_contains(w->cluster->flavour, f->binlog, p->target)) return false; /* A4 */
     if (ackers_are_too_few(w, p->from, choose_given_up(w))) return false;
     if (f->read_only) return reopen_is_fit(w, p->from);
@@ -587,6 +589,7 @@ static bool fail_lagging_ackers(struct work *w)
     if (!fsm_set_has(lagging, acker) || !ackers_are_too_few(w, to, lagging | choose_given_up(w))) return false;
     if (!can_master_continue(w)) return false;
     MARK(lagging_acker_yields_to_master);
+    if (text_equal(w->plan->verdict, diagnosis_name(DIAGNOSIS_RESTARTED))) MARK(lagging_acker_yields_to_restarted);
     WORK_FAIL(w, none_attaches, work_name(w, to), work_name(w, acker),
               "it still executes its relay log, and the old master is back");
     return true;
