@@ -12,7 +12,7 @@
  * - Regent may start it: it was restarted and no receiver started since (after a stop by hand the position would still
  *   be known); it holds the token of a failover or FOLLOW that failed or was aborted; its receiver gave
  *   up, since the source was away for longer than master_retry_count allows, or was refused by a source that had
- *   accepted it; or its source is a master that was replaced while it could not follow, or the candidate of a move
+ *   accepted it; or its source is a master that was replaced while it could not follow, or was given to it by a move
  *   that failed; or a lock or a time limit stopped its applier, which is then started while its receiver runs, and
  *   nothing else is done. Any other stopped replica was stopped by an operator, and is reported.
  *   But a replica that returns from maintenance is started, however it was stopped.
@@ -309,34 +309,39 @@ static bool was_taken_back(const struct work *w, uint8_t server, const struct fs
     return last->state == PLAN_STATE_FINISHED && !may_keep_source && !fsm_plan_moves_master(last);
 }
 
-/* The candidate to which a move has pointed it before that move failed; none: it has another source. That channel
- * works again when the candidate is a replica, so that its threads do not show the failure. */
-static uint8_t find_failed_candidate(const struct work *w, uint8_t server)
+/* The replica to which a move has pointed it before that move failed: the candidate, or, if it is the candidate, the
+ * replica from which it fetched. None: it has another source. That channel works again when that source follows the
+ * master, so that its threads do not show the failure. */
+static uint8_t find_source_of_failed_move(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     FOR_EACH_PLAN(w, p) {
         if (!fsm_plan_moves_master(p) || p->state == PLAN_STATE_FINISHED || p->state == PLAN_STATE_RUNNING) continue;
-        if (p->step_at[STEP_ESTABLISH].us == 0 || f->token < p->token) continue; /* It has not pointed this one. */
-        if (p->to >= w->cluster->servers_n || p->to == w->cluster->master) continue;
-        if (evidence_channel_from(w->cluster, f, p->to) != only_channel(f)) continue;
-        if (!was_taken_back(w, server, p)) return p->to;
+        bool is_candidate = p->to == server;
+        uint8_t source = is_candidate ? p->holder : p->to;
+        enum fsm_step pointing = is_candidate ? STEP_CATCH_UP : STEP_ESTABLISH;
+        if (p->step_at[pointing].us == 0 || f->token < p->token) continue; /* It has not pointed this one. */
+        if (source >= w->cluster->servers_n || source == w->cluster->master) continue;
+        if (evidence_channel_from(w->cluster, f, source) != only_channel(f) || was_taken_back(w, server, p)) continue;
+        if (is_candidate && only_channel(f) != NULL && only_channel(f)->io == VIEW_IO_YES) MARK(follow_leaves_holder);
+        return source;
     }
     return FSM_SERVER_NONE;
 }
 
-/* True when it gets the master's writes through a server that was master, or was to be, and not by an operator's
- * choice. */
+/* True when it gets the master's writes through a server that was master, or that a failed move has given it, and
+ * not by an operator's choice. */
 static bool is_fed_by_former_source(const struct work *w, uint8_t server)
 {
     if (follows_returned_master(w, server)) return true;
-    uint8_t source = find_failed_candidate(w, server);
+    uint8_t source = find_source_of_failed_move(w, server);
     if (source == FSM_SERVER_NONE || w->cluster->servers[source].state != SERVER_MEMBER) return false;
     if (!work_reads(w, source)) return false; /* Its last reading may be from before it was promoted. */
     return evidence_feed(w->cluster, facts_of(w, source)) != NULL; /* Until then it may send what the master lacks. */
 }
 
 /* True when its source is a replaced master: a failover ended while the replica still applied, or could not be reached.
- * Also when it is the candidate of a failed move. Not true for a replica that an operator made receive from another
+ * Also when a failed move has given it that source. Not true for a replica that an operator made receive from another
  * replica. */
 static bool was_passed_over(const struct work *w, uint8_t server)
 {
@@ -352,7 +357,7 @@ static bool was_passed_over(const struct work *w, uint8_t server)
         bool is_source = i != server && evidence_channel_from(w->cluster, f, i) == ch;
         if (is_source && (ch->io == VIEW_IO_NO || w->cluster->servers[i].state != SERVER_MEMBER)) return true;
     }
-    return follows_returned_master(w, server) || find_failed_candidate(w, server) != FSM_SERVER_NONE;
+    return follows_returned_master(w, server) || find_source_of_failed_move(w, server) != FSM_SERVER_NONE;
 }
 
 /* True when it has not executed all that it received from an earlier master. */
@@ -649,9 +654,9 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
         *text = "it stopped acknowledging commits while its SQL thread was stopped, and that runs again";
         return "applier-started";
     }
-    if (ch->io != VIEW_IO_NO && find_failed_candidate(w, server) != FSM_SERVER_NONE) {
+    if (ch->io != VIEW_IO_NO && find_source_of_failed_move(w, server) != FSM_SERVER_NONE) {
         if (facts_of(w, server)->has_resumed) MARK(follow_leaves_failed_candidate);
-        *text = "set to the candidate of a plan that did not succeed";
+        *text = "set to another replica by a plan that did not succeed";
         return "replica-left";
     }
     if (was_passed_over(w, server)) {
