@@ -128,12 +128,24 @@ bool repair_pauses(const struct work *w, enum fsm_plan_kind kind, uint8_t server
     return n > 0 && newest_ms < first_ms << (n - 1);
 }
 
-bool repair_yields(struct work *w)
+bool repair_yields_to_replacement(struct work *w)
 {
     if (protect_ends_for_failover(w)) return true;
     /* A plan with an acker is itself the one that commits wait for. */
     if (w->plan->acker != FSM_SERVER_NONE || (!attach_is_urgent(w) && !degrade_is_due(w))) return false;
     WORK_FAIL(w, backup_first, work_name(w, w->cluster->master));
+    return true;
+}
+
+/* The plan's own time limit is not enough, since each new leader starts it again. */
+bool repair_yields(struct work *w)
+{
+    if (repair_yields_to_replacement(w)) return true;
+    if (w->plan->acker != FSM_SERVER_NONE || w->update->diagnosis.row != DIAGNOSIS_BLOCKED) return false;
+    if (follow_has_master(w) && proof_withdraw(w)) return true; /* A restarted acker is reconnected only after that. */
+    if (!stall_comes_first(w)) return false;
+    MARK(repair_yields_to_acker);
+    WORK_FAIL(w, commits_first, work_name(w, w->cluster->master));
     return true;
 }
 

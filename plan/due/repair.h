@@ -33,8 +33,10 @@ bool repair_has_old_channel(const struct work *w);
  * of this reign in the last half hour, up to 64 times. 'only_failed': plans that succeeded do not count. */
 bool repair_pauses(const struct work *w, enum fsm_plan_kind kind, uint8_t server, int64_t first_ms, bool only_failed);
 
-/* Ends the running plan when a more urgent one is due: the master must be replaced, or commits wait. True when it
- * proposed that. */
+/* Ends the running plan when the master must be replaced, or the acker for which commits wait. True when it proposed
+ * that. */
+bool repair_yields_to_replacement(struct work *w);
+/* The same, and also when commits wait for an acker that only has to be reconnected. True when it proposed anything. */
 bool repair_yields(struct work *w);
 /* True when the running plan may act now: the master is read and open, and the proof of its reign is up to date. */
 bool repair_may_act(struct work *w);

@@ -70,16 +70,6 @@ static bool is_awaited(const struct work *w, const struct returning *r)
     return (has_begun_to_follow ? returning_find_awaiting(w) : returning_find_source(w, r)) == w->plan->to;
 }
 
-/* Ends this plan when commits wait for another one. Each new leader starts its time limit again. */
-static bool yields_to_commits(struct work *w)
-{
-    if (repair_yields(w)) return true;
-    if (!stall_comes_first(w)) return false;
-    MARK(rejoin_yields_to_acker);
-    WORK_FAIL(w, commits_first, work_name(w, w->cluster->master));
-    return true;
-}
-
 /* Asks for the verb, or ends the plan. True when the verb is done. */
 static bool perform(struct work *w, const struct returning *r, enum verb_kind kind, const char *doing)
 {
@@ -95,7 +85,7 @@ static bool perform(struct work *w, const struct returning *r, enum verb_kind ki
         give_up(w, error);
         return false;
     }
-    if (!is_awaited(w, r) && (yields_to_commits(w) || !repair_may_act(w))) return false;
+    if (!is_awaited(w, r) && (repair_yields(w) || !repair_may_act(w))) return false;
     struct verb *v = work_ask(w, r->server, kind);
     work_source(w, v, w->plan->to);
     work_target(v, r->base);
@@ -128,6 +118,7 @@ static void prepare(struct work *w, const struct returning *r)
     if (!returning_is_back(w, r->server)) {
         WORK_WHY(w, "%s must be reachable and read-only", work_name(w, r->server));
         if (work_step_ms(w) >= GIVE_UP_MS) give_up(w, "it is not reachable and read-only");
+        else if (!w->update->diagnosis.acts) (void)repair_yields(w); /* Else a failover waits for it. */
     } else if (r->has_old_channel) {
         bool is_dropped = perform(w, r, VERB_CLEAR, "dropping its old channel");
         if (is_dropped && work_step_ms(w) >= GIVE_UP_MS) give_up(w, "its channel was set up again");

@@ -429,7 +429,7 @@ static void catch_up(struct work *w)
 /* A head that is only closed may gain an acker by this check, so one that makes progress continues. */
 static bool yields_to_head(struct work *w)
 {
-    if (w->update->diagnosis.row != DIAGNOSIS_RESTARTED) return repair_yields(w);
+    if (w->update->diagnosis.row != DIAGNOSIS_RESTARTED) return repair_yields_to_replacement(w);
     if (work_step_ms(w) < DRAIN_MS || !fork_head_comes_first(w)) return false;
     MARK(discard_yields_to_head);
     give_up(w, "the master is read-only after a restart, and Regent brings that back first");
