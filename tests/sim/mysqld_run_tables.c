@@ -7,17 +7,17 @@
 /* --- tables ----------------------------------------------------------------------------------------------------- */
 
 enum status { STATUS_CLIENTS, STATUS_NO_TX, STATUS_SOURCE, STATUS_WAITING, STATUS_YES_TX, STATUS_REPLICA, STATUS_UPTIME,
-              STATUS_RUNNING, STATUS_N };
+              STATUS_RUNNING, STATUS_CONNECTED, STATUS_N };
 
 static const char *const status_names[STATUS_N] = {
     "RPL_SEMI_SYNC_MASTER_CLIENTS", "RPL_SEMI_SYNC_MASTER_NO_TX", "RPL_SEMI_SYNC_MASTER_STATUS",
     "RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS", "RPL_SEMI_SYNC_MASTER_YES_TX", "RPL_SEMI_SYNC_SLAVE_STATUS", "UPTIME",
-    "THREADS_RUNNING"};
+    "THREADS_RUNNING", "THREADS_CONNECTED"};
 
 static const char *const mysql_status_names[STATUS_N] = {
     "Rpl_semi_sync_source_clients", "Rpl_semi_sync_source_no_tx", "Rpl_semi_sync_source_status",
     "Rpl_semi_sync_source_wait_sessions", "Rpl_semi_sync_source_yes_tx", "Rpl_semi_sync_replica_status", "Uptime",
-    "Threads_running"};
+    "Threads_running", "Threads_connected"};
 
 static unsigned running_n(const struct mysqld *m)
 {
@@ -41,6 +41,7 @@ static struct value status_cell(const struct mysqld *m, uint32_t row, enum colum
         if (sim_wall(m->sim, m->node).us / SIM_S < m->started_wall_s) MARK(sim_uptime_wraps);
         return (struct value){VALUE_UNSIGNED, 0, sim_wall(m->sim, m->node).us / SIM_S - m->started_wall_s, NULL};
     case STATUS_RUNNING: return number(running_n(m));
+    case STATUS_CONNECTED: return number(m->sessions_n);
     case STATUS_N: break;
     }
     MUST_NOT_REACH();
