@@ -1,5 +1,7 @@
 """Masters that answer and commit nothing: replaced when it lasts, and only then (S6). Full disks: test_disk_full.py."""
+import contextlib
 import json
+import signal
 import time
 
 import pytest
@@ -29,6 +31,22 @@ def stalled(server):
     return slow_syncs(server.scene.path(server.name + ".stall"))
 
 
+@contextlib.contextmanager
+def stalled_between_commits(stage):
+    """A commit that has just synced its binary log may wait for a page whose write hangs. MariaDB then shows no status,
+    so the probes hang too, which is another fault (docs/operate/rare-failures.md)."""
+    master, writer = stage.cluster.master, stage.writer.process
+    writer.send_signal(signal.SIGSTOP)
+    try:
+        wait_for("the last commit has ended", 30,
+                 lambda: not master.sql("SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE 'INSERT%'"))
+        with stalled(master):
+            writer.send_signal(signal.SIGCONT)
+            yield
+    finally:
+        writer.send_signal(signal.SIGCONT)
+
+
 def explained(stage, words):
     def ask():
         return stage.group.regent("--json", "explain", "shop", check=False)[1]
@@ -37,19 +55,13 @@ def explained(stage, words):
                                lambda: next((said for said in [ask()] if words in said), None)))
 
 
-def is_replaced_while_stalled(stage):
-    """False when the stall has caught the probes too, which is another fault (docs/operate/rare-failures.md)."""
+def expect_replacement_while_stalled(stage):
     stage.write(20)
     stage.group.wait_cluster(lambda c: c["verdict"] == "ok", "the master is well")
-    with stalled(stage.cluster.master):
-        late = time.monotonic() + 2 * DUE_S
-        status = stage.group.wait_cluster(
-            lambda c: c["epoch"] > 1 or c["verdict"] == "receivers-alive" and time.monotonic() > late,
-            "the master is replaced", 30)
-        if status["epoch"] > 1:
-            stage.wait_replaced()
-            stage.write(20)
-    return status["epoch"] > 1
+    with stalled_between_commits(stage):
+        stage.group.wait_cluster(lambda c: c["epoch"] > 1, "the master is replaced", 30)
+        stage.wait_replaced()
+        stage.write(20)
 
 
 def test_stalled_master_is_replaced_and_rejoins(three):
@@ -67,14 +79,14 @@ def test_stalled_master_is_replaced_and_rejoins(three):
     with old.connect(timeout=60) as job:  # A huge commit looks like a stall.
         job.cursor().execute("BEGIN")
         job.cursor().execute(f"INSERT INTO shop.writes SELECT seq + 1e9, 0, '' FROM {numbers(20000)}")
-        with stalled(old):
+        with stalled_between_commits(three):
             time.sleep(DUE_S)
             assert not explained(three, f"hang for {WRITE_TIMEOUT_S + 20} s")["acts"]
         job.cursor().execute("ROLLBACK")
     three.write(20)
     assert three.group.status_now()["epoch"] == 1
 
-    assert is_replaced_while_stalled(three) or is_replaced_while_stalled(three)
+    expect_replacement_while_stalled(three)
     assert "unusable" in three.group.regent("events")[1]
     three.wait_whole(new, old)
     assert "db1" in three.group.regent("salvage", "list")[1]
@@ -88,7 +100,7 @@ def test_workers_that_wait_for_a_lock_are_not_taken_for_a_bad_disk(three):
     three.set_up(durability="lossless", write_timeout=f"{WRITE_TIMEOUT_S}s")
     with locked.connect() as job:
         job.query("LOCK TABLES shop.writes READ")
-        assert is_replaced_while_stalled(three) or is_replaced_while_stalled(three)
+        expect_replacement_while_stalled(three)
 
 
 @pytest.mark.only_in_full
@@ -117,7 +129,7 @@ def test_stalled_master_without_a_fence_waits_for_the_operator(three):
     three.group.add_cluster(three.cluster.file(durability="async", write_timeout=f"{WRITE_TIMEOUT_S}s"))
     three.group.wait_ok("db1")
     three.write(20)
-    with stalled(old):
+    with stalled_between_commits(three):
         said = explained(three, "writes could be lost")
         assert "regent failover shop --accept-loss" in said["next"] and not said["plan"]
         assert three.group.regent("failover", "shop", "--yes", check=False)[0] != 0
@@ -137,7 +149,8 @@ def test_stalled_acker_is_replaced_and_its_master_is_not(three):
     three.group.add_cluster(three.cluster.file(durability="lossless"))
     three.group.wait_ok("db1")
     three.write(20)
-    with stalled(master):  # Such an account sees no commit hang, and its probes must not fail for asking.
+    # Such an account sees no commit hang, and its probes must not fail for asking.
+    with stalled_between_commits(three):
         for _ in range(10):
             time.sleep(0.2)
             assert "query failed" not in str(three.verdict())
