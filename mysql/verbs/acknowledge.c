@@ -18,7 +18,7 @@ enum {
     DEADLOCK_MS = 300, /* By then the first request has had its effect. */
 };
 
-/* MariaDB's deadlock (plan/ackers/stall.c) ends when its thread for acknowledgements wakes up and finds an acker. On a
+/* MariaDB's deadlock (plan/due/stall.c) ends when its thread for acknowledgements wakes up and finds an acker. On a
  * busy host the usual request is over before that. */
 static bool seems_deadlocked(struct script *s)
 {
