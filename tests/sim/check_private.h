@@ -88,6 +88,7 @@ struct check_site {
     bool loss_accepted; /* An operator has; S2 says nothing of this site any more. */
     int64_t healthy_since_us; /* S6: the master has been able to commit since. */
     int64_t silent_until_us;  /* S6: when last no follower had heard of it for the timeout; 0: never. */
+    int64_t cut_until_us[CLUSTER_SERVERS_MAX]; /* S6: when each was last cut off from the leader; 0: never. */
     int64_t last_ok_us;
     uint64_t acks;
     struct check_brakes brakes; /* S7 */

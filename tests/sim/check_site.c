@@ -15,6 +15,7 @@
 enum {
     HEALTHY_US = 4 * SIM_S,
     OK_FRESH_US = SIM_S,
+    RESEND_US = SIM_S, /* TCP's pause after a cut of about a second. A longer cut is a silence of its own. */
     SILENCE_SLACK_US = 500 * SIM_MS, /* For the commit, and for the first verb to reach a server. */
 };
 
@@ -282,8 +283,11 @@ static bool is_hidden(const struct check_site *cs, unsigned server)
     if (!leader) return is_cut_off_from_all(cs, node); /* The next one will not have heard it either. */
     if (is_cut_off(cs, node, leader)) return true;
     const struct sim_link *from = sim_link(sim_of(cs), node, leader->node);
-    /* So does one behind links that lose packets, while no answer of it shows a manager that it hears. */
-    const struct view *view = from->loss_ppm != 0 ? observe_view(leader->observe, cs->cluster) : NULL;
+    /* So does one behind links that lose packets, while no answer of it shows a manager that it hears. And one whose
+     * cut has just healed: TCP sends again only after a pause, so to every observer the cut still lasts. */
+    int64_t healed_us = sim_now_us(sim_of(cs)) - cs->cut_until_us[server];
+    bool is_healing = cs->cut_until_us[server] != 0 && healed_us < RESEND_US;
+    const struct view *view = from->loss_ppm != 0 || is_healing ? observe_view(leader->observe, cs->cluster) : NULL;
     if (view == NULL) return false;
     for (uint8_t m = 0; m < view->managers_n; m++) {
         const struct view_observation *o = &view->managers[m].servers[server];
@@ -291,7 +295,8 @@ static bool is_hidden(const struct check_site *cs, unsigned server)
         bool is_recent = view->managers[m].heard && o->ok_age_ms >= 0 && o->ok_age_ms < timeout_ms;
         if (is_recent && idle_ms >= 0 && idle_ms < timeout_ms) return false;
     }
-    MARK(sim_follower_is_unread);
+    if (from->loss_ppm != 0) MARK(sim_follower_is_unread);
+    else MARK(sim_follower_is_unread_after_cut);
     return true;
 }
 
@@ -314,6 +319,10 @@ static bool is_silent(const struct check_site *cs)
 static void follow_health(struct check_site *cs)
 {
     int64_t now_us = sim_now_us(sim_of(cs));
+    const struct manager *leader = world_leader(cs->site->world);
+    for (unsigned i = 0; leader != NULL && i < cs->site->servers_n; i++) {
+        if (is_cut_off(cs, mysqld_node(cs->site->servers[i]), leader)) cs->cut_until_us[i] = now_us;
+    }
     if (!is_healthy(cs)) cs->healthy_since_us = now_us;
     if (cs->master < cs->site->servers_n && is_silent(cs)) cs->silent_until_us = now_us;
 }
