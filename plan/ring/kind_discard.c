@@ -371,6 +371,17 @@ static bool is_errant_with_tail(const struct work *w, uint8_t server)
     return position_has_others(choose_received(w, server), facts_of(w, w->plan->from)->executed, f);
 }
 
+/* An earlier plan may have made a latecomer follow, and then failed. It was no member when its head was checked against
+ * a later fork, so it may have kept a part of that tail. */
+static bool may_have_later_tail(const struct work *w)
+{
+    if (!is_latecomer(w) || !is_undoing(w)) return false;
+    if (w->plan->step_at[STEP_PREPARE].us != 0) return false; /* This plan has judged it. */
+    if (w->cluster->last_forked < saved_of(w)->id) return false;
+    MARK(discard_checks_later_fork);
+    return true;
+}
+
 static void advance(struct work *w, enum fsm_step next, fsm_set left_behind)
 {
     struct fsm_cmd_plan_step *step = work_advance(w, next);
@@ -383,7 +394,7 @@ static void advance(struct work *w, enum fsm_step next, fsm_set left_behind)
     WORK_SAY(w, &reason, not_checked);
     /* If the fork has moved back meanwhile, another plan follows. */
     bool has_passed = next == STEP_DONE && fork_admits(w, w->plan->from, w->plan->target);
-    if (has_passed) (void)TEXT_COPY(step->target, fork_of(w)->at);
+    if (has_passed && !may_have_later_tail(w)) (void)TEXT_COPY(step->target, fork_of(w)->at);
 }
 
 /* The master first, then all replicas side by side. */
