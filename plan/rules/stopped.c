@@ -45,6 +45,21 @@ static bool may_have_left_stopped(const struct fsm_plan *p)
     return p->kind == PLAN_DETACH ? text_equal(p->verdict, DETACH_SURPLUS_VERDICT) : fsm_kind_of(p)->stops_receivers;
 }
 
+/* True when that move has stopped the server's receiver, and no plan has started it before the DETACH. This needs no
+ * clock: those of two leaders may differ by more than LOST_MS. */
+static bool is_still_revoked(const struct work *w, const struct fsm_plan *move, const struct fsm_plan *detach)
+{
+    uint8_t server = detach->from;
+    if (!fsm_plan_moves_master(move) || !move->found[server].set) return false;
+    FOR_EACH_PLAN(w, p) {
+        if (p->token <= move->token || p->token > detach->token || p->kind == PLAN_DETACH) continue;
+        if (fsm_plan_is_promotion(p) || fsm_set_has(fsm_plan_ackers(p), server)) return false;
+        if (p->from == server && p->kind != PLAN_ATTACH) return false;
+    }
+    MARK(detach_hides_move_by_other_clock);
+    return true;
+}
+
 /* DETACH starts nothing, and its token replaces that of the plan which has stopped the server. */
 static bool hides_failed_plan(const struct work *w, const struct fsm_plan *detach)
 {
@@ -57,7 +72,8 @@ static bool hides_failed_plan(const struct work *w, const struct fsm_plan *detac
     FOR_EACH_PLAN(w, p) {
         if (p->token >= detach->token) continue;
         if (!may_have_left_stopped(p)) continue;
-        if (detach->started.us / 1000 - p->ended.us / 1000 > LOST_MS) continue;
+        bool is_recent = detach->started.us / 1000 - p->ended.us / 1000 <= LOST_MS;
+        if (!is_recent && !is_still_revoked(w, p, detach)) continue;
         if (fsm_plan_moves_master(p) || p->from == detach->from || p->acker == detach->from) return true;
     }
     return false;
