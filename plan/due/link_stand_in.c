@@ -33,17 +33,27 @@ static bool is_only_behind(const struct work *w, const struct work *from, uint8_
     return position_contains(w->cluster->flavour, facts_of(from, source)->binlog, part);
 }
 
-/* True when the channel was pointed at that server since it last worked. */
-static bool was_tried(const struct work *w, const struct fsm_channel *channel, uint32_t server_id)
+/* False for a plan that has only stopped the channel. */
+static bool has_pointed(const struct fsm_plan *p, const struct fsm_channel *channel)
+{
+    return p->kind == PLAN_LINK && text_equal(p->link.channel, channel->spec.name) && p->step_at[STEP_REPOINT].us != 0;
+}
+
+/* True when the channel has left that server for a stand-in since it last worked. A try that has failed for another
+ * cause, such as the network, says nothing of the server's logs. */
+static bool has_refused(const struct work *w, const struct fsm_channel *channel, uint32_t server_id)
 {
     uint64_t worked = 0, tried = 0;
+    const struct fsm_plan *next = NULL;
     FOR_EACH_PLAN(w, p) {
-        if (p->kind != PLAN_LINK || !text_equal(p->link.channel, channel->spec.name)) continue;
-        if (p->step_at[STEP_REPOINT].us == 0) continue; /* It has only stopped the channel. */
+        if (!has_pointed(p, channel)) continue;
         if (p->state == PLAN_STATE_FINISHED && p->token > worked) worked = p->token;
         if (p->link.source.server_id == server_id && p->token > tried) tried = p->token;
     }
-    return tried > worked;
+    FOR_EACH_PLAN(w, p) {
+        if (has_pointed(p, channel) && p->token > tried && (next == NULL || p->token < next->token)) next = p;
+    }
+    return tried > worked && next != NULL && text_equal(next->verdict, LINK_SOURCE_REFUSES);
 }
 
 uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *channel, const struct work *from,
@@ -67,7 +77,7 @@ uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *chann
     }
     for (uint8_t i = 0; i < from->cluster->servers_n; i++) { /* It was away when it had its turn. */
         if (i == now || !fsm_set_has(senders, i)) continue;
-        if (was_tried(w, channel, from->cluster->servers[i].server_id)) continue;
+        if (has_refused(w, channel, from->cluster->servers[i].server_id)) continue;
         MARK(channel_tries_returned_server);
         return i;
     }
