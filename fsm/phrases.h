@@ -198,6 +198,7 @@ PHRASE(applier_stopped, "plan.", "correct the error that stops the SQL thread of
        "its relay log may have all that was acknowledged, so do not start its replication ({error})", acker, old, error)
 PHRASE(ackers_missing, "plan.", "bring back the semi-sync replicas that have the acknowledged writes: ")
 PHRASE(discard_unfinished, "plan.", "the discard is not finished, and Regent retries: {error}", error)
+PHRASE(discard_given_up, "plan.", "the discard is given up: {error}", error)
 PHRASE(not_discarded, "plan.", "nothing was discarded: {error}", error)
 PHRASE(candidate_errant, "plan.", "{subject} has errant transactions, which its master never had: ", subject)
 PHRASE(needed_stopped, "plan.", "{subject} was stopped by hand a moment ago, and stays so: try again", subject)

@@ -70,9 +70,11 @@ static const struct fsm_salvage *saved_of(const struct work *w)
     return fsm_salvage_of_discard(w->in->state, w->cluster, w->plan->from);
 }
 
+/* The fork of a site that has diverged no longer tells whether the undo had begun. */
 static void give_up(struct work *w, const char *why)
 {
-    if (is_undoing(w)) WORK_FAIL(w, discard_unfinished, why);
+    if (fork_of(w)->stage == FORK_DIVERGED) WORK_FAIL(w, discard_given_up, why);
+    else if (is_undoing(w)) WORK_FAIL(w, discard_unfinished, why);
     else WORK_FAIL(w, not_discarded, why);
 }
 

@@ -622,6 +622,20 @@ static void a_relay_log_that_cannot_be_executed_is_kept(void **arg)
     assert_non_null(strstr(west->fork.why, "relay log"));
 }
 
+static void a_discard_that_is_given_up_does_not_deny_its_undo(void **arg)
+{
+    (void)arg;
+    west->fork = (struct fsm_fork){.stage = FORK_UNDOING, .at = "0-1-9"};
+    (void)turn_to_west();
+    decide();
+    const struct fsm_plan *discard = fsm_plan_find(x->state, west->plan);
+    assert_int_equal(discard->kind, PLAN_DISCARD);
+    west->fork.stage = FORK_DIVERGED;
+    decide();
+    assert_int_equal(discard->state, PLAN_STATE_FAILED);
+    assert_true(phrase_has(discard->reason, PHRASE_discard_given_up));
+}
+
 static void assert_waits_for_operator(const struct work *w, const char *binlog, const char *why)
 {
     (void)TEXT_COPY(facts(WEST, MASTER)->binlog, binlog);
@@ -977,6 +991,7 @@ int main(void)
         TEST(a_relay_log_beyond_the_fork_is_executed_before_the_check),
         TEST(a_relay_log_that_may_still_grow_is_not_dropped),
         TEST(a_relay_log_that_cannot_be_executed_is_kept),
+        TEST(a_discard_that_is_given_up_does_not_deny_its_undo),
         TEST(a_failover_names_a_locked_head),
         TEST(a_replica_of_the_primary_site_may_have_the_backlog),
         TEST(a_former_head_keeps_only_a_last_copy),
