@@ -16,9 +16,11 @@ bool restarted_too_often(const struct work *w);
 /* For the closed master of a cluster that returns to its ring, restarted or not. Why it cannot be opened in its epoch:
  * a static text, or NULL. */
 const char *restarted_obstacle(const struct work *w);
+/* True when the obstacle is that a failover did not finish, or that an old master is not fenced. */
+bool restarted_is_taken_over(const struct work *w);
 /* True when its commits or its readers would wait for an acker for ever, or a replica could be one and is not. */
 bool restarted_lacks_acker(const struct work *w);
-/* Proposes to attach its ackers and, with 'opens', to open it; or says why not. */
+/* Proposes to attach its ackers and, with 'opens', to open it, unless there is an obstacle. */
 void restarted_return(struct work *w, bool opens);
 
 /* For the head of a site that has become primary. Why it cannot be opened yet: a static text, or NULL. */

@@ -100,7 +100,7 @@ static fsm_set find_partners(const struct work *w, uint8_t acker)
 }
 
 /* A maintenance begins under a working master, so a failover that failed before it has left nothing to finish. */
-static bool is_taken_over(const struct work *w)
+bool restarted_is_taken_over(const struct work *w)
 {
     const struct fsm_plan *last = work_newest_ended(w, PLAN_FAILOVER);
     if (w->cluster->reigns_n != 1) return true;
@@ -133,7 +133,7 @@ const char *restarted_obstacle(const struct work *w)
     const struct fsm_cluster *c = w->cluster;
     const struct view_facts *f = facts_of(w, c->master);
     uint64_t started_s = c->reigns[0].started_s[c->master];
-    if (is_taken_over(w)) return "a failover did not finish, or an old master is not fenced";
+    if (restarted_is_taken_over(w)) return "a failover did not finish, or an old master is not fenced";
     if (!work_reads(w, c->master)) return "the leader cannot reach it";
     if (choose_may_have_missed_failover(w)) return "the lost managers may have replaced it";
     bool has_run_on = started_s == f->started_s && c->ring.absence == fsm_absence_none && !fsm_is_opening(c);
@@ -240,7 +240,7 @@ static bool note_open(struct work *w)
 bool restarted_begin(struct work *w)
 {
     if (note_open(w)) return true;
-    if (!is_restarted(w) || is_taken_over(w)) return false;
+    if (!is_restarted(w) || restarted_is_taken_over(w)) return false;
     if (is_early(w) || has_unprobed(w) || is_leader_late(w)) {
         WORK_WHY(w, "%s was restarted: waiting for the next probe", work_name(w, w->cluster->master));
         work_look_again(w);
@@ -281,10 +281,8 @@ bool restarted_lacks_acker(const struct work *w)
 
 void restarted_return(struct work *w, bool opens)
 {
-    const char *obstacle = restarted_obstacle(w);
     work_look_again(w);
-    if (obstacle != NULL) WORK_WHY(w, "%s cannot return: %s", work_name(w, w->cluster->master), obstacle);
-    if (obstacle != NULL || has_unprobed(w) || !work_is_read_since(w, w->cluster->master)) return;
+    if (restarted_obstacle(w) != NULL || has_unprobed(w) || !work_is_read_since(w, w->cluster->master)) return;
     if (repair_pauses(w, PLAN_REOPEN, w->cluster->master, RETRY_MS, true)) return;
     propose(w);
     (void)TEXT_COPY(w->update->command.u.plan_begin.verdict, opens ? returned : FSM_STAYS_CLOSED);

@@ -124,6 +124,17 @@ bool ring_returns_by_itself(const struct plan_input *in)
     return merging_n > 0;
 }
 
+/* R3: out of its ring no failover begins by itself, so none finishes one that has failed. */
+bool ring_return_needs_failover(const struct plan_input *in)
+{
+    const struct work w = {.in = in, .cluster = &in->state->clusters[in->cluster]};
+    const struct fsm_ring *ring = &w.cluster->ring;
+    if (ring->absence != ABSENCE_CATCHING_UP && ring->absence != ABSENCE_OPENING) return false;
+    if (ring->is_open || w.cluster->plan != 0) return false; /* An open one keeps its failover. */
+    const struct view_facts *master = ring_master(&w, in->cluster);
+    return master != NULL && master->read_only && restarted_is_taken_over(&w);
+}
+
 static void add_merge(const struct work *w, const struct view_facts *master, struct text *t)
 {
     if (master == NULL) {
@@ -160,6 +171,10 @@ void ring_add_return(const struct work *w, struct text *t)
     else if (master == NULL)
         text_addf(t, "its master %s cannot be read: bring it back", work_name(w, w->cluster->master));
     else if (absence == ABSENCE_DISCARDING) text_add(t, "the transactions that it had not sent are saved and undone");
+    else if (ring_return_needs_failover(w->in))
+        text_addf(t, "a failover did not finish, and only an operator repeats it. That makes its master writable, "
+                     "perhaps before it has caught up, so keep applications away: regent failover %s",
+                  w->cluster->name);
     else if (obstacle != NULL) text_addf(t, "its master cannot be made writable: %s", obstacle);
     else if (awaited == NULL && author != RING_NONE)
         text_addf(t, "it waits for what %s wrote meanwhile; to go without that: regent channel return %s --anyway",

@@ -115,6 +115,15 @@ static bool judge_return(const struct request *r, const struct plan_input *in, s
     return plan_operator_failover(in, FSM_SERVER_NONE, is_master_apart(in), command, said) == FSM_OK;
 }
 
+static bool judge_repeating(const struct request *r, const struct plan_input *in, struct fsm_command *command,
+                            struct text *said)
+{
+    (void)r;
+    if (!ring_return_needs_failover(in)) return false;
+    MARK(sim_failover_is_repeated_for_return);
+    return plan_operator_failover(in, FSM_SERVER_NONE, is_master_apart(in), command, said) == FSM_OK;
+}
+
 /* Only as the last failover has advised it, and never where no write may be lost. */
 static bool judge_accepting_loss(const struct request *r, const struct plan_input *in, struct fsm_command *command,
                                  struct text *said)
@@ -246,6 +255,8 @@ void nemesis_look_after_links(void *arg)
     if (!c || (!o->n->is_over && rng_chance(&o->rng, 700000))) return;
     if (c->ring.absence == ABSENCE_LOST)
         ask((struct request){.name = "the return of", .judge = judge_return, .site = o->site});
+    if (w->is_settling && (c->ring.absence == ABSENCE_CATCHING_UP || c->ring.absence == ABSENCE_OPENING))
+        ask((struct request){.name = "the failover again in", .judge = judge_repeating, .site = o->site});
     if (o->n->is_over && c->site.stage == SITE_CATCHING_UP)
         ask((struct request){.name = "the opening of", .judge = judge_stop_waiting, .site = o->site});
     if (w->is_settling && c->epoch_used > c->epoch && c->ring.absence != ABSENCE_LOST)

@@ -8,6 +8,7 @@
  *     lose CLUSTER                the leader's own verdict
  *     check    status    heal CLUSTER [accept-loss]    return CLUSTER POLICY [anyway]
  *     version N    merges READER (on_cluster_back)    silent CLUSTER MS    master-down CLUSTER    copied CLUSTER
+ *     problem CLUSTER             what status tells an operator to do while it is out of its ring
  *     step CLUSTER                what the leader records, or the next stage of a return
  *     prepare CLUSTER             what a discard saves, now that it has closed the master
  *     repoint CLUSTER VERDICT [unanswered]    what a plan for its first channel does once the source is committed
@@ -23,6 +24,7 @@
 #include <stdio.h>
 
 #include "lib/file.h"
+#include "manager/ops/problems/problem.h"
 #include "mysql/outline.h"
 #include "plan/channels.h"
 #include "plan/rules/events.h"
@@ -379,6 +381,22 @@ static void stop_applier(uint8_t c, uint32_t error, bool by_plan)
     if (by_plan) x->state->clusters[c].channels[0].linked_s = 0;
 }
 
+static void add_problem(void *arg, const struct problem *p)
+{
+    (void)arg;
+    if (p->code != PROBLEM_LOST_TO_RING) return;
+    problem_describe(p, &out);
+    text_add(&out, "\n");
+}
+
+static void find_problem(uint8_t c)
+{
+    struct diagnosis diagnosis;
+    const struct report_cluster r = {x->state, &x->state->clusters[c], views[c], &diagnosis, .input = input(c)};
+    diagnose(r.cluster, r.view, &diagnosis);
+    problems_of_cluster(&(struct problem_search){.found = add_problem}, &r);
+}
+
 static void command(uint8_t c, char **words)
 {
     enum fsm_policy policy = words[2] == NULL ? POLICY_HOLD : words[2][0] == 'm' ? POLICY_MERGE : POLICY_DISCARD;
@@ -417,6 +435,7 @@ static void perform(char **words)
     else if (text_equal(words[0], "copied")) copy_to_backup(c);
     else if (text_equal(words[0], "error")) stop_applier(c, (uint32_t)strtoul(words[2], NULL, 10), words[3] != NULL);
     else if (text_equal(words[0], "step")) step(c);
+    else if (text_equal(words[0], "problem")) find_problem(c);
     else if (text_equal(words[0], "prepare")) prepare(c);
     else if (text_equal(words[0], "repoint")) repoint(c, words[2], words[3] != NULL);
     else if (text_equal(words[0], "collect")) collect(c);

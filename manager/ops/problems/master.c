@@ -362,6 +362,11 @@ static void find_out_of_ring(const struct report_cluster *c, bool takes_writes, 
         problem_doing(p, "Regent leads the channels around it only on your command.");
         problem_next(p, "Unless it can come back soon, lead the channels around it.");
         problem_offer(p, "channel heal", c->cluster);
+    } else if (c->cluster->flavour != FLAVOUR_NDB && ring_return_needs_failover(c->input)) {
+        problem_is(p, code, "The cluster cannot return to its ring, because a failover did not finish.");
+        problem_doing(p, "Regent repeats it only on your command, since the master may not have caught up.");
+        problem_next(p, "Keep its applications away until it has returned, and repeat the failover.");
+        problem_offer(p, "failover", c->cluster);
     } else {
         problem_is(p, code, "The cluster %s.", account);
         problem_doing(p, "Regent takes it back step by step.");
