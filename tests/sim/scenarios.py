@@ -5,6 +5,10 @@
 
 searches with these arguments of regent-sim for what their line "expect" asks for, minimises it, and writes it to FILE.
 The comments at the top of an existing FILE stay. Exit 1 when nothing was found.
+
+    tests/sim/scenarios.py --reseed [FILE ...]
+
+gives each of these scenarios, or all, the first of its seeds that does what it expects. Exit 1 when one fails.
 """
 import glob
 import os
@@ -70,5 +74,26 @@ def keep(binary: str, path: str, arguments: list[str]) -> str:
     return ""
 
 
+def reseed(binary: str, path: str) -> str:
+    """Returns what went wrong; "" when 'path' begins with a seed that does what it expects."""
+    code, output = simulate(binary, ["--play", path])
+    played = re.search(r"as expected with seed (\d+)", output)
+    if code != 0 or not played:
+        return f"{path}: exit {code}\n{output}"
+    scenario = re.sub(r"^(world .*?\bseed=)\d+", rf"\g<1>{played.group(1)}", read(path), flags=re.M)
+    with open(path, "w", encoding="utf-8") as f:
+        f.write(scenario)
+    return ""
+
+
+def main(arguments: list[str]) -> str:
+    if arguments[:1] == ["--reseed"]:
+        paths = arguments[1:] or [path for folder in FOLDERS for path in files(folder)]
+        return "".join(reseed(BINARY, path) for path in paths)
+    if len(arguments) < 2:
+        return str(__doc__)
+    return keep(BINARY, arguments[0], arguments[1:])
+
+
 if __name__ == "__main__":
-    sys.exit(__doc__ if len(sys.argv) < 3 else keep(BINARY, sys.argv[1], sys.argv[2:]) or 0)
+    sys.exit(main(sys.argv[1:]) or 0)
