@@ -65,7 +65,8 @@ CPPFLAGS += -I. -I$(B)/gen --embed-dir=$(B)/gen -D_GNU_SOURCE -DREGENT_VERSION='
 # Of a union, {0} would clear only the first member; and padding is compared and stored too. clang clears both.
 ZERO_ALL := $(if $(filter gcc,$(COMPILER)),-fzero-init-padding-bits=all)
 ALL_CFLAGS = -std=gnu23 $(WARN) $(ZERO_ALL) $(CFLAGS) -fno-omit-frame-pointer -pthread
-LDFLAGS += -pie -Wl,-z,relro,-z,now
+# The sanitizers add ten megabytes of pointers. To relocate them would be a third of each short run.
+LDFLAGS += $(if $(filter 1,$(SAN)),-no-pie,-pie) -Wl,-z,relro,-z,now
 ifeq ($(SAN),1)
 ALL_CFLAGS += -fPIE -fsanitize=address,undefined -fno-sanitize-recover=undefined -DREGENT_CHECK_INVARIANTS
 # Where it is installed, gold saves half a second on each of the many test programs. With clang's

@@ -6,6 +6,7 @@
  * is changed. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/regent/commands.h"
@@ -59,18 +60,27 @@ static bool is_confirmed(FILE *out, const struct log_dir *d)
 }
 
 /* From the state: the file 'node' of a manager that has joined after a recovery knows nothing of that. */
-static uint64_t find_next_generation(const struct log_dir *d)
+static uint64_t read_next_generation(const struct log_dir *d, struct fsm_state *state)
 {
-    static struct fsm_state state;
     const struct log_snapshot *snapshot = log_newest(d->image);
     unsigned source = snapshot != NULL ? (unsigned)(snapshot - d->image->snapshots) : REPLAY_EMPTY;
     uint64_t last = log_last_index(d->image);
     struct err e = {.text = "entries of its log are missing"};
-    bool is_read = replay_can(d->image, source, last) && replay_to(d->image, source, last, &state, &e) == 0;
-    if (is_read && fsm_member_find(&state, d->identity.id) != NULL) return state.generation + 1;
+    bool is_read = replay_can(d->image, source, last) && replay_to(d->image, source, last, state, &e) == 0;
+    if (is_read && fsm_member_find(state, d->identity.id) != NULL) return state->generation + 1;
     complain("%s is no survivor: %s; nothing was changed", d->path,
              is_read ? "its log ends before it became a member, or after it was removed" : e.text);
     return 0;
+}
+
+/* The state is not static: the leak checker would read its many megabytes at the end of every command. */
+static uint64_t find_next_generation(const struct log_dir *d)
+{
+    struct fsm_state *state = calloc(1, sizeof *state);
+    MUST(state != NULL);
+    uint64_t generation = read_next_generation(d, state);
+    free(state);
+    return generation;
 }
 
 static enum client_code recover(const char *dir, uint64_t generation)
