@@ -449,13 +449,15 @@ static void pass_snapshot(void)
     void *data;
     size_t size;
     assert_int_equal(proto_snapshot_encode(x->state, &data, &size), 0);
-    if (proto_snapshot_decode(x->before, data, size, &e) != 0) fail_msg("%s", e.text);
+    struct fsm_state *back = calloc(1, sizeof(*back)); /* To clear a whole state would take most of the time. */
+    if (proto_snapshot_decode_zeroed(back, data, size, &e) != 0) fail_msg("%s", e.text);
     free(data);
     for (uint8_t c = 0; c < clusters_n; c++) {
-        const struct fsm_cluster *a = &x->state->clusters[c], *b = &x->before->clusters[c];
+        const struct fsm_cluster *a = &x->state->clusters[c], *b = &back->clusters[c];
         assert_memory_equal(a->channels, b->channels, sizeof(a->channels));
         assert_memory_equal(&a->ring, &b->ring, sizeof(a->ring));
     }
+    free(back);
 }
 
 static void play(const char *path)
