@@ -14,8 +14,8 @@ static struct verb_outcome outcomes[FSM_SERVERS_MAX];
 static struct plan_input in;
 static struct plan_update update;
 static struct fsm_cluster *east, *west;
-static const struct fsm_plan *plan;
-static char said[2048];
+[[maybe_unused]] static const struct fsm_plan *plan;
+[[maybe_unused]] static char said[2048];
 
 static struct view_facts *facts(uint8_t site, uint8_t server)
 {
@@ -72,6 +72,35 @@ static int setup(void **arg)
     in = (struct plan_input){.state = x->state, .view = &views[EAST], .others = {[WEST] = &views[WEST]},
                              .outcomes = outcomes, .may_act = true, .try_ms = 10, .led_ms = LATE_MS};
     return 0;
+}
+
+static inline void decide(void)
+{
+    plan_step(&in, &update);
+    if (!update.propose) return;
+    x->command = update.command;
+    fixture_ok(x);
+}
+
+/* The verbs of one round end so, and the next round follows. */
+static inline void perform(enum verb_state state)
+{
+    decide();
+    assert_true(update.verbs_n > 0);
+    for (const struct verb *v = update.verbs; v < update.verbs + update.verbs_n; v++) {
+        outcomes[v->server] = (struct verb_outcome){v->kind, v->token, v->step, state, .attempts = 2};
+        (void)TEXT_COPY(views[EAST].readings[v->server].executed, facts(EAST, v->server)->binlog);
+    }
+    decide();
+}
+
+static inline struct work turn_to_west(void)
+{
+    in.cluster = WEST;
+    in.view = &views[WEST];
+    in.others[EAST] = &views[EAST];
+    memset(&update, 0, sizeof(update));
+    return (struct work){.in = &in, .cluster = west, .update = &update};
 }
 
 #endif

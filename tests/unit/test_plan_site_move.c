@@ -22,26 +22,6 @@
 #include "plan/traffic.h"
 #include "tests/unit/sites_fixture.h"
 
-static void decide(void)
-{
-    plan_step(&in, &update);
-    if (!update.propose) return;
-    x->command = update.command;
-    fixture_ok(x);
-}
-
-/* The verbs of one round end so, and the next round follows. */
-static void perform(enum verb_state state)
-{
-    decide();
-    assert_true(update.verbs_n > 0);
-    for (const struct verb *v = update.verbs; v < update.verbs + update.verbs_n; v++) {
-        outcomes[v->server] = (struct verb_outcome){v->kind, v->token, v->step, state, .attempts = 2};
-        (void)TEXT_COPY(views[EAST].readings[v->server].executed, facts(EAST, v->server)->binlog);
-    }
-    decide();
-}
-
 static void begin(enum fsm_plan_kind kind)
 {
     x->command.kind = CMD_PLAN_BEGIN;
@@ -339,15 +319,6 @@ static void a_site_with_other_filters_does_not_take_over(void **arg)
 
 /* --- forks --- */
 
-static struct work turn_to_west(void)
-{
-    in.cluster = WEST;
-    in.view = &views[WEST];
-    in.others[EAST] = &views[EAST];
-    memset(&update, 0, sizeof(update));
-    return (struct work){.in = &in, .cluster = west, .update = &update};
-}
-
 static void a_diverged_site_is_the_last_resort(void **arg)
 {
     enum { NORTH = SITES_N };
@@ -523,117 +494,6 @@ static void a_forked_site_replaces_a_primary_that_was_lost_while_catching_up(voi
     struct work w = turn_to_west();
     assert_true(fork_begin(&w));
     assert_int_equal(update.command.u.plan_begin.kind, PLAN_DISCARD);
-}
-
-static void the_check_keeps_the_relay_log_while_the_primary_is_lost(void **arg)
-{
-    struct work w = turn_to_west();
-    struct view_channel *link = &facts(WEST, MASTER)->channels[0];
-    (void)arg;
-    west->fork = (struct fsm_fork){.stage = FORK_UNCHECKED, .at = "0-1-15"};
-    facts(WEST, MASTER)->outside_n = 1;
-    *link = (struct view_channel){.applier = true, .received = "0-1-12"};
-    ring_link_name("site-west", link->name);
-    observe(EAST, ALL, VIEW_TIMED_OUT);
-    assert_false(fork_begin(&w));
-    link->applier = false;
-    decide();
-    perform(VERB_STATE_DONE);
-    assert_int_equal(update.verbs[0].kind, VERB_UNLINK);
-    assert_false(update.verbs[0].may_refetch);
-    observe(EAST, ALL, VIEW_OK);
-    decide();
-    assert_true(update.verbs[0].may_refetch);
-}
-
-static void a_discard_does_not_take_its_own_start_for_a_stop_by_hand(void **arg)
-{
-    const struct fsm_plan discard = {.kind = PLAN_DISCARD, .token = 77};
-    struct work w = turn_to_west();
-    (void)arg;
-    w.plan = &discard;
-    facts(WEST, ACKER)->channels[0] = (struct view_channel){.io = VIEW_IO_CONNECTING, .gtid = true};
-    assert_true(stopped_is_spared(&w, ACKER));
-    facts(WEST, ACKER)->token = discard.token;
-    assert_false(stopped_is_spared(&w, ACKER));
-}
-
-static void an_acker_that_has_missed_a_discard_is_not_ahead(void **arg)
-{
-    const struct work w = {.in = &in, .cluster = east};
-    struct text reason = TEXT_ON(east->servers[ACKER].reason);
-    (void)arg;
-    (void)TEXT_COPY(facts(EAST, ACKER)->executed, "0-1-11");
-    east->servers[ACKER].state = SERVER_QUARANTINED;
-    assert_int_equal(restarted_ahead(&w), FSM_BIT(ACKER));
-    PHRASE_ADD(&reason, x->state->version, has_discarded);
-    assert_int_equal(restarted_ahead(&w), 0);
-}
-
-/* The head has executed 0-1-10, and the primary answers. */
-static struct view_channel *fork_with_relay_log(const char *received)
-{
-    struct view_channel *link = &facts(WEST, MASTER)->channels[0];
-    west->fork = (struct fsm_fork){.stage = FORK_UNCHECKED, .at = "0-1-15"};
-    facts(WEST, MASTER)->outside_n = 1;
-    *link = (struct view_channel){.io = VIEW_IO_NO, .applier = true};
-    (void)TEXT_COPY(link->received, received);
-    ring_link_name("site-west", link->name);
-    return link;
-}
-
-static void assert_check_keeps_relay_log(void)
-{
-    (void)turn_to_west();
-    decide();
-    perform(VERB_STATE_DONE);
-    assert_int_equal(update.verbs[0].kind, VERB_UNLINK);
-    assert_false(update.verbs[0].may_refetch);
-}
-
-static void a_relay_log_beyond_the_fork_is_executed_before_the_check(void **arg)
-{
-    struct work w = turn_to_west();
-    (void)arg;
-    (void)fork_with_relay_log("0-1-16");
-    assert_false(fork_begin(&w));
-    (void)TEXT_COPY(facts(WEST, MASTER)->binlog, "0-1-16");
-    assert_true(fork_begin(&w));
-}
-
-static void a_relay_log_that_may_still_grow_is_not_dropped(void **arg)
-{
-    struct view_channel *link = fork_with_relay_log("0-1-15");
-    (void)arg;
-    link->io = VIEW_IO_YES;
-    assert_check_keeps_relay_log();
-    link->io = VIEW_IO_NO;
-    decide();
-    assert_true(update.verbs[0].may_refetch);
-}
-
-static void a_relay_log_that_cannot_be_executed_is_kept(void **arg)
-{
-    (void)arg;
-    fork_with_relay_log("0-1-16")->applier = false;
-    assert_check_keeps_relay_log();
-    perform(VERB_STATE_FAILED);
-    assert_int_equal(west->fork.stage, FORK_DIVERGED);
-    assert_non_null(strstr(west->fork.why, "relay log"));
-}
-
-static void a_discard_that_is_given_up_does_not_deny_its_undo(void **arg)
-{
-    (void)arg;
-    west->fork = (struct fsm_fork){.stage = FORK_UNDOING, .at = "0-1-9"};
-    (void)turn_to_west();
-    decide();
-    const struct fsm_plan *discard = fsm_plan_find(x->state, west->plan);
-    assert_int_equal(discard->kind, PLAN_DISCARD);
-    west->fork.stage = FORK_DIVERGED;
-    decide();
-    assert_int_equal(discard->state, PLAN_STATE_FAILED);
-    assert_true(phrase_has(discard->reason, PHRASE_discard_given_up));
 }
 
 static void assert_waits_for_operator(const struct work *w, const char *binlog, const char *why)
@@ -985,13 +845,6 @@ int main(void)
         TEST(whatif_does_not_count_on_a_site_that_does_not_follow),
         TEST(one_failed_probe_of_the_head_only_delays_a_failover),
         TEST(a_forked_site_replaces_a_primary_that_was_lost_while_catching_up),
-        TEST(the_check_keeps_the_relay_log_while_the_primary_is_lost),
-        TEST(a_discard_does_not_take_its_own_start_for_a_stop_by_hand),
-        TEST(an_acker_that_has_missed_a_discard_is_not_ahead),
-        TEST(a_relay_log_beyond_the_fork_is_executed_before_the_check),
-        TEST(a_relay_log_that_may_still_grow_is_not_dropped),
-        TEST(a_relay_log_that_cannot_be_executed_is_kept),
-        TEST(a_discard_that_is_given_up_does_not_deny_its_undo),
         TEST(a_failover_names_a_locked_head),
         TEST(a_replica_of_the_primary_site_may_have_the_backlog),
         TEST(a_former_head_keeps_only_a_last_copy),
