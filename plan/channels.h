@@ -38,7 +38,7 @@ const char *ring_sql_node_obstacle(const struct plan_input *in, uint8_t server, 
 
 /* True when the lost in->cluster returns without a command: all channels from it say on_cluster_back: merge. */
 bool ring_returns_by_itself(const struct plan_input *in);
-/* True when the return of in->cluster goes on only after an operator's failover. */
+/* True when the return of in->cluster continues only after an operator's failover. */
 bool ring_return_needs_failover(const struct plan_input *in);
 
 /* --- ring_operator.c --- */
