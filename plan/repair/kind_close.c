@@ -179,21 +179,15 @@ static bool yields_to_failover(const struct work *w)
     return !fsm_server_is_replaced(&w->cluster->servers[w->plan->from]) || work_step_ms(w) >= BEFORE_FAILOVER_MS;
 }
 
-/* Each new leader starts the time limit again, and may be replaced before its own attempt has ended. */
-static bool has_outlasted_leaders(const struct work *w)
-{
-    bool is_own = w->in->led_ms > work_step_ms(w) + TRY_MS; /* Then its steady clock has the whole time. */
-    if (is_own || work_step_ms(w) < TRY_MS) return false;
-    if ((w->in->wall.us - w->plan->started.us) / 1000 < WORK_GIVE_UP_MS) return false;
-    MARK(close_outlasts_leaders);
-    return true;
-}
-
 /* Only another plan can give the master an acker. */
 static bool holds_up_commits(const struct work *w, const struct verb_outcome *o)
 {
     if (w->update->diagnosis.row != DIAGNOSIS_BLOCKED || w->plan->from == w->cluster->master) return false;
-    if (has_outlasted_leaders(w)) return true;
+    /* Each new leader starts the time limit again, and may be replaced before its own attempt has ended. */
+    if (work_step_ms(w) >= TRY_MS && work_has_outlasted_leaders(w, WORK_GIVE_UP_MS)) {
+        MARK(close_outlasts_leaders);
+        return true;
+    }
     if (o == NULL || o->state == VERB_STATE_RUNNING || work_step_ms(w) < BEFORE_COMMITS_MS) return false;
     MARK(close_gives_up_for_commits);
     return true;

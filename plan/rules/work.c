@@ -285,15 +285,19 @@ int64_t work_step_ms(const struct work *w)
     return w->in->try_ms;
 }
 
+bool work_has_outlasted_leaders(const struct work *w, int64_t limit_ms)
+{
+    enum { OWN_MS = 1000 }; /* A leader elected this long before the step drove all of it. */
+    if (w->in->led_ms > work_step_ms(w) + OWN_MS) return false; /* Its own clock tells, and that one never jumps. */
+    return (w->in->wall.us - w->plan->step_at[w->plan->step].us) / 1000 >= limit_ms;
+}
+
 /* Managers that take turns, because each reaches what another cluster needs, may never lead for that long. */
 bool work_is_overdue(const struct work *w, int64_t limit_ms)
 {
-    enum { OWN_MS = 1000 }; /* A leader elected this long before the step drove all of it. */
     MUST(limit_ms >= WORK_GIVE_UP_MS);
     if (work_step_ms(w) >= limit_ms) return true;
-    if (work_step_ms(w) < WORK_GIVE_UP_MS) return false;
-    if (w->in->led_ms > work_step_ms(w) + OWN_MS) return false; /* Its own clock tells, and that one never jumps. */
-    if ((w->in->wall.us - w->plan->step_at[w->plan->step].us) / 1000 < limit_ms) return false;
+    if (work_step_ms(w) < WORK_GIVE_UP_MS || !work_has_outlasted_leaders(w, limit_ms)) return false;
     MARK(step_overdue_by_turns);
     return true;
 }

@@ -86,6 +86,8 @@ void work_target(struct verb *verb, const char *target);
 
 /* How long ago the current step began, also when it was committed again since. Milliseconds. */
 int64_t work_step_ms(const struct work *w);
+/* True when an earlier leader has begun the step, by the wall clocks of both at least 'limit_ms' ago. */
+bool work_has_outlasted_leaders(const struct work *w, int64_t limit_ms);
 /* True when the step has taken 'limit_ms', also under several leaders. This one has tried for WORK_GIVE_UP_MS. */
 bool work_is_overdue(const struct work *w, int64_t limit_ms);
 
