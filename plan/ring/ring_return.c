@@ -159,6 +159,26 @@ static void add_lost(const struct work *w, struct text *t)
     }
 }
 
+/* R3: out of its ring no failover begins by itself. A discard allows none. */
+static void add_failover(const struct work *w, const char *when, struct text *t)
+{
+    if (w->cluster->ring.absence == ABSENCE_DISCARDING || w->cluster->ring.is_open) return;
+    text_addf(t, "; %s, keep applications away until it has returned, and run regent failover %s", when,
+              w->cluster->name);
+}
+
+static void add_unread(const struct work *w, struct text *t)
+{
+    text_addf(t, "its master %s cannot be read: bring it back", work_name(w, w->cluster->master));
+    add_failover(w, "if it is gone for good", t);
+}
+
+static void add_obstacle(const struct work *w, const char *obstacle, struct text *t)
+{
+    text_addf(t, "its master cannot be made writable: %s", obstacle);
+    add_failover(w, ring_return_needs_failover(w->in) ? "to finish that" : "if that lasts", t);
+}
+
 void ring_add_return(const struct work *w, struct text *t)
 {
     const struct view_facts *master = ring_master(w, w->in->cluster);
@@ -168,14 +188,9 @@ void ring_add_return(const struct work *w, struct text *t)
     uint8_t author = master != NULL && absence == ABSENCE_CATCHING_UP ? ring_find_awaited(w) : RING_NONE;
     if (absence == ABSENCE_LOST && ring_returns_by_itself(w->in)) add_merge(w, master, t);
     else if (absence == ABSENCE_LOST) add_lost(w, t);
-    else if (master == NULL)
-        text_addf(t, "its master %s cannot be read: bring it back", work_name(w, w->cluster->master));
+    else if (master == NULL) add_unread(w, t);
     else if (absence == ABSENCE_DISCARDING) text_add(t, "the transactions that it had not sent are saved and undone");
-    else if (ring_return_needs_failover(w->in))
-        text_addf(t, "a failover did not finish, and only an operator repeats it. That makes its master writable, "
-                     "perhaps before it has caught up, so keep applications away: regent failover %s",
-                  w->cluster->name);
-    else if (obstacle != NULL) text_addf(t, "its master cannot be made writable: %s", obstacle);
+    else if (obstacle != NULL) add_obstacle(w, obstacle, t);
     else if (awaited == NULL && author != RING_NONE)
         text_addf(t, "it waits for what %s wrote meanwhile; to go without that: regent channel return %s --anyway",
                   w->in->state->clusters[author].name, w->cluster->name);
