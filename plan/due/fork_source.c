@@ -3,25 +3,22 @@
 
 #include "fsm/site_move.h"
 #include "lib/base/mark.h"
-#include "model/passing.h"
 #include "model/position.h"
 #include "plan/due/link_lag.h"
 #include "plan/fork.h"
 #include "plan/rules/ring.h"
 #include "plan/standby.h"
 
-enum { REFUSALS_N = 5 }; /* By one source in a row. After fewer the channel may still move to another. */
+enum {
+    REFUSALS_N = 5,       /* By one source in a row. After fewer the channel may still move to another. */
+    REFUSALS_AWAY_N = 10, /* While another server cannot send. Their pauses are two minutes, for its restart. */
+};
 
 /* NULL: it has none, or its head is not read. */
 static const struct view_channel *find_link(const struct work *w)
 {
     if (!fsm_site_is_standby(w->cluster) || w->cluster->channels_n == 0) return NULL;
     return ring_link(ring_master(w, w->in->cluster), &w->cluster->channels[0]);
-}
-
-static bool is_refused(const struct view_channel *link)
-{
-    return link != NULL && link->io == VIEW_IO_NO && passing_source_refuses(link->io_errno);
 }
 
 static bool is_plan_of(const struct fsm_plan *p, const struct fsm_channel *channel)
@@ -58,7 +55,8 @@ static bool is_source_behind(const struct work *w, const struct fsm_channel *cha
 /* The channel tries all servers of its source, and stays with the last one. */
 bool fork_is_refused_by_all(const struct work *w, const struct fsm_channel *channel)
 {
-    if (channel == NULL || !is_refused(ring_link(ring_master(w, w->in->cluster), channel))) return false;
+    if (channel == NULL || !link_is_refused(w, channel)) return false;
+    if (ring_link(ring_master(w, w->in->cluster), channel)->io != VIEW_IO_NO) return false;
     uint64_t moved = find_last_move(w, channel);
     unsigned tries_n = 0;
     FOR_EACH_PLAN(w, p) tries_n += is_plan_of(p, channel) && p->state != PLAN_STATE_RUNNING && p->token > moved;
@@ -68,8 +66,12 @@ bool fork_is_refused_by_all(const struct work *w, const struct fsm_channel *chan
         return false;
     }
     /* The earlier tries may have found no connection, so this can be the first refusal. */
-    if (!has_next_source(w, channel)) return true;
-    MARK(channel_is_refused_after_outage);
+    if (has_next_source(w, channel)) {
+        MARK(channel_is_refused_after_outage);
+        return false;
+    }
+    if (tries_n >= REFUSALS_AWAY_N || link_find_unasked(w, channel) == NULL) return true;
+    MARK(channel_awaits_unasked_server);
     return false;
 }
 

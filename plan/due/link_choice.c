@@ -375,15 +375,6 @@ static bool can_point(struct choosing *c)
     return c->choice->may_refetch || (!traits_of(c->w->cluster)->start_discards_relay_log && link->sql_errno == 0);
 }
 
-static bool is_at(const struct choosing *c)
-{
-    char host[FSM_ADDRESS_SIZE];
-    uint16_t port;
-    const struct fsm_server *s = &c->w->in->state->clusters[c->choice->cluster].servers[c->choice->server];
-    return evidence_address(s->address, host, &port) && c->link->source_port == port &&
-           text_equal(c->link->source_host, host);
-}
-
 /* A plan LINK stops the link first, and so does a switchover, which drops it. One that fails may leave it stopped. */
 static const struct fsm_plan *find_failed_plan(const struct choosing *c)
 {
@@ -420,7 +411,8 @@ static const char *judge_link(const struct choosing *c)
 {
     const struct view_channel *link = c->link;
     if (link == NULL) return "link-missing";
-    if (!is_at(c)) return "source-changed";
+    const struct fsm_cluster *from = &c->w->in->state->clusters[c->choice->cluster];
+    if (!link_is_at(link, &from->servers[c->choice->server])) return "source-changed";
     if (c->channel->linked_s != c->master->started_s && (link->io == VIEW_IO_NO || c->channel->linked_s == 0)) {
         /* A plan that has closed the master may have killed the applier within a transaction. */
         bool is_killed = c->channel->linked_s == 0 && passing_is_killed(link->sql_errno);

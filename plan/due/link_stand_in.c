@@ -2,7 +2,7 @@
  *
  * A server that was rebuilt, or whose tail was undone, begins a new binary log, and may be the acker a moment later.
  * A reader that was away meanwhile needs older transactions. No reading says where a log begins, so the servers are
- * tried in their order. The last one keeps the channel, and is asked again with growing pauses. */
+ * tried in turn. The last one keeps the channel, and is asked again with growing pauses. */
 #include "lib/base/mark.h"
 #include "model/passing.h"
 #include "model/position.h"
@@ -39,21 +39,77 @@ static bool has_pointed(const struct fsm_plan *p, const struct fsm_channel *chan
     return p->kind == PLAN_LINK && text_equal(p->link.channel, channel->spec.name) && p->step_at[STEP_REPOINT].us != 0;
 }
 
-/* True when the channel has left that server for a stand-in since it last worked. A try that has failed for another
- * cause, such as the network, says nothing of the server's logs. */
-static bool has_refused(const struct work *w, const struct fsm_channel *channel, uint32_t server_id)
+/* The token of the last plan that has pointed the channel at that server since it last worked; 0: there is none. */
+static uint64_t find_last_try(const struct work *w, const struct fsm_channel *channel, const struct fsm_server *server)
 {
     uint64_t worked = 0, tried = 0;
-    const struct fsm_plan *next = NULL;
     FOR_EACH_PLAN(w, p) {
         if (!has_pointed(p, channel)) continue;
         if (p->state == PLAN_STATE_FINISHED && p->token > worked) worked = p->token;
-        if (p->link.source.server_id == server_id && p->token > tried) tried = p->token;
+        if (p->link.source.server_id == server->server_id && p->token > tried) tried = p->token;
     }
+    return tried > worked ? tried : 0;
+}
+
+/* True when the channel has left that server for a stand-in. A try that has failed for another cause, such as the
+ * network, says nothing of the server's logs. */
+static bool has_refused(const struct work *w, const struct fsm_channel *channel, const struct fsm_server *server)
+{
+    uint64_t tried = find_last_try(w, channel, server);
+    const struct fsm_plan *next = NULL;
     FOR_EACH_PLAN(w, p) {
         if (has_pointed(p, channel) && p->token > tried && (next == NULL || p->token < next->token)) next = p;
     }
-    return tried > worked && next != NULL && text_equal(next->verdict, LINK_SOURCE_REFUSES);
+    return tried != 0 && next != NULL && text_equal(next->verdict, LINK_SOURCE_REFUSES);
+}
+
+/* Of 'servers' of 'from', one that has not refused: the one that was tried longest ago, so that one which the reader
+ * does not reach hides no other. FSM_SERVER_NONE: all have refused. */
+static uint8_t find_next(const struct work *w, const struct fsm_channel *channel, const struct fsm_cluster *from,
+                         fsm_set servers)
+{
+    uint8_t next = FSM_SERVER_NONE;
+    uint64_t oldest = UINT64_MAX;
+    for (uint8_t i = 0; i < from->servers_n; i++) {
+        const struct fsm_server *s = &from->servers[i];
+        if (!fsm_set_has(servers, i) || s->server_id == channel->source.server_id) continue;
+        uint64_t tried = find_last_try(w, channel, s);
+        if (tried >= oldest || has_refused(w, channel, s)) continue;
+        if (next != FSM_SERVER_NONE) MARK(channel_passes_tried_stand_in);
+        next = i;
+        oldest = tried;
+    }
+    return next;
+}
+
+bool link_is_at(const struct view_channel *link, const struct fsm_server *server)
+{
+    char host[FSM_ADDRESS_SIZE];
+    uint16_t port;
+    return evidence_address(server->address, host, &port) && link->source_port == port &&
+           text_equal(link->source_host, host);
+}
+
+bool link_is_refused(const struct work *w, const struct fsm_channel *channel)
+{
+    const struct view_channel *link = ring_link(ring_master(w, w->in->cluster), channel);
+    const struct fsm_cluster *from = fsm_cluster_find(w->in->state, channel->source.cluster);
+    if (link == NULL || from == NULL || !passing_source_refuses(link->io_errno)) return false;
+    uint8_t source = fsm_server_with_id(from, channel->source.server_id);
+    if (source != FSM_SERVER_NONE && link_is_at(link, &from->servers[source])) return true;
+    MARK(channel_has_error_of_earlier_source); /* A plan has failed before it changed the link. */
+    return false;
+}
+
+const struct fsm_server *link_find_unasked(const struct work *w, const struct fsm_channel *channel)
+{
+    const struct fsm_cluster *from = fsm_cluster_find(w->in->state, channel->source.cluster);
+    fsm_set members = 0;
+    for (uint8_t i = 0; from != NULL && i < from->servers_n; i++) {
+        if (from->servers[i].state == SERVER_MEMBER) members |= FSM_BIT(i);
+    }
+    uint8_t server = members != 0 ? find_next(w, channel, from, members) : FSM_SERVER_NONE;
+    return server != FSM_SERVER_NONE ? &from->servers[server] : NULL;
 }
 
 uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *channel, const struct work *from,
@@ -62,7 +118,7 @@ uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *chann
     const struct view_channel *link = ring_link(ring_master(w, w->in->cluster), channel);
     uint8_t now = fsm_server_with_id(from->cluster, channel->source.server_id);
     if (link == NULL || !fsm_set_has(senders, now)) return best;
-    bool is_refused = passing_source_refuses(link->io_errno);
+    bool is_refused = link_is_refused(w, channel);
     const struct fsm_plan *last = is_refused || now != best ? find_last_plan(w, channel) : NULL;
     if (last == NULL || !fsm_source_equal(&last->link.source, &channel->source)) return best;
     bool stands_in = text_equal(last->verdict, LINK_SOURCE_REFUSES);
@@ -72,14 +128,8 @@ uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *chann
     bool was_retried = text_equal(last->verdict, "receiver-failed") || text_equal(last->verdict, "link-stopped");
     if (!(now == best ? was_retried : stands_in) || !is_only_behind(w, from, now)) return best;
     MARK(channel_needs_stand_in);
-    for (uint8_t i = now == best ? 0 : now + 1; i < from->cluster->servers_n; i++) {
-        if (i != best && fsm_set_has(senders, i)) return i;
-    }
-    for (uint8_t i = 0; i < from->cluster->servers_n; i++) { /* It was away when it had its turn. */
-        if (i == now || !fsm_set_has(senders, i)) continue;
-        if (has_refused(w, channel, from->cluster->servers[i].server_id)) continue;
-        MARK(channel_tries_returned_server);
-        return i;
-    }
-    return now;
+    uint8_t next = find_next(w, channel, from->cluster, senders);
+    if (next == FSM_SERVER_NONE) return now;
+    if (now != best && next < now) MARK(channel_tries_returned_server);
+    return next;
 }

@@ -75,7 +75,9 @@ static const char *judge_link(const struct work *w, const struct view_channel *l
 static const char *judge_refused(const struct work *w, const struct fsm_channel *channel, struct text *t)
 {
     const struct view_channel *link = ring_link(ring_master(w, w->in->cluster), channel);
+    const struct fsm_server *unasked = link_find_unasked(w, channel);
     MARK(channel_is_refused_by_all);
+    if (unasked != NULL) text_addf(t, "%s cannot send, and may have the logs: bring it back first; ", unasked->name);
     text_addf(t, "each server of %s in service refuses it with error %u (%s); Regent retries. If none has the binary "
                  "logs that it needs, replace %s, which loses what only it has: " RING_SAVE_FIRST,
               channel->source.cluster, link->io_errno, link->error, w->cluster->name);

@@ -143,6 +143,12 @@ struct link_choice {
 /* For a channel that reads 'from' now: 'best', or one of 'senders' while that lacks the binary log which it needs. */
 uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *channel, const struct work *from,
                            uint8_t best, fsm_set senders);
+/* True when the link has the address of that server. */
+bool link_is_at(const struct view_channel *link, const struct fsm_server *server);
+/* True when the present source of the channel has refused its link for the position. */
+bool link_is_refused(const struct work *w, const struct fsm_channel *channel);
+/* Another member of the source cluster that has not refused the channel; NULL: there is none. */
+const struct fsm_server *link_find_unasked(const struct work *w, const struct fsm_channel *channel);
 
 /* True when the running failover of 'from' waits until 'channel' is cut. */
 bool collect_awaits(const struct fsm_state *state, const struct fsm_cluster *from, const struct fsm_channel *channel);

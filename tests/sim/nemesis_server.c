@@ -238,7 +238,8 @@ void nemesis_purge(struct nemesis *n)
     uint64_t keep_n = (uint64_t)draw_log_number(n->fault, "keeps", 1, 1000);
     SIM_TRACE(n->sim, v.node, "purges its binlog but for %llu", (unsigned long long)keep_n);
     mysqld_purge(v.m, keep_n);
-    n->world->has_had_mistake = true;
+    /* A scenario that leaves the logs on some server says so, and L4 is checked. */
+    if (!line_has(n->fault, "is_harmless")) n->world->has_had_mistake = true;
     if (v.site->flavour != FLAVOUR_MYSQL) return;
     SIM_TRACE(n->sim, v.node, "loses stored procedures");
     mysqld_drop_procedures(v.m, (uint32_t)draw_number(n->fault, "dropped_procedures", 0, UINT32_MAX - 1));

@@ -17,6 +17,7 @@
  *     untried CLUSTER             no manager has a reading of its master, nor has tried to get one
  *     replaced CLUSTER TARGET     a failover has replaced its third server
  *     third CLUSTER POSITION      what that server has; "away": it cannot be read
+ *     refused CLUSTER N TIMES     the N-th server of its source refuses its first channel, in so many plans
  *     promotes CLUSTER            its failover is at step promote, with its second server
  *     fetch CLUSTER [SOURCE]      names the source of that candidate, or none    fetcher CLUSTER READER POSITION
  *     lease CLUSTER    given-up CLUSTER (an earlier epoch)    events CLUSTER (what follows from its parked ones) */
@@ -292,6 +293,25 @@ static void add_failover(uint8_t c, const char *target)
     (void)TEXT_COPY(p->target, target);
 }
 
+static void refuse_channel(uint8_t c, char **words)
+{
+    unsigned long nth = strtoul(words[2], NULL, 10), times = strtoul(words[3], NULL, 10);
+    struct fsm_channel *channel = &x->state->clusters[c].channels[0];
+    struct view_channel *link = &facts(c, 0)->channels[0];
+    struct fsm_plan *p = &x->state->plans[fsm_plans_begin(c)];
+    channel->source.server_id = fsm_cluster_find(x->state, channel->spec.from)->servers[nth - 1].server_id;
+    link->source_port = (uint16_t)(3300 + channel->source.server_id);
+    link->io = VIEW_IO_NO;
+    link->io_errno = 1236;
+    while (p->token != 0) p++;
+    for (; times > 0; times--, p++) {
+        *p = (struct fsm_plan){.token = p[-1].token + 1, .kind = PLAN_LINK, .state = PLAN_STATE_FAILED, .cluster = c,
+                               .step = STEP_REPOINT, .step_at[STEP_REPOINT].us = 1, .link.source = channel->source,
+                               .verdict = LINK_SOURCE_REFUSES};
+        (void)TEXT_COPY(p->link.channel, channel->spec.name);
+    }
+}
+
 static void set_third(uint8_t c, const char *position)
 {
     bool is_away = text_equal(position, "away");
@@ -424,6 +444,7 @@ static void perform(char **words)
     else if (text_equal(words[0], "master-down")) end_master(c);
     else if (text_equal(words[0], "untried")) forget_master(c);
     else if (text_equal(words[0], "replaced")) add_failover(c, words[2]);
+    else if (text_equal(words[0], "refused")) refuse_channel(c, words);
     else if (text_equal(words[0], "third")) set_third(c, words[2]);
     else if (text_equal(words[0], "rejects")) reject_managers(c, strtol(words[2], NULL, 10));
     else if (text_equal(words[0], "promotes")) begin_promotion(c);
