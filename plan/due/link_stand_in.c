@@ -103,13 +103,16 @@ bool link_is_refused(const struct work *w, const struct fsm_channel *channel)
 
 const struct fsm_server *link_find_unasked(const struct work *w, const struct fsm_channel *channel)
 {
-    const struct fsm_cluster *from = fsm_cluster_find(w->in->state, channel->source.cluster);
+    struct ring_other room;
+    const struct work *from = ring_other(w, ring_place(w->in->state, channel->source.cluster), &room);
+    uint8_t now = from != NULL ? fsm_server_with_id(from->cluster, channel->source.server_id) : FSM_SERVER_NONE;
+    if (now == FSM_SERVER_NONE || !is_only_behind(w, from, now)) return NULL;
     fsm_set members = 0;
-    for (uint8_t i = 0; from != NULL && i < from->servers_n; i++) {
-        if (from->servers[i].state == SERVER_MEMBER) members |= FSM_BIT(i);
+    for (uint8_t i = 0; i < from->cluster->servers_n; i++) {
+        if (from->cluster->servers[i].state == SERVER_MEMBER) members |= FSM_BIT(i);
     }
-    uint8_t server = members != 0 ? find_next(w, channel, from, members) : FSM_SERVER_NONE;
-    return server != FSM_SERVER_NONE ? &from->servers[server] : NULL;
+    uint8_t server = find_next(w, channel, from->cluster, members);
+    return server != FSM_SERVER_NONE ? &from->cluster->servers[server] : NULL;
 }
 
 uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *channel, const struct work *from,

@@ -147,7 +147,7 @@ uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *chann
 bool link_is_at(const struct view_channel *link, const struct fsm_server *server);
 /* True when the present source of the channel has refused its link for the position. */
 bool link_is_refused(const struct work *w, const struct fsm_channel *channel);
-/* Another member of the source cluster that has not refused the channel; NULL: there is none. */
+/* For a refused channel: another member of its source cluster that may still have the logs; NULL: there is none. */
 const struct fsm_server *link_find_unasked(const struct work *w, const struct fsm_channel *channel);
 
 /* True when the running failover of 'from' waits until 'channel' is cut. */
