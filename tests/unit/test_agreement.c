@@ -218,6 +218,8 @@ static void test_wrong_follower_stops(void **state)
 {
     struct fixture *f = *state;
     uint64_t seq = 0;
+    /* By default a snapshot comes about when the digest does, and would keep the wrong state. */
+    for (unsigned i = 0; i < 3; i++) f->members[i].config.snapshot_threshold = 100000;
     fixture_start(f);
     fixture_elect(f);
     commit_events(f, 100, &seq);
