@@ -21,17 +21,12 @@ static const struct view_channel *find_link(const struct work *w)
     return ring_link(ring_master(w, w->in->cluster), &w->cluster->channels[0]);
 }
 
-static bool is_plan_of(const struct fsm_plan *p, const struct fsm_channel *channel)
-{
-    return p->kind == PLAN_LINK && text_equal(p->link.channel, channel->spec.name);
-}
-
 /* The token of the last plan that has tried another source than the present one; 0: there is none. */
 static uint64_t find_last_move(const struct work *w, const struct fsm_channel *channel)
 {
     uint64_t token = 0;
     FOR_EACH_PLAN(w, p) {
-        bool is_other = is_plan_of(p, channel) && !fsm_source_equal(&p->link.source, &channel->source);
+        bool is_other = link_is_plan_of(p, channel) && !fsm_source_equal(&p->link.source, &channel->source);
         if (is_other && p->token > token) token = p->token;
     }
     return token;
@@ -59,7 +54,7 @@ bool fork_is_refused_by_all(const struct work *w, const struct fsm_channel *chan
     if (ring_link(ring_master(w, w->in->cluster), channel)->io != VIEW_IO_NO) return false;
     uint64_t moved = find_last_move(w, channel);
     unsigned tries_n = 0;
-    FOR_EACH_PLAN(w, p) tries_n += is_plan_of(p, channel) && p->state != PLAN_STATE_RUNNING && p->token > moved;
+    FOR_EACH_PLAN(w, p) tries_n += link_is_plan_of(p, channel) && p->state != PLAN_STATE_RUNNING && p->token > moved;
     if (tries_n < REFUSALS_N) return false;
     if (is_source_behind(w, channel)) {
         MARK(channel_is_refused_by_lagging_source);

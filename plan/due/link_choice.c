@@ -381,7 +381,7 @@ static const struct fsm_plan *find_failed_plan(const struct choosing *c)
     enum { LATELY_MS = 600000 }; /* Later, a stop is more likely an operator's. */
     const struct fsm_plan *newest = NULL;
     FOR_EACH_PLAN(c->w, p) {
-        bool has_linked = p->kind == PLAN_LINK && text_equal(p->link.channel, c->channel->spec.name);
+        bool has_linked = link_is_plan_of(p, c->channel);
         bool has_unlinked = p->kind == PLAN_SWITCHOVER && p->step_at[STEP_PREPARE].us != 0;
         if (p->from != c->w->cluster->master || (!has_linked && !has_unlinked)) continue;
         if (newest == NULL || p->token > newest->token) newest = p;

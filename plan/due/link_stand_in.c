@@ -18,8 +18,8 @@ static const struct fsm_plan *find_last_plan(const struct work *w, const struct 
 {
     const struct fsm_plan *last = NULL;
     FOR_EACH_PLAN(w, p) {
-        if (p->kind != PLAN_LINK || p->state == PLAN_STATE_RUNNING) continue;
-        if (text_equal(p->link.channel, channel->spec.name) && (last == NULL || p->token > last->token)) last = p;
+        if (!link_is_plan_of(p, channel) || p->state == PLAN_STATE_RUNNING) continue;
+        if (last == NULL || p->token > last->token) last = p;
     }
     return last;
 }
@@ -36,7 +36,7 @@ static bool is_only_behind(const struct work *w, const struct work *from, uint8_
 /* False for a plan that has only stopped the channel. */
 static bool has_pointed(const struct fsm_plan *p, const struct fsm_channel *channel)
 {
-    return p->kind == PLAN_LINK && text_equal(p->link.channel, channel->spec.name) && p->step_at[STEP_REPOINT].us != 0;
+    return link_is_plan_of(p, channel) && p->step_at[STEP_REPOINT].us != 0;
 }
 
 /* The token of the last plan that has pointed the channel at that server since it last worked; 0: there is none. */

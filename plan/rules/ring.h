@@ -143,6 +143,10 @@ struct link_choice {
 /* For a channel that reads 'from' now: 'best', or one of 'senders' while that lacks the binary log which it needs. */
 uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *channel, const struct work *from,
                            uint8_t best, fsm_set senders);
+static inline bool link_is_plan_of(const struct fsm_plan *p, const struct fsm_channel *channel)
+{
+    return p->kind == PLAN_LINK && text_equal(p->link.channel, channel->spec.name);
+}
 /* True when the link has the address of that server. */
 bool link_is_at(const struct view_channel *link, const struct fsm_server *server);
 /* True when the present source of the channel has refused its link for the position. */

@@ -23,8 +23,7 @@ static bool was_left_behind(const struct work *w, const struct work *from, const
         if (!text_equal(ch->spec.from, from->cluster->name)) continue;
         has_read_it |= ch->source.server_id == from->cluster->servers[failover->from].server_id;
         FOR_EACH_PLAN(w, p) {
-            if (p->kind != PLAN_LINK || p->token < failover->token) continue;
-            if (!text_equal(p->link.channel, ch->spec.name)) continue;
+            if (!link_is_plan_of(p, ch) || p->token < failover->token) continue;
             if (p->link.source.server_id != 0) return false;
             has_read_it = true; /* It has been cut since. */
         }
