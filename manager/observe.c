@@ -393,6 +393,12 @@ static bool is_before_verdict(const struct fsm_plan *plan)
     return plan == NULL || (plan->is_early && plan->step == STEP_REVOKE);
 }
 
+/* True from the verdict of a failover until its new master is open. */
+static bool is_replacing(const struct fsm_plan *plan)
+{
+    return !is_before_verdict(plan) && plan->kind == PLAN_FAILOVER && plan->step != STEP_REPOINT;
+}
+
 /* The probe period of a server. When many masters fail at once, as in a rack, fast probes of all their clusters would
  * take the time that the failovers need. The probes that decide do not wait for it: hurry_verdict(). */
 static int64_t period_ms(const struct observe_server *s, struct mono now)
@@ -428,8 +434,8 @@ static int64_t spare_busy_ms(const struct observe_server *s, const struct fsm_pl
     return 10 * s->took_ms < most_ms ? 10 * s->took_ms : most_ms;
 }
 
-/* A probe costs MySQL some milliseconds, so at the fast rate the managers would slow down the plan that they wait for.
- * Its verbs read what it needs; but commits that wait for a new acker wait for probes, twice. */
+/* A probe costs a server up to some milliseconds, so at the fast rate the managers would slow down a failover, and on
+ * MySQL any plan. Its verbs read what it needs; but commits that wait for a new acker wait for probes, twice. */
 static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcome)
 {
     const struct observe *o = s->owner;
@@ -441,7 +447,7 @@ static int64_t pause_ms(const struct observe_server *s, enum view_outcome outcom
     if (ms < spare_busy_ms(s, plan)) ms = spare_busy_ms(s, plan);
     bool is_awaited = plan != NULL && plan->kind == PLAN_ATTACH && (s->server == plan->to || s->server == plan->acker);
     bool slows_plan = declared->flavour == FLAVOUR_MYSQL && !is_before_verdict(plan) && !is_awaited;
-    bool is_costly = declared->flavour == FLAVOUR_NDB || slows_plan ||
+    bool is_costly = declared->flavour == FLAVOUR_NDB || slows_plan || is_replacing(plan) ||
                      is_left_to_leader(o->clusters[s->cluster], s->server);
     return is_costly && ms < OBSERVE_IN_PLAN_MS ? OBSERVE_IN_PLAN_MS : ms;
 }
@@ -767,19 +773,17 @@ static void hurry_verdict(const struct observe *o, struct observe_cluster *cl, s
 }
 
 /* The servers whose probes wait, because they would compete with the statements that clients wait for. A switchover
- * needs no probes while it holds the writes, and the failover of a dead master needs only that master's. A plan that
+ * needs no probes while it holds the writes, and a failover needs only those of the old master. A plan that
  * takes longer is in trouble, and is observed again. */
 static fsm_set hold_probes(struct observe_cluster *cl, const struct fsm_plan *plan, struct mono now)
 {
     if (is_before_verdict(plan)) return 0;
-    bool is_replacing = plan->kind == PLAN_FAILOVER && plan->step != STEP_REPOINT &&
-                        cl->view.managers[cl->view.self].servers[plan->from].outcome == VIEW_REFUSED;
-    if (!is_replacing && !fsm_plan_holds_writes(plan) && !text_equal(plan->verdict, FSM_SITE_PRIMARY)) return 0;
+    if (!is_replacing(plan) && !fsm_plan_holds_writes(plan) && !text_equal(plan->verdict, FSM_SITE_PRIMARY)) return 0;
     int64_t hold_ms = cl->flavour == FLAVOUR_MYSQL ? OBSERVE_HOLD_MYSQL_MS : OBSERVE_HOLD_MS;
     if (cl->held_for != plan->token) cl->held_until = mono_add_ms(now, hold_ms);
     cl->held_for = plan->token;
     if (!mono_before(now, cl->held_until)) return 0;
-    return is_replacing ? ~fsm_set_one(plan->from) : ~(fsm_set)0;
+    return is_replacing(plan) ? ~fsm_set_one(plan->from) : ~(fsm_set)0;
 }
 
 static struct mono probe_due_at(const struct observe_cluster *cl, uint8_t server)

@@ -331,6 +331,31 @@ static void answer_replica_probe(uint8_t server)
     assert_true(fake_fail(f, server, PORT_PROBE, result));
 }
 
+static void replicas_are_spared_while_a_silent_master_is_replaced(void **state)
+{
+    (void)state;
+    observe_run(o);
+    fake_fail(f, 0, PORT_PROBE, (struct db_result){.status = DB_TIMED_OUT});
+    fake_fail(f, 1, PORT_PROBE, FAKE_FULL);
+    f->state->plans[0] = (struct fsm_plan){
+        .token = 11, .kind = PLAN_FAILOVER, .state = PLAN_STATE_RUNNING, .step = STEP_REVOKE, .from = 0, .to = 1};
+    f->state->clusters[0].plan = f->state->index = 11;
+    observe_run(o);
+    fake_pass(f, 99);
+    observe_run(o);
+    assert_int_equal(fake_open(f, 0, PORT_PROBE), 1);
+    assert_int_equal(fake_open(f, 1, PORT_PROBE), 0);
+    fake_pass(f, 1);
+    observe_run(o);
+    answer_replica_probe(1);
+    fake_pass(f, 99);
+    observe_run(o);
+    assert_int_equal(fake_open(f, 1, PORT_PROBE), 0); /* The plan is slow, and fast probes would make it slower. */
+    fake_pass(f, 1);
+    observe_run(o);
+    assert_int_equal(fake_open(f, 1, PORT_PROBE), 1);
+}
+
 /* The server at which all sessions have ended, and which greets nobody. Returns the outcome after 'ms'. */
 static enum view_outcome mute_for(const char *skip_names, bool is_hung_up, int64_t ms)
 {
@@ -814,6 +839,7 @@ int main(void)
         T(a_second_connection_alone_is_no_evidence),
         T(a_dying_master_that_still_accepts_is_probed_again_soon),
         T(replicas_are_not_probed_while_a_dead_master_is_replaced),
+        T(replicas_are_spared_while_a_silent_master_is_replaced),
         T(a_failover_of_mysql_holds_the_probes_longer),
         T(an_early_failover_leaves_the_probes_to_its_verdict),
         T(the_leader_probes_mariadb_replicas_first),
