@@ -32,6 +32,17 @@ static uint64_t find_last_move(const struct work *w, const struct fsm_channel *c
     return token;
 }
 
+/* Of the present source, in a row. */
+static unsigned count_tries(const struct work *w, const struct fsm_channel *channel)
+{
+    uint64_t moved = find_last_move(w, channel), success = link_find_last_success(w, channel);
+    unsigned n = 0;
+    FOR_EACH_PLAN(w, p) {
+        n += link_is_plan_of(p, channel) && p->state != PLAN_STATE_RUNNING && p->token > moved && p->token > success;
+    }
+    return n;
+}
+
 static bool has_next_source(const struct work *w, const struct fsm_channel *channel)
 {
     struct link_choice choice;
@@ -52,9 +63,7 @@ bool fork_is_refused_by_all(const struct work *w, const struct fsm_channel *chan
 {
     if (channel == NULL || !link_is_refused(w, channel)) return false;
     if (ring_link(ring_master(w, w->in->cluster), channel)->io != VIEW_IO_NO) return false;
-    uint64_t moved = find_last_move(w, channel);
-    unsigned tries_n = 0;
-    FOR_EACH_PLAN(w, p) tries_n += link_is_plan_of(p, channel) && p->state != PLAN_STATE_RUNNING && p->token > moved;
+    unsigned tries_n = count_tries(w, channel);
     if (tries_n < REFUSALS_N) return false;
     if (is_source_behind(w, channel)) {
         MARK(channel_is_refused_by_lagging_source);

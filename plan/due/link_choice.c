@@ -421,7 +421,7 @@ static const char *judge_link(const struct choosing *c)
     if (link->sql_errno != 0) return NULL;
     bool is_refused =
         link->io != VIEW_IO_YES && link->io_errno != 0 && (link->io == VIEW_IO_NO || link->io_errno / 1000 != 2);
-    if (is_refused) return "receiver-failed";
+    if (is_refused) return LINK_RECEIVER_FAILED;
     if (link->io == VIEW_IO_NO && find_failed_plan(c) != NULL) return "link-stopped";
     if (is_to_renew(c)) return "retry";
     /* MariaDB stops at the end of a catch-up, and the donor may have got more since. */

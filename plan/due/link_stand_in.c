@@ -12,6 +12,7 @@
 enum {
     KEEP_MS = 5000, /* A link that has just connected may show no lag yet. */
     LAG_MS = 1000,
+    WORKED_MS = 300000, /* Well above the longest pause between two tries. */
 };
 
 static const struct fsm_plan *find_last_plan(const struct work *w, const struct fsm_channel *channel)
@@ -39,28 +40,54 @@ static bool has_pointed(const struct fsm_plan *p, const struct fsm_channel *chan
     return link_is_plan_of(p, channel) && p->step_at[STEP_REPOINT].us != 0;
 }
 
-/* The token of the last plan that has pointed the channel at that server since it last worked; 0: there is none. */
-static uint64_t find_last_try(const struct work *w, const struct fsm_channel *channel, const struct fsm_server *server)
+/* The first plan behind that token that has pointed the channel; NULL: there is none. */
+static const struct fsm_plan *find_next_try(const struct work *w, const struct fsm_channel *channel, uint64_t token)
 {
-    uint64_t worked = 0, tried = 0;
-    FOR_EACH_PLAN(w, p) {
-        if (!has_pointed(p, channel)) continue;
-        if (p->state == PLAN_STATE_FINISHED && p->token > worked) worked = p->token;
-        if (p->link.source.server_id == server->server_id && p->token > tried) tried = p->token;
-    }
-    return tried > worked ? tried : 0;
-}
-
-/* True when the channel has left that server for a stand-in. A try that has failed for another cause, such as the
- * network, says nothing of the server's logs. */
-static bool has_refused(const struct work *w, const struct fsm_channel *channel, const struct fsm_server *server)
-{
-    uint64_t tried = find_last_try(w, channel, server);
     const struct fsm_plan *next = NULL;
     FOR_EACH_PLAN(w, p) {
-        if (has_pointed(p, channel) && p->token > tried && (next == NULL || p->token < next->token)) next = p;
+        if (p->token > token && has_pointed(p, channel) && (next == NULL || p->token < next->token)) next = p;
     }
-    return tried != 0 && next != NULL && text_equal(next->verdict, LINK_SOURCE_REFUSES);
+    return next;
+}
+
+/* A receiver is connected for a round trip before it is refused. So with a far source the plan finishes, and only what
+ * follows tells whether the channel has worked. */
+static bool has_worked(const struct work *w, const struct fsm_channel *channel, const struct fsm_plan *plan)
+{
+    if (plan->state != PLAN_STATE_FINISHED) return false;
+    const struct fsm_plan *next = find_next_try(w, channel, plan->token);
+    if (next == NULL) return work_since_ms(w, plan) >= WORKED_MS;
+    if ((next->started.us - plan->ended.us) / 1000 >= WORKED_MS) return true;
+    return !text_equal(next->verdict, LINK_RECEIVER_FAILED) && !text_equal(next->verdict, LINK_SOURCE_REFUSES);
+}
+
+uint64_t link_find_last_success(const struct work *w, const struct fsm_channel *channel)
+{
+    uint64_t token = 0;
+    FOR_EACH_PLAN(w, p) {
+        if (p->token > token && has_pointed(p, channel) && has_worked(w, channel, p)) token = p->token;
+    }
+    return token;
+}
+
+/* The token of the last plan behind 'since' that has pointed the channel at that server; 0: there is none. */
+static uint64_t find_last_try(const struct work *w, const struct fsm_channel *channel, const struct fsm_server *server,
+                              uint64_t since)
+{
+    uint64_t tried = 0;
+    FOR_EACH_PLAN(w, p) {
+        if (p->token <= since || p->token <= tried || !has_pointed(p, channel)) continue;
+        if (p->link.source.server_id == server->server_id) tried = p->token;
+    }
+    return tried;
+}
+
+/* True when the channel has left the source of that try for a stand-in. A try that has failed for another cause, such
+ * as the network, says nothing of the server's logs. */
+static bool was_refused(const struct work *w, const struct fsm_channel *channel, uint64_t tried)
+{
+    const struct fsm_plan *next = tried != 0 ? find_next_try(w, channel, tried) : NULL;
+    return next != NULL && text_equal(next->verdict, LINK_SOURCE_REFUSES);
 }
 
 /* Of 'servers' of 'from', one that has not refused: the one that was tried longest ago, so that one which the reader
@@ -69,12 +96,12 @@ static uint8_t find_next(const struct work *w, const struct fsm_channel *channel
                          fsm_set servers)
 {
     uint8_t next = FSM_SERVER_NONE;
-    uint64_t oldest = UINT64_MAX;
+    uint64_t oldest = UINT64_MAX, success = link_find_last_success(w, channel);
     for (uint8_t i = 0; i < from->servers_n; i++) {
         const struct fsm_server *s = &from->servers[i];
         if (!fsm_set_has(servers, i) || s->server_id == channel->source.server_id) continue;
-        uint64_t tried = find_last_try(w, channel, s);
-        if (tried >= oldest || has_refused(w, channel, s)) continue;
+        uint64_t tried = find_last_try(w, channel, s, success);
+        if (tried >= oldest || was_refused(w, channel, tried)) continue;
         if (next != FSM_SERVER_NONE) MARK(channel_passes_tried_stand_in);
         next = i;
         oldest = tried;
@@ -128,7 +155,7 @@ uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *chann
     if (!is_refused) return stands_in && (work_since_ms(w, last) < KEEP_MS || link->lag_ms > LAG_MS) ? now : best;
 
     /* MariaDB may refuse a new receiver once, at the first transaction of another domain. */
-    bool was_retried = text_equal(last->verdict, "receiver-failed") || text_equal(last->verdict, "link-stopped");
+    bool was_retried = text_equal(last->verdict, LINK_RECEIVER_FAILED) || text_equal(last->verdict, "link-stopped");
     if (!(now == best ? was_retried : stands_in) || !is_only_behind(w, from, now)) return best;
     MARK(channel_needs_stand_in);
     uint8_t next = find_next(w, channel, from->cluster, senders);

@@ -139,6 +139,7 @@ struct link_choice {
     char problem[FSM_TEXT_SIZE * 3]; /* What keeps it from its route, and what to do; empty: nothing. */
 };
 
+#define LINK_RECEIVER_FAILED "receiver-failed" /* The verdict of a plan that tries the same source again. */
 #define LINK_SOURCE_REFUSES "source-refuses" /* The verdict of a plan that points a channel at a stand-in. */
 /* For a channel that reads 'from' now: 'best', or one of 'senders' while that lacks the binary log which it needs. */
 uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *channel, const struct work *from,
@@ -151,6 +152,8 @@ static inline bool link_is_plan_of(const struct fsm_plan *p, const struct fsm_ch
 bool link_is_at(const struct view_channel *link, const struct fsm_server *server);
 /* True when the present source of the channel has refused its link for the position. */
 bool link_is_refused(const struct work *w, const struct fsm_channel *channel);
+/* The token of the last plan after which the channel is known to have worked; 0: none is kept. */
+uint64_t link_find_last_success(const struct work *w, const struct fsm_channel *channel);
 /* For a refused channel: another member of its source cluster that may still have the logs; NULL: there is none. */
 const struct fsm_server *link_find_unasked(const struct work *w, const struct fsm_channel *channel);
 

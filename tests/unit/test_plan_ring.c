@@ -17,7 +17,8 @@
  *     untried CLUSTER             no manager has a reading of its master, nor has tried to get one
  *     replaced CLUSTER TARGET     a failover has replaced its third server
  *     third CLUSTER POSITION      what that server has; "away": it cannot be read
- *     refused CLUSTER N TIMES     the N-th server of its source refuses its first channel, in so many plans
+ *     refused CLUSTER N TIMES [late]    the N-th server of its source refuses its first channel, in so many plans,
+ *                                       or just after each
  *     promotes CLUSTER            its failover is at step promote, with its second server
  *     fetch CLUSTER [SOURCE]      names the source of that candidate, or none    fetcher CLUSTER READER POSITION
  *     lease CLUSTER    given-up CLUSTER (an earlier epoch)    events CLUSTER (what follows from its parked ones) */
@@ -299,7 +300,7 @@ static void refuse_channel(uint8_t c, char **words)
     struct fsm_channel *channel = &x->state->clusters[c].channels[0];
     struct view_channel *link = &facts(c, 0)->channels[0];
     struct fsm_plan *p = &x->state->plans[fsm_plans_begin(c)];
-    channel->source.server_id = fsm_cluster_find(x->state, channel->spec.from)->servers[nth - 1].server_id;
+    channel->source.server_id = fsm_cluster_find(x->state, channel->source.cluster)->servers[nth - 1].server_id;
     link->source_port = (uint16_t)(3300 + channel->source.server_id);
     link->io = VIEW_IO_NO;
     link->io_errno = 1236;
@@ -308,6 +309,7 @@ static void refuse_channel(uint8_t c, char **words)
         *p = (struct fsm_plan){.token = p[-1].token + 1, .kind = PLAN_LINK, .state = PLAN_STATE_FAILED, .cluster = c,
                                .step = STEP_REPOINT, .step_at[STEP_REPOINT].us = 1, .link.source = channel->source,
                                .verdict = LINK_SOURCE_REFUSES};
+        if (words[4] != NULL) p->state = PLAN_STATE_FINISHED;
         (void)TEXT_COPY(p->link.channel, channel->spec.name);
     }
 }
