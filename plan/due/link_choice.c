@@ -445,7 +445,7 @@ static const char *judge(struct choosing *c)
     const char *verdict = is_same ? judge_link(c) : "source-changed";
     if (!is_same && !text_equal(c->channel->spec.from, from->name))
         verdict = c->choice->until[0] != '\0' ? "catch-up" : "detour";
-    if (verdict != NULL && c->stand_in != NULL && c->choice->until[0] == '\0') verdict = c->stand_in;
+    if (verdict != NULL && c->stand_in != NULL) verdict = c->stand_in;
     if (verdict == NULL || can_point(c)) return verdict;
     c->choice->cluster = c->choice->server = RING_NONE;
     /* The backlog may outlast the record of the plan that has stopped the receiver. A committed cut stays. */
