@@ -421,6 +421,10 @@ static const char *judge_link(const struct choosing *c)
     if (link->sql_errno != 0) return NULL;
     bool is_refused =
         link->io != VIEW_IO_YES && link->io_errno != 0 && (link->io == VIEW_IO_NO || link->io_errno / 1000 != 2);
+    if (is_refused && passing_source_refuses(link->io_errno) && link_has_received(c->w, c->channel)) {
+        MARK(channel_is_refused_after_it_worked);
+        return "link-stopped"; /* No further try of an earlier search: link_find_last_success(). */
+    }
     if (is_refused) return LINK_RECEIVER_FAILED;
     if (link->io == VIEW_IO_NO && find_failed_plan(c) != NULL) return "link-stopped";
     if (is_to_renew(c)) return "retry";

@@ -12,7 +12,6 @@
 enum {
     KEEP_MS = 5000, /* A link that has just connected may show no lag yet. */
     LAG_MS = 1000,
-    WORKED_MS = 300000, /* Well above the longest pause between two tries. */
 };
 
 static const struct fsm_plan *find_last_plan(const struct work *w, const struct fsm_channel *channel)
@@ -50,14 +49,21 @@ static const struct fsm_plan *find_next_try(const struct work *w, const struct f
     return next;
 }
 
+bool link_has_received(const struct work *w, const struct fsm_channel *channel)
+{
+    const struct view_channel *link = ring_link(ring_master(w, w->in->cluster), channel);
+    char foreign[FSM_GTID_SIZE];
+    if (link == NULL || !ring_rest(w->in->state, ring_one(w->in->cluster), link->received, foreign)) return false;
+    return !position_contains(w->cluster->flavour, channel->received, foreign);
+}
+
 /* A receiver is connected for a round trip before it is refused. So with a far source the plan finishes, and only what
- * follows tells whether the channel has worked. */
+ * follows tells whether the channel has worked: what it has received, or the verdict of the next plan. */
 static bool has_worked(const struct work *w, const struct fsm_channel *channel, const struct fsm_plan *plan)
 {
     if (plan->state != PLAN_STATE_FINISHED) return false;
     const struct fsm_plan *next = find_next_try(w, channel, plan->token);
-    if (next == NULL) return work_since_ms(w, plan) >= WORKED_MS;
-    if ((next->started.us - plan->ended.us) / 1000 >= WORKED_MS) return true;
+    if (next == NULL) return link_has_received(w, channel);
     return !text_equal(next->verdict, LINK_RECEIVER_FAILED) && !text_equal(next->verdict, LINK_SOURCE_REFUSES);
 }
 
@@ -153,6 +159,7 @@ uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *chann
     if (last == NULL || !fsm_source_equal(&last->link.source, &channel->source)) return best;
     bool stands_in = text_equal(last->verdict, LINK_SOURCE_REFUSES);
     if (!is_refused) return stands_in && (work_since_ms(w, last) < KEEP_MS || link->lag_ms > LAG_MS) ? now : best;
+    if (link_has_received(w, channel)) return best; /* It needs other logs now, so the search begins again. */
 
     /* MariaDB may refuse a new receiver once, at the first transaction of another domain. */
     bool was_retried = text_equal(last->verdict, LINK_RECEIVER_FAILED) || text_equal(last->verdict, "link-stopped");

@@ -152,6 +152,8 @@ static inline bool link_is_plan_of(const struct fsm_plan *p, const struct fsm_ch
 bool link_is_at(const struct view_channel *link, const struct fsm_server *server);
 /* True when the present source of the channel has refused its link for the position. */
 bool link_is_refused(const struct work *w, const struct fsm_channel *channel);
+/* True when its link has received transactions of other clusters since it was set up. */
+bool link_has_received(const struct work *w, const struct fsm_channel *channel);
 /* The token of the last plan after which the channel is known to have worked; 0: none is kept. */
 uint64_t link_find_last_success(const struct work *w, const struct fsm_channel *channel);
 /* For a refused channel: another member of its source cluster that may still have the logs; NULL: there is none. */
