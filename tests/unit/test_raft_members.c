@@ -175,6 +175,35 @@ static unsigned voters_of(struct member *m)
     return m->status.members_n;
 }
 
+struct hand_over {
+    struct member *from;
+    uint64_t to;
+    bool told, is_target_behind;
+};
+
+static void on_handed_over(void *arg, int status, uint64_t index)
+{
+    struct hand_over *h = arg;
+    (void)index;
+    raft_node_status(h->from->node, &h->from->status);
+    h->is_target_behind = status == -ETIMEDOUT && peer_of(h->from, h->to)->match_index < h->from->status.last_index;
+    h->told = true;
+}
+
+/* A hand-over gives up when the target's disk stalls for an election timeout. Only that one is asked for again: with
+ * a target that has everything it must succeed. */
+static void hand_over(struct fixture *f, struct member *leader, uint64_t to)
+{
+    int64_t deadline = now_ms() + WAIT_MS;
+    struct hand_over h;
+    do {
+        h = (struct hand_over){.from = leader, .to = to};
+        assert_int_equal(raft_node_transfer(leader->node, to, on_handed_over, &h), 0);
+        WAIT_UNTIL(f, h.told);
+    } while (h.is_target_behind && leader->status.established && now_ms() < deadline);
+    WAIT_UNTIL(f, fixture_leader(f) != NULL && fixture_leader(f) != leader);
+}
+
 static void test_grows_to_five_and_shrinks_to_three_under_load(void **state)
 {
     struct fixture *f = *state;
@@ -188,12 +217,7 @@ static void test_grows_to_five_and_shrinks_to_three_under_load(void **state)
     /* Two of the first go; the leader must not be among them: it hands over first. */
     for (uint64_t id = 1; id <= 2; id++) {
         struct member *leader = fixture_elect(f);
-        struct told t = {0};
-        if (leader->config.id == id) {
-            assert_int_equal(raft_node_transfer(leader->node, 4, on_told, &t), 0);
-            WAIT_UNTIL(f, t.told);
-            WAIT_UNTIL(f, fixture_leader(f) != NULL && fixture_leader(f) != leader);
-        }
+        if (leader->config.id == id) hand_over(f, leader, 4);
         change(f, id, RAFT_NODE_REMOVE);
         member_stop(by_id(f, id));
     }
