@@ -117,7 +117,7 @@ def history(group, client):
     """What was decided before the directories were stored."""
     def ask(*call):
         code, said, text = group.ask(call, client)
-        assert code == 0, text
+        assert code == 0, f"{' '.join(call)}: exit {code}; its end: {text[-250:]!r}\n{group.describe()}"
         return said
 
     members = [{key: m[key] for key in ("id", "name", "address", "want")} for m in ask("member", "list")["members"]]
