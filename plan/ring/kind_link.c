@@ -307,7 +307,8 @@ static void cut(struct work *w, const struct fsm_channel *channel, const struct 
                 POSITION_PAIR(r->received, r->executed));
 }
 
-/* A catch-up that is set up again has the verdict of its repair. Only its source tells it from other links. */
+/* A catch-up that is set up again has the verdict of its repair. Only its source tells it from other links. A source
+ * that is declared upstream needs no end: it has only updates that this cluster is to get. */
 static bool is_catch_up(const struct work *w, uint8_t source)
 {
     if (text_equal(w->plan->verdict, "catch-up")) return true;
