@@ -71,6 +71,7 @@
     X(rejoins_with_tail, "S5", "a former master rejoins that has replicated the tail of its successor")                \
     X(site_unfenced, "G1", "a site failover takes a server that does not answer for closed (G4)")                      \
     X(standby_opened, "G1", "the failover of a standby site opens its new head")                                       \
+    X(no_stand_in, "G5", "a standby site is copied again although another server has the logs that its source lacks")  \
     X(lose_vote, "S4", "a vote is not written before it is given")                                                     \
     X(dedup_lost, "S4", "the dedup window is not in the snapshot")                                                     \
     X(dedup_half, "S4", "the dedup window knows requests by their number alone, of any client")                       \

@@ -4,6 +4,7 @@
  * A reader that was away meanwhile needs older transactions. No reading says where a log begins, so the servers are
  * tried in turn. The last one keeps the channel, and is asked again with growing pauses. */
 #include "lib/base/mark.h"
+#include "lib/base/mutant.h"
 #include "model/passing.h"
 #include "model/position.h"
 #include "plan/evidence.h"
@@ -103,7 +104,7 @@ static uint8_t find_next(const struct work *w, const struct fsm_channel *channel
 {
     uint8_t next = FSM_SERVER_NONE;
     uint64_t oldest = UINT64_MAX, success = link_find_last_success(w, channel);
-    for (uint8_t i = 0; i < from->servers_n; i++) {
+    for (uint8_t i = 0; i < from->servers_n && !MUTANT(no_stand_in); i++) {
         const struct fsm_server *s = &from->servers[i];
         if (!fsm_set_has(servers, i) || s->server_id == channel->source.server_id) continue;
         uint64_t tried = find_last_try(w, channel, s, success);

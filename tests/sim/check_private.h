@@ -52,6 +52,15 @@ struct check_received {
     struct mysqld_trx last[CLUSTER_SERVERS_MAX];  /* and the old master's last transaction that they had then. */
 };
 
+/* Of a standby site. */
+struct check_rebuild {
+    int64_t looked_us;
+    uint64_t trx_n;                         /* Of its head, */
+    int64_t received_us;                    /* and when that last changed. */
+    int64_t unable_us[CLUSTER_SERVERS_MAX]; /* When each server of the primary site was last unable to feed it. */
+    bool is_copying;                        /* Its head, as committed. */
+};
+
 struct check_site {
     struct check *check;
     struct site *site;
@@ -94,6 +103,7 @@ struct check_site {
     struct check_brakes brakes; /* S7 */
     struct check_lease lease;
     struct check_received received;
+    struct check_rebuild rebuild;
     /* S5: of each server, in its present life. */
     uint32_t lives[CLUSTER_SERVERS_MAX];
     uint64_t logged_n[CLUSTER_SERVERS_MAX];
@@ -180,6 +190,10 @@ void check_sites_opening(const struct check_site *cs, unsigned server);
 bool check_is_standby(const struct check_site *cs);
 /* check_site.c. True when the master is what it is to be: open, or a head that runs. */
 bool check_is_serving(const struct check_site *cs, unsigned master);
+
+/* check_rebuild.c: G5. After each command; after a change of a server. */
+void check_rebuild_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c);
+void check_rebuild_look(struct check_site *cs);
 
 /* check_brakes.c: S7. After each command, before check_site_follow() takes note of it; after a change of a server. */
 void check_brakes_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c);

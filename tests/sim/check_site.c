@@ -464,6 +464,7 @@ void check_site_follow(struct check_site *cs, const struct fsm_state *state)
     if (plan && plan->step == STEP_UNDO) cs->opens[plan->from] = cs->undoes[plan->from] = plan->token;
     check_lease_follow(cs, c, plan);
     check_received_follow(cs, c, plan);
+    check_rebuild_follow(cs, state, c);
 }
 
 void check_site_look(struct check_site *cs)
@@ -471,6 +472,7 @@ void check_site_look(struct check_site *cs)
     check_received_look(cs);
     check_open(cs);
     check_sites_look(cs);
+    check_rebuild_look(cs);
     check_lease_stopped(cs);
     check_ackers(cs);
     check_tears(cs);

@@ -1,0 +1,74 @@
+/* G5: a standby site is not copied again for binary logs that the primary site still has. See check.h.
+ *
+ * Such a copy ends with equal rows, so L4 does not notice it. But it takes hours, and ends the site's enrolment. */
+#include "fsm/job.h"
+#include "tests/sim/check_private.h"
+#include "tests/sim/site.h"
+
+enum {
+    LOOK_US = SIM_S / 4,
+    FOUND_US = 10 * SIM_S, /* Until the managers have read a server that is back, and the channel has tried it. */
+    AWAITED_US = 90 * SIM_S, /* "About two minutes" for one that is away (docs/operate/sites.md). */
+};
+
+/* A head with transactions that the server lacks is refused too, and needs the copy. */
+static bool has_logs(const struct check_site *primary, uint8_t server, const struct mysqld *head)
+{
+    const struct mysqld *m = primary->site->servers[server];
+    if (primary->is_out[server] || primary->is_new[server]) return false;
+    return mysqld_has_all(m, head) && !mysqld_needs_purged(head, m);
+}
+
+static bool can_send(const struct check_site *primary, uint8_t server, const struct mysqld *head)
+{
+    struct world *w = primary->site->world;
+    const struct mysqld *m = primary->site->servers[server];
+    sim_node node = mysqld_node(m), reader = mysqld_node(head);
+    if (!mysqld_is_up(m) || sim_process(w->sim, node) != SIM_RUNNING) return false;
+    if (sim_host(w->sim, node) != SIM_HOST_UP || check_is_cut_off(w, node)) return false;
+    if (sim_link(w->sim, node, reader)->cut || sim_link(w->sim, reader, node)->cut) return false;
+    bool is_receiving = false;
+    return server == primary->master || mysqld_follows(m, mysqld_source(m, &is_receiving));
+}
+
+void check_rebuild_look(struct check_site *cs)
+{
+    struct check_rebuild *r = &cs->rebuild;
+    const struct check_site *primary = &cs->check->sites[cs->check->primary];
+    int64_t now_us = sim_now_us(cs->site->world->sim);
+    if (!check_is_standby(cs) || cs->epoch == 0 || now_us - r->looked_us < LOOK_US) return;
+    const struct mysqld *head = cs->site->servers[cs->master];
+    if (mysqld_trx_n(head) != r->trx_n) r->received_us = now_us;
+    r->trx_n = mysqld_trx_n(head);
+    r->looked_us = now_us;
+    for (uint8_t i = 0; i < primary->site->servers_n; i++) {
+        if (!can_send(primary, i, head) || !has_logs(primary, i, head)) r->unable_us[i] = now_us;
+    }
+}
+
+static void judge_copy(const struct check_site *cs, const struct fsm_cluster *source)
+{
+    struct world *w = cs->site->world;
+    const struct check_site *primary = &cs->check->sites[cs->check->primary];
+    int64_t now_us = sim_now_us(w->sim);
+    for (uint8_t i = 0; i < primary->site->servers_n; i++) {
+        const char *name = sim_node_name(w->sim, mysqld_node(primary->site->servers[i]));
+        if (!has_logs(primary, i, cs->site->servers[cs->master])) continue;
+        if (!source->servers[i].maintenance && now_us - cs->rebuild.unable_us[i] > FOUND_US)
+            world_break(w, WORLD_LIVENESS, "G5: %s is copied again, and %s can send its logs", cs->site->name, name);
+        if (now_us - cs->rebuild.received_us < AWAITED_US)
+            world_break(w, WORLD_LIVENESS, "G5: %s is copied again without a wait for %s, which has its logs",
+                        cs->site->name, name);
+    }
+}
+
+void check_rebuild_follow(struct check_site *cs, const struct fsm_state *state, const struct fsm_cluster *c)
+{
+    if (!check_is_standby(cs) || c->epoch == 0) return;
+    const struct fsm_server *head = &c->servers[c->master];
+    bool was_copying = cs->rebuild.is_copying;
+    cs->rebuild.is_copying = head->job.kind == JOB_REBUILD && fsm_job_runs(&head->job);
+    if (was_copying || !cs->rebuild.is_copying || (head->job.flags & JOB_BY_OPERATOR) != 0) return;
+    if (c->fork.stage == FORK_DIVERGED || head->doubt.state == DOUBT_DIFFERS) return; /* No log would help. */
+    judge_copy(cs, &state->clusters[cs->check->sites[cs->check->primary].cluster]);
+}
