@@ -30,6 +30,12 @@ static inline bool relay_log_is_salvaged(const struct view_channel *channel)
     return channel->io == VIEW_IO_NO && channel->applier && !channel->gtid && channel->received[0] == '\0';
 }
 
+/* MariaDB: as SALVAGE leaves a channel when it ends between its CHANGE and its START. */
+static inline bool relay_log_awaits_salvage(const struct view_channel *channel)
+{
+    return channel->io == VIEW_IO_NO && !channel->applier && !channel->gtid && channel->sql_errno == 0;
+}
+
 /* True when no failover waits until this delayed replica has executed its relay log. */
 static inline bool relay_log_has_long_delay(const struct view_channel *channel)
 {

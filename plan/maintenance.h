@@ -21,9 +21,4 @@ const char *maintenance_wait(const struct fsm_state *state, uint8_t cluster, con
 /* Proposes the next change of a window, if one is due. Called while no plan runs. */
 void maintenance_step(struct work *w);
 
-/* In a plan FOLLOW. True when the relay log of its server has to be discarded and fetched again. */
-bool maintenance_refetches(const struct work *w);
-/* True when it proposed to withdraw a proof that rests on such a relay log. */
-bool maintenance_withdraws_proof(struct work *w);
-
 #endif

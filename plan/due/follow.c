@@ -169,6 +169,29 @@ static bool is_left_salvaging(const struct work *w, uint8_t server)
     return stopped_by_plan(w, server) || stopped_awaits_repointing(w, server);
 }
 
+/* True when its source was master, and the next one has begun with all that it had received. A comparison with the
+ * master would not do: after a loss MariaDB uses the same numbers again. */
+static bool is_received_kept(const struct work *w, const struct view_facts *f)
+{
+    const struct fsm_plan *last = NULL;
+    FOR_EACH_PLAN(w, p) {
+        if (p->kind != PLAN_FAILOVER || p->state != PLAN_STATE_FINISHED || p->from == FSM_SERVER_NONE) continue;
+        if (evidence_channel_from(w->cluster, f, p->from) == NULL) continue;
+        if (last == NULL || p->token > last->token) last = p;
+    }
+    return last != NULL && position_contains(w->cluster->flavour, last->target, f->channels[0].received);
+}
+
+/* True when a plan has switched GTID off to execute its relay log, has ended before it started the applier, and that
+ * log is not needed any more. */
+static bool is_left_before_salvage(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    if (!traits_of(w->cluster)->start_discards_relay_log) return false;
+    if (!relay_log_awaits_salvage(only_channel(f)) || !is_received_kept(w, f)) return false;
+    return stopped_by_plan(w, server) || stopped_awaits_repointing(w, server);
+}
+
 /* No received position shows the end of that relay log, and parallel workers outlast its reader. */
 static bool has_ended_salvage(const struct view_facts *f)
 {
@@ -477,7 +500,7 @@ static const char *refusal(const struct work *w, uint8_t server)
         return "it executes the relay log from before its restart, and Regent waits for that: leave its replication "
                "alone, since a change would discard that log";
     }
-    if (!ch->gtid && !was_restarted(w, ch) && !is_left_salvaging(w, server)) {
+    if (!ch->gtid && !was_restarted(w, ch) && !is_left_salvaging(w, server) && !is_left_before_salvage(w, server)) {
         return ADVICE(f, "it replicates without GTID: ", ADVICE_CHANGE_TO_GTID, " there");
     }
     if (stopped_by_hand(w, server) && has_quarantined_source(w, f)) {
@@ -583,6 +606,11 @@ static bool awaits_applier(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     if (!has_backlog(w->cluster, f) || was_restarted(w, only_channel(f))) return false;
+    /* Nor does one that a plan has left stopped. */
+    if (is_left_before_salvage(w, server)) {
+        MARK(follow_after_salvage_was_cut_short);
+        return false;
+    }
     /* Nor does that of a delayed replica, until the plan has stopped its receiver. */
     if (f->channels[0].delay_s > 0 && f->channels[0].io == VIEW_IO_YES) return false;
     /* Nor while a former master, now a replica, passes new writes on. */

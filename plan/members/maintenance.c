@@ -209,29 +209,6 @@ static bool is_back(const struct work *w, uint8_t server)
     return ended_ms < 0 || evidence_is_after(evidence_self(w->in->view, server), ended_ms);
 }
 
-/* STOP SLAVE leaves a rest in the relay log, and MariaDB discards that at the next start. */
-bool maintenance_refetches(const struct work *w)
-{
-    const struct view_facts *f = facts_of(w, w->plan->from);
-    const struct view_channel *ch = &f->channels[0];
-    if (w->cluster->servers[w->plan->from].window.phase != WINDOW_RETURNING || f->channels_n != 1) return false;
-    if (!traits_of(w->cluster)->start_discards_relay_log) return false;
-    return ch->io == VIEW_IO_NO && !ch->applier && !position_contains(w->cluster->flavour, f->executed, ch->received);
-}
-
-/* Only the maintenance of a whole cluster leaves an acker so. Without its relay log it proves nothing (A4). */
-bool maintenance_withdraws_proof(struct work *w)
-{
-    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
-    if (!reign->lossless || !fsm_set_has(reign->ackers, w->plan->from) || !maintenance_refetches(w)) return false;
-    struct fsm_cmd_reign_proof *c = &work_propose(w, CMD_REIGN_PROOF)->u.reign_proof;
-    (void)TEXT_COPY(c->cluster, w->cluster->name);
-    c->epoch = w->cluster->epoch;
-    TEXT_FORMAT(c->reason, "%s: the semi-sync replica was stopped in maintenance, and fetches its relay log again",
-                work_name(w, w->plan->from));
-    return true;
-}
-
 /* --- the leader's commands --- */
 
 const char *maintenance_wait(const struct fsm_state *state, uint8_t cluster, const struct view *view, uint8_t server)

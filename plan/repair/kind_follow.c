@@ -7,10 +7,11 @@
  * plan fails and says why, and the next one for this server begins after a back-off that doubles. Other servers do not
  * wait for it. */
 #include "lib/base/mark.h"
+#include "model/position.h"
+#include "model/relay_log.h"
 #include "plan/due/protect.h"
 #include "plan/due/received.h"
 #include "plan/due/repair.h"
-#include "plan/maintenance.h"
 #include "plan/members/fence.h"
 #include "plan/rules/kind.h"
 #include "plan/rules/proof.h"
@@ -74,6 +75,31 @@ static bool end_step(struct work *w)
     return true;
 }
 
+/* STOP SLAVE leaves a rest in the relay log, as does a SALVAGE that was cut short. MariaDB discards it at the next
+ * start, so it is fetched again. */
+static bool refetches(const struct work *w)
+{
+    const struct view_facts *f = facts_of(w, w->plan->from);
+    const struct view_channel *ch = &f->channels[0];
+    if (!traits_of(w->cluster)->start_discards_relay_log || f->channels_n != 1) return false;
+    if (w->cluster->servers[w->plan->from].window.phase != WINDOW_RETURNING && !relay_log_awaits_salvage(ch))
+        return false;
+    return ch->io == VIEW_IO_NO && !ch->applier && !position_contains(w->cluster->flavour, f->executed, ch->received);
+}
+
+/* Without its relay log an acker proves nothing (A4). True when it proposed. */
+static bool withdraws_proof_for_refetch(struct work *w)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    if (!reign->lossless || !fsm_set_has(reign->ackers, w->plan->from) || !refetches(w)) return false;
+    struct fsm_cmd_reign_proof *c = &work_propose(w, CMD_REIGN_PROOF)->u.reign_proof;
+    (void)TEXT_COPY(c->cluster, w->cluster->name);
+    c->epoch = w->cluster->epoch;
+    TEXT_FORMAT(c->reason, "%s: the semi-sync replica was stopped, and fetches its relay log again",
+                work_name(w, w->plan->from));
+    return true;
+}
+
 static void follow(struct work *w)
 {
     uint8_t server = w->plan->from;
@@ -88,10 +114,10 @@ static void follow(struct work *w)
                  work_name(w, server));
         return;
     }
-    if (maintenance_withdraws_proof(w)) return;
+    if (withdraws_proof_for_refetch(w)) return;
     struct verb *v = work_ask_follow(w, server, w->plan->to, w->plan->acker == server);
     received_allow_refetch(w, v);
-    if (v != NULL && maintenance_refetches(w)) {
+    if (v != NULL && refetches(w)) {
         v->may_refetch = true;
         work_target(v, facts_of(w, w->plan->to)->binlog);
     }
