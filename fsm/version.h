@@ -51,6 +51,7 @@ enum {
     FSM_VERSION_ENROL_AGAIN = 3, /* The master of a failed enrolment is forgotten (fsm/kinds/kind_enrol.c). */
     FSM_VERSION_HANDED_OVER = 3, /* A site switchover sets fsm_site.brought of the old primary. */
     FSM_VERSION_RECOVERY = 3,   /* A recovery sets epoch_undone and stray_ackers, and asks for the lease again. */
+    FSM_VERSION_LINK_POSITION = 3, /* The target of a plan LINK is what its channel had received. */
 };
 
 #endif

@@ -190,7 +190,7 @@ static const struct meaning causes[] = {
     {"receiver-failed", "its IO thread has an error"},
     {"source-lags", "its usual source lags"},
     {"source-silent", "its usual source sends nothing"},
-    {"source-refuses", "its usual source lacks the binary log that it needs"},
+    {"source-refuses", "its source refuses it, and may lack the binary log that it needs"},
     {"link-missing", "it is not set up on this server"},
     {"link-stopped", "it is stopped"},
     {"no-link", "it is not set up"},

@@ -6,6 +6,7 @@
 #include "fsm/fork.h"
 #include "fsm/kinds/kind_parts.h"
 #include "fsm/site.h"
+#include "fsm/version.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
@@ -76,6 +77,7 @@ static void enact_revoke(const struct fsm_step_context *s)
     FSM_TEXT_SET(channel->received, s->c->target);
     fsm_channel_cut(channel);
     if (s->c->next != STEP_REPOINT) return;
+    if (s->a->state->version >= FSM_VERSION_LINK_POSITION) FSM_TEXT_SET(s->plan->target, s->c->target);
     bool is_first = fsm_site_is_standby(s->cluster) && s->cluster->site.brought[0] == '\0';
     if (is_first) FSM_TEXT_SET(s->cluster->site.brought, s->c->target);
     channel->epoch++;

@@ -21,28 +21,6 @@ static const struct view_channel *find_link(const struct work *w)
     return ring_link(ring_master(w, w->in->cluster), &w->cluster->channels[0]);
 }
 
-/* The token of the last plan that has tried another source than the present one; 0: there is none. */
-static uint64_t find_last_move(const struct work *w, const struct fsm_channel *channel)
-{
-    uint64_t token = 0;
-    FOR_EACH_PLAN(w, p) {
-        bool is_other = link_is_plan_of(p, channel) && !fsm_source_equal(&p->link.source, &channel->source);
-        if (is_other && p->token > token) token = p->token;
-    }
-    return token;
-}
-
-/* Of the present source, in a row. */
-static unsigned count_tries(const struct work *w, const struct fsm_channel *channel)
-{
-    uint64_t moved = find_last_move(w, channel), success = link_find_last_success(w, channel);
-    unsigned n = 0;
-    FOR_EACH_PLAN(w, p) {
-        n += link_is_plan_of(p, channel) && p->state != PLAN_STATE_RUNNING && p->token > moved && p->token > success;
-    }
-    return n;
-}
-
 static bool has_next_source(const struct work *w, const struct fsm_channel *channel)
 {
     struct link_choice choice;
@@ -63,18 +41,21 @@ bool fork_is_refused_by_all(const struct work *w, const struct fsm_channel *chan
 {
     if (channel == NULL || !link_is_refused(w, channel)) return false;
     if (ring_link(ring_master(w, w->in->cluster), channel)->io != VIEW_IO_NO) return false;
-    unsigned tries_n = count_tries(w, channel);
-    if (tries_n < REFUSALS_N) return false;
+    struct link_tries tries;
+    link_count_tries(w, channel, &tries);
+    if (tries.has_received || tries.in_a_row_n < REFUSALS_N) return false;
     if (is_source_behind(w, channel)) {
         MARK(channel_is_refused_by_lagging_source);
         return false;
     }
+    if (!link_lacks_logs(w, channel)) return !has_next_source(w, channel);
     /* The earlier tries may have found no connection, so this can be the first refusal. */
-    if (has_next_source(w, channel)) {
+    if (tries.refused_n < REFUSALS_N) {
         MARK(channel_is_refused_after_outage);
         return false;
     }
-    if (tries_n >= REFUSALS_AWAY_N || link_find_unasked(w, channel) == NULL) return true;
+    if (has_next_source(w, channel)) return false;
+    if (tries.refused_n >= REFUSALS_AWAY_N || link_find_unasked(w, channel) == NULL) return true;
     MARK(channel_awaits_unasked_server);
     return false;
 }

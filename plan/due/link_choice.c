@@ -23,7 +23,7 @@ struct choosing {
     const struct view_channel *link; /* NULL: it has none. */
     struct link_choice *choice;
     struct text problem;
-    const char *stand_in; /* The verdict for another source than the usual one; else NULL. */
+    const char *cause; /* The verdict when a source is unfit; else NULL. */
 };
 
 /* --- the cluster --- */
@@ -173,12 +173,10 @@ static uint8_t replace_if_unfit(struct choosing *c, const struct work *f, uint8_
         if (can_send(f, i)) senders |= FSM_BIT(i);
     }
     uint8_t server = now != FSM_SERVER_NONE ? link_find_stand_in(c->w, c->channel, f, best, senders) : best;
-    if (server != best) {
-        c->stand_in = LINK_SOURCE_REFUSES;
-        return server;
-    }
+    if (now != FSM_SERVER_NONE && link_is_stuck(c->w, c->channel)) c->cause = LINK_SOURCE_REFUSES;
+    if (server != best) return server;
     server = link_avoid_lag(c->w, f, now, best, senders);
-    if (server != best && server != now) c->stand_in = link_is_cut_off(c->w) ? LINK_SOURCE_SILENT : LINK_SOURCE_LAGS;
+    if (server != best && server != now) c->cause = link_is_cut_off(c->w) ? LINK_SOURCE_SILENT : LINK_SOURCE_LAGS;
     return server;
 }
 
@@ -421,11 +419,7 @@ static const char *judge_link(const struct choosing *c)
     if (link->sql_errno != 0) return NULL;
     bool is_refused =
         link->io != VIEW_IO_YES && link->io_errno != 0 && (link->io == VIEW_IO_NO || link->io_errno / 1000 != 2);
-    if (is_refused && passing_source_refuses(link->io_errno) && link_has_received(c->w, c->channel)) {
-        MARK(channel_is_refused_after_it_worked);
-        return "link-stopped"; /* No further try of an earlier search: link_find_last_success(). */
-    }
-    if (is_refused) return LINK_RECEIVER_FAILED;
+    if (is_refused) return "receiver-failed";
     if (link->io == VIEW_IO_NO && find_failed_plan(c) != NULL) return "link-stopped";
     if (is_to_renew(c)) return "retry";
     /* MariaDB stops at the end of a catch-up, and the donor may have got more since. */
@@ -449,7 +443,7 @@ static const char *judge(struct choosing *c)
     const char *verdict = is_same ? judge_link(c) : "source-changed";
     if (!is_same && !text_equal(c->channel->spec.from, from->name))
         verdict = c->choice->until[0] != '\0' ? "catch-up" : "detour";
-    if (verdict != NULL && c->stand_in != NULL) verdict = c->stand_in;
+    if (verdict != NULL && c->cause != NULL) verdict = c->cause;
     if (verdict == NULL || can_point(c)) return verdict;
     c->choice->cluster = c->choice->server = RING_NONE;
     /* The backlog may outlast the record of the plan that has stopped the receiver. A committed cut stays. */

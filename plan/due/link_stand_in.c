@@ -2,7 +2,12 @@
  *
  * A server that was rebuilt, or whose tail was undone, begins a new binary log, and may be the acker a moment later.
  * A reader that was away meanwhile needs older transactions. No reading says where a log begins, so the servers are
- * tried in turn. The last one keeps the channel, and is asked again with growing pauses. */
+ * tried in turn. The last one keeps the channel, and is asked again with growing pauses.
+ *
+ * A refusal holds for one position of the reader. Each plan LINK records its position, and has the verdict
+ * LINK_SOURCE_REFUSES if the source before it has refused. Whether a plan has finished tells nothing: a receiver is
+ * connected for a round trip before it is refused. */
+#include "fsm/salvage.h"
 #include "lib/base/mark.h"
 #include "lib/base/mutant.h"
 #include "model/passing.h"
@@ -11,110 +16,101 @@
 #include "plan/rules/ring.h"
 
 enum {
-    KEEP_MS = 5000, /* A link that has just connected may show no lag yet. */
+    KEEP_MS = 5000,    /* A link that has just connected may show no lag yet. */
+    DOUBLINGS_MAX = 6, /* Of that time, among stand-ins that send nothing. */
     LAG_MS = 1000,
+    REFUSALS_N = 2, /* MariaDB may refuse a new receiver once, at the first transaction of another domain. */
 };
 
-static const struct fsm_plan *find_last_plan(const struct work *w, const struct fsm_channel *channel)
+/* --- what was tried --- */
+
+/* True when 'later' has updates that 'earlier' lacks, other than those of this cluster and of its other channels. */
+static bool has_advanced(const struct work *w, const struct fsm_channel *channel, const char *earlier,
+                         const char *later)
+{
+    const struct fsm_state *state = w->in->state;
+    ring_set elsewhere = ring_beside(state, w->in->cluster, ring_place(state, channel->spec.from));
+    elsewhere = ring_without(elsewhere, ring_place(state, channel->source.cluster)); /* On a detour. */
+    char brought[FSM_GTID_SIZE];
+    if (text_equal(earlier, later) || !ring_rest(state, elsewhere, later, brought)) return false;
+    return !position_contains(w->cluster->flavour, earlier, brought);
+}
+
+/* False for a plan that has only stopped the channel. */
+static bool is_try(const struct fsm_plan *p, const struct fsm_channel *channel)
+{
+    return link_is_plan_of(p, channel) && p->state != PLAN_STATE_RUNNING && p->step_at[STEP_REPOINT].us != 0;
+}
+
+/* NULL: none is kept. */
+static const struct fsm_plan *find_try_before(const struct work *w, const struct fsm_channel *channel, uint64_t token)
 {
     const struct fsm_plan *last = NULL;
     FOR_EACH_PLAN(w, p) {
-        if (!link_is_plan_of(p, channel) || p->state == PLAN_STATE_RUNNING) continue;
-        if (last == NULL || p->token > last->token) last = p;
+        if (p->token < token && is_try(p, channel) && (last == NULL || p->token > last->token)) last = p;
     }
     return last;
 }
 
-/* A reader that has diverged is refused with the same error, and no other source must hide that. */
-static bool is_only_behind(const struct work *w, const struct work *from, uint8_t source)
+/* True when the reader had the same position at 'p' as at the try after it. An undo takes it back. */
+static bool is_same_position(const struct work *w, const struct fsm_channel *channel, const struct fsm_plan *p,
+                             const struct fsm_plan *next)
 {
-    char has[FSM_GTID_SIZE], part[FSM_GTID_SIZE];
-    ring_received(w->cluster, ring_master(w, w->in->cluster), has);
-    if (!ring_part(w->in->state, ring_one(from->in->cluster), has, part)) return false;
-    return position_contains(w->cluster->flavour, facts_of(from, source)->binlog, part);
+    if (p->target[0] == '\0') /* Before format version 3. */
+        return p->state != PLAN_STATE_FINISHED || text_equal(next->verdict, LINK_SOURCE_REFUSES);
+    return !has_advanced(w, channel, p->target, next->target) && !has_advanced(w, channel, next->target, p->target);
 }
 
-/* False for a plan that has only stopped the channel. */
-static bool has_pointed(const struct fsm_plan *p, const struct fsm_channel *channel)
+/* 'next' is the try after 'p'; NULL: 'p' is the last one. */
+static void add_try(const struct fsm_cluster *from, const struct fsm_plan *p, const struct fsm_plan *next,
+                    struct link_tries *t)
 {
-    return link_is_plan_of(p, channel) && p->step_at[STEP_REPOINT].us != 0;
-}
-
-/* The first plan behind that token that has pointed the channel; NULL: there is none. */
-static const struct fsm_plan *find_next_try(const struct work *w, const struct fsm_channel *channel, uint64_t token)
-{
-    const struct fsm_plan *next = NULL;
-    FOR_EACH_PLAN(w, p) {
-        if (p->token > token && has_pointed(p, channel) && (next == NULL || p->token < next->token)) next = p;
+    uint8_t server = fsm_server_with_id(from, p->link.source.server_id);
+    t->moves_n += next != NULL && !fsm_source_equal(&p->link.source, &next->link.source);
+    if (t->moves_n == 0) {
+        t->arrival = p;
+        t->in_a_row_n++;
+        t->refused_n += text_equal(p->verdict, LINK_SOURCE_REFUSES);
     }
-    return next;
+    if (server == FSM_SERVER_NONE) return;
+    if (t->tokens[server] == 0) t->tokens[server] = p->token;
+    t->refusals_n[server] += next != NULL && text_equal(next->verdict, LINK_SOURCE_REFUSES);
 }
 
-bool link_has_received(const struct work *w, const struct fsm_channel *channel)
+void link_count_tries(const struct work *w, const struct fsm_channel *channel, struct link_tries *t)
 {
     const struct view_channel *link = ring_link(ring_master(w, w->in->cluster), channel);
-    char foreign[FSM_GTID_SIZE];
-    if (link == NULL || !ring_rest(w->in->state, ring_one(w->in->cluster), link->received, foreign)) return false;
-    return !position_contains(w->cluster->flavour, channel->received, foreign);
-}
-
-/* A receiver is connected for a round trip before it is refused. So with a far source the plan finishes, and only what
- * follows tells whether the channel has worked: what it has received, or the verdict of the next plan. */
-static bool has_worked(const struct work *w, const struct fsm_channel *channel, const struct fsm_plan *plan)
-{
-    if (plan->state != PLAN_STATE_FINISHED) return false;
-    const struct fsm_plan *next = find_next_try(w, channel, plan->token);
-    if (next == NULL) return link_has_received(w, channel);
-    return !text_equal(next->verdict, LINK_RECEIVER_FAILED) && !text_equal(next->verdict, LINK_SOURCE_REFUSES);
-}
-
-uint64_t link_find_last_success(const struct work *w, const struct fsm_channel *channel)
-{
-    uint64_t token = 0;
-    FOR_EACH_PLAN(w, p) {
-        if (p->token > token && has_pointed(p, channel) && has_worked(w, channel, p)) token = p->token;
+    const struct fsm_cluster *from = fsm_cluster_find(w->in->state, channel->source.cluster);
+    const struct fsm_plan *last = find_try_before(w, channel, UINT64_MAX), *next = NULL;
+    *t = (struct link_tries){0};
+    if (link == NULL || from == NULL || last == NULL || !fsm_source_equal(&last->link.source, &channel->source)) return;
+    t->has_received = has_advanced(w, channel, channel->received, link->received);
+    for (const struct fsm_plan *p = last; p != NULL; next = p, p = find_try_before(w, channel, p->token)) {
+        if (!text_equal(p->link.source.cluster, from->name)) break;
+        if (next != NULL && !is_same_position(w, channel, p, next)) break;
+        add_try(from, p, next, t);
     }
-    return token;
+    if (link_is_stuck(w, channel)) t->refusals_n[fsm_server_with_id(from, channel->source.server_id)]++;
 }
 
-/* The token of the last plan behind 'since' that has pointed the channel at that server; 0: there is none. */
-static uint64_t find_last_try(const struct work *w, const struct fsm_channel *channel, const struct fsm_server *server,
-                              uint64_t since)
+static bool has_refused(const struct link_tries *t, uint8_t server)
 {
-    uint64_t tried = 0;
-    FOR_EACH_PLAN(w, p) {
-        if (p->token <= since || p->token <= tried || !has_pointed(p, channel)) continue;
-        if (p->link.source.server_id == server->server_id) tried = p->token;
-    }
-    return tried;
+    return t->refusals_n[server] >= REFUSALS_N;
 }
 
-/* True when the channel has left the source of that try for a stand-in. A try that has failed for another cause, such
- * as the network, says nothing of the server's logs. */
-static bool was_refused(const struct work *w, const struct fsm_channel *channel, uint64_t tried)
-{
-    const struct fsm_plan *next = tried != 0 ? find_next_try(w, channel, tried) : NULL;
-    return next != NULL && text_equal(next->verdict, LINK_SOURCE_REFUSES);
-}
-
-/* Of 'servers' of 'from', one that has not refused: the one that was tried longest ago, so that one which the reader
- * does not reach hides no other. FSM_SERVER_NONE: all have refused. */
-static uint8_t find_next(const struct work *w, const struct fsm_channel *channel, const struct fsm_cluster *from,
-                         fsm_set servers)
+/* Of 'servers', one that has not refused: the one that was tried longest ago, so that one which the reader does not
+ * reach hides no other. FSM_SERVER_NONE: all have refused. */
+static uint8_t find_next(const struct link_tries *t, fsm_set servers)
 {
     uint8_t next = FSM_SERVER_NONE;
-    uint64_t oldest = UINT64_MAX, success = link_find_last_success(w, channel);
-    for (uint8_t i = 0; i < from->servers_n && !MUTANT(no_stand_in); i++) {
-        const struct fsm_server *s = &from->servers[i];
-        if (!fsm_set_has(servers, i) || s->server_id == channel->source.server_id) continue;
-        uint64_t tried = find_last_try(w, channel, s, success);
-        if (tried >= oldest || was_refused(w, channel, tried)) continue;
-        if (next != FSM_SERVER_NONE) MARK(channel_passes_tried_stand_in);
-        next = i;
-        oldest = tried;
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX && !MUTANT(no_stand_in); i++) {
+        if (!fsm_set_has(servers, i) || has_refused(t, i)) continue;
+        if (next == FSM_SERVER_NONE || t->tokens[i] < t->tokens[next]) next = i;
     }
     return next;
 }
+
+/* --- the present source --- */
 
 bool link_is_at(const struct view_channel *link, const struct fsm_server *server)
 {
@@ -135,18 +131,60 @@ bool link_is_refused(const struct work *w, const struct fsm_channel *channel)
     return false;
 }
 
-const struct fsm_server *link_find_unasked(const struct work *w, const struct fsm_channel *channel)
+bool link_lacks_logs(const struct work *w, const struct fsm_channel *channel)
 {
     struct ring_other room;
+    char has[FSM_GTID_SIZE], part[FSM_GTID_SIZE];
+    if (!link_is_refused(w, channel)) return false;
     const struct work *from = ring_other(w, ring_place(w->in->state, channel->source.cluster), &room);
-    uint8_t now = from != NULL ? fsm_server_with_id(from->cluster, channel->source.server_id) : FSM_SERVER_NONE;
-    if (now == FSM_SERVER_NONE || !is_only_behind(w, from, now)) return NULL;
-    fsm_set members = 0;
-    for (uint8_t i = 0; i < from->cluster->servers_n; i++) {
-        if (from->cluster->servers[i].state == SERVER_MEMBER) members |= FSM_BIT(i);
+    if (from == NULL) return false;
+    /* A reader that has diverged is refused with the same error, and no other source must hide that. */
+    ring_received(w->cluster, ring_master(w, w->in->cluster), has);
+    if (!ring_part(w->in->state, ring_one(from->in->cluster), has, part)) return false;
+    uint8_t source = fsm_server_with_id(from->cluster, channel->source.server_id);
+    return position_contains(w->cluster->flavour, facts_of(from, source)->binlog, part);
+}
+
+bool link_is_stuck(const struct work *w, const struct fsm_channel *channel)
+{
+    if (!link_lacks_logs(w, channel)) return false;
+    return !has_advanced(w, channel, channel->received, ring_link(ring_master(w, w->in->cluster), channel)->received);
+}
+
+/* --- the next one --- */
+
+const struct fsm_server *link_find_unasked(const struct work *w, const struct fsm_channel *channel)
+{
+    if (!link_lacks_logs(w, channel)) return NULL;
+    const struct fsm_cluster *from = fsm_cluster_find(w->in->state, channel->source.cluster);
+    struct link_tries tries;
+    fsm_set others = 0;
+    for (uint8_t i = 0; i < from->servers_n; i++) {
+        const struct fsm_server *s = &from->servers[i];
+        bool may_send = s->state == SERVER_MEMBER || fsm_server_is_replaced(s); /* That one may rejoin. */
+        if (may_send && s->server_id != channel->source.server_id) others |= FSM_BIT(i);
     }
-    uint8_t server = find_next(w, channel, from->cluster, members);
-    return server != FSM_SERVER_NONE ? &from->cluster->servers[server] : NULL;
+    link_count_tries(w, channel, &tries);
+    uint8_t server = find_next(&tries, others);
+    return server != FSM_SERVER_NONE ? &from->servers[server] : NULL;
+}
+
+/* Also when the usual source has only been silent, and the server that has taken its place has refused. */
+static bool needs_stand_in(const struct link_tries *t, uint8_t now, uint8_t best)
+{
+    if (has_refused(t, best)) return true;
+    if (now == best || t->tokens[best] == 0) return false;
+    for (uint8_t i = 0; i < FSM_SERVERS_MAX; i++) {
+        if (i != best && t->refusals_n[i] > 0) return true;
+    }
+    return false;
+}
+
+/* One that lags, or that the reader does not reach, may still send. So the channel leaves it ever more rarely. */
+static bool is_to_leave_silent_stand_in(const struct work *w, const struct link_tries *t)
+{
+    unsigned doublings_n = t->moves_n < DOUBLINGS_MAX ? t->moves_n : DOUBLINGS_MAX;
+    return work_since_ms(w, t->arrival) >= (int64_t)KEEP_MS << doublings_n;
 }
 
 uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *channel, const struct work *from,
@@ -156,18 +194,25 @@ uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *chann
     uint8_t now = fsm_server_with_id(from->cluster, channel->source.server_id);
     if (link == NULL || !fsm_set_has(senders, now)) return best;
     bool is_refused = link_is_refused(w, channel);
-    const struct fsm_plan *last = is_refused || now != best ? find_last_plan(w, channel) : NULL;
-    if (last == NULL || !fsm_source_equal(&last->link.source, &channel->source)) return best;
-    bool stands_in = text_equal(last->verdict, LINK_SOURCE_REFUSES);
-    if (!is_refused) return stands_in && (work_since_ms(w, last) < KEEP_MS || link->lag_ms > LAG_MS) ? now : best;
-    if (link_has_received(w, channel)) return best; /* It needs other logs now, so the search begins again. */
+    if (now == best && !link_lacks_logs(w, channel)) return best;
+    struct link_tries tries;
+    link_count_tries(w, channel, &tries);
+    if (tries.has_received && is_refused) {
+        MARK(channel_is_refused_after_it_worked);
+        return best; /* It needs other logs now, so the search begins again. */
+    }
+    if (!needs_stand_in(&tries, now, best)) return best;
+    if (tries.has_received) return work_since_ms(w, tries.arrival) < KEEP_MS || link->lag_ms > LAG_MS ? now : best;
 
-    /* MariaDB may refuse a new receiver once, at the first transaction of another domain. */
-    bool was_retried = text_equal(last->verdict, LINK_RECEIVER_FAILED) || text_equal(last->verdict, "link-stopped");
-    if (!(now == best ? was_retried : stands_in) || !is_only_behind(w, from, now)) return best;
     MARK(channel_needs_stand_in);
-    uint8_t next = find_next(w, channel, from->cluster, senders);
-    if (next == FSM_SERVER_NONE) return now;
+    if (!has_refused(&tries, now) && !is_to_leave_silent_stand_in(w, &tries)) return now;
+    uint8_t next = find_next(&tries, senders & ~FSM_BIT(now));
+    if (next == FSM_SERVER_NONE && has_refused(&tries, now)) return now;
+    if (next == FSM_SERVER_NONE) {
+        MARK(channel_asks_usual_source_again);
+        return best; /* The same error has causes that an operator can remove, such as max_allowed_packet. */
+    }
+    if (!has_refused(&tries, now)) MARK(channel_passes_tried_stand_in);
     if (now != best && next < now) MARK(channel_tries_returned_server);
     return next;
 }

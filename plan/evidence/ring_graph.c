@@ -47,6 +47,13 @@ ring_set ring_upstream(const struct fsm_state *state, uint8_t cluster)
     return ring_without(follow(state->graph.reads, cluster, RING_EMPTY), cluster);
 }
 
+ring_set ring_beside(const struct fsm_state *state, uint8_t cluster, uint8_t source)
+{
+    ring_set own = ring_one(cluster), others = ring_without(state->graph.reads[cluster], source), found = others;
+    RING_EACH(c, others) found = ring_union(found, follow(state->graph.reads, c, own));
+    return ring_union(ring_without(found, source), own);
+}
+
 ring_set ring_downstream(const struct fsm_state *state, uint8_t cluster)
 {
     return ring_without(follow(state->graph.read_by, cluster, RING_EMPTY), cluster);

@@ -34,9 +34,11 @@ static const char leftover[] = "leftover-links";
 
 /* --- its beginning --- */
 
-/* True while the last plans for this channel, or for this server's leftovers, had the same aim and were recent. */
-static bool pauses(struct work *w, uint8_t server, const struct fsm_link *aim)
+/* True while the last plans for this channel, or for this server's leftovers, had the same aim and were recent.
+ * Tries after a refusal count by themselves: after a long outage, the search for the logs would take minutes. */
+static bool pauses(struct work *w, uint8_t server, const struct fsm_link *aim, const char *verdict)
 {
+    bool is_refused = text_equal(verdict, LINK_SOURCE_REFUSES);
     const struct fsm_plan *newest = NULL;
     uint64_t other = 0;
     unsigned n = 0;
@@ -47,6 +49,7 @@ static bool pauses(struct work *w, uint8_t server, const struct fsm_link *aim)
             bool is_same = is_its && p->from == server && fsm_source_equal(&p->link.source, &aim->source);
             if (pass == 0 && ((is_its && !is_same) || fsm_kind_of(p)->moves_mode)) other = p->token;
             if (pass == 0 || !is_same || work_since_ms(w, p) >= LATELY_MS) continue;
+            if (text_equal(p->verdict, LINK_SOURCE_REFUSES) != is_refused) continue;
             n += n <= DOUBLINGS_MAX;
             newest = newest == NULL || p->token > newest->token ? p : newest;
         }
@@ -58,7 +61,7 @@ static bool pauses(struct work *w, uint8_t server, const struct fsm_link *aim)
 static bool propose(struct work *w, uint8_t server, const struct fsm_link *aim, const char *verdict)
 {
     if (!work_is_read_since(w, server)) w->update->wake_ms = WORK_WAKE_MS;
-    if (!work_is_read_since(w, server) || pauses(w, server, aim)) return false;
+    if (!work_is_read_since(w, server) || pauses(w, server, aim, verdict)) return false;
     struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_LINK, server, FSM_SERVER_NONE, verdict);
     b->link = *aim;
     WORK_WHY(w, "a link of %s is changed (%s)", work_name(w, server), words_cause(verdict));

@@ -139,8 +139,21 @@ struct link_choice {
     char problem[FSM_TEXT_SIZE * 3]; /* What keeps it from its route, and what to do; empty: nothing. */
 };
 
-#define LINK_RECEIVER_FAILED "receiver-failed" /* The verdict of a plan that tries the same source again. */
-#define LINK_SOURCE_REFUSES "source-refuses" /* The verdict of a plan that points a channel at a stand-in. */
+#define LINK_SOURCE_REFUSES "source-refuses" /* The verdict of a plan that begins while link_is_stuck(). */
+
+/* What a channel has tried in its source cluster, at the position of its last try. The arrays go by those servers. */
+struct link_tries {
+    bool has_received;                    /* Since that try, so none of the refusals holds any more. */
+    unsigned refusals_n[FSM_SERVERS_MAX]; /* For lack of logs, with the present one. */
+    uint64_t tokens[FSM_SERVERS_MAX];     /* Of the last try of each; 0: there was none. */
+    unsigned moves_n;                     /* From one server to another. */
+    unsigned in_a_row_n;                  /* Tries of the present source since the last move, */
+    unsigned refused_n;                   /* those of them that have followed a refusal, */
+    const struct fsm_plan *arrival;       /* and the first. NULL: no try is kept. */
+};
+
+/* From the plans that are kept. */
+void link_count_tries(const struct work *w, const struct fsm_channel *channel, struct link_tries *tries);
 /* For a channel that reads 'from' now: 'best', or one of 'senders' while that lacks the binary log which it needs. */
 uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *channel, const struct work *from,
                            uint8_t best, fsm_set senders);
@@ -152,11 +165,11 @@ static inline bool link_is_plan_of(const struct fsm_plan *p, const struct fsm_ch
 bool link_is_at(const struct view_channel *link, const struct fsm_server *server);
 /* True when the present source of the channel has refused its link for the position. */
 bool link_is_refused(const struct work *w, const struct fsm_channel *channel);
-/* True when its link has received transactions of other clusters since it was set up. */
-bool link_has_received(const struct work *w, const struct fsm_channel *channel);
-/* The token of the last plan after which the channel is known to have worked; 0: none is kept. */
-uint64_t link_find_last_success(const struct work *w, const struct fsm_channel *channel);
-/* For a refused channel: another member of its source cluster that may still have the logs; NULL: there is none. */
+/* True when that source also has all that the reader has of its cluster: the cause can only be in its binary log. */
+bool link_lacks_logs(const struct work *w, const struct fsm_channel *channel);
+/* True when it has also received nothing since its last plan. */
+bool link_is_stuck(const struct work *w, const struct fsm_channel *channel);
+/* For a refused channel: another server of its source cluster that may still have the logs; NULL: there is none. */
 const struct fsm_server *link_find_unasked(const struct work *w, const struct fsm_channel *channel);
 
 /* True when the running failover of 'from' waits until 'channel' is cut. */

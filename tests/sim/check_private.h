@@ -56,7 +56,7 @@ struct check_received {
 struct check_rebuild {
     int64_t looked_us;
     uint64_t trx_n;                         /* Of its head, */
-    int64_t received_us;                    /* and when that last changed. */
+    int64_t refused_us;                     /* and its first refusal with so many; 0: there was none. */
     int64_t unable_us[CLUSTER_SERVERS_MAX]; /* When each server of the primary site was last unable to feed it. */
     bool is_copying;                        /* Its head, as committed. */
 };

@@ -2,6 +2,7 @@
  *
  * Such a copy ends with equal rows, so L4 does not notice it. But it takes hours, and ends the site's enrolment. */
 #include "fsm/job.h"
+#include "fsm/salvage.h"
 #include "tests/sim/check_private.h"
 #include "tests/sim/site.h"
 
@@ -15,7 +16,6 @@ enum {
 static bool has_logs(const struct check_site *primary, uint8_t server, const struct mysqld *head)
 {
     const struct mysqld *m = primary->site->servers[server];
-    if (primary->is_out[server] || primary->is_new[server]) return false;
     return mysqld_has_all(m, head) && !mysqld_needs_purged(head, m);
 }
 
@@ -24,6 +24,7 @@ static bool can_send(const struct check_site *primary, uint8_t server, const str
     struct world *w = primary->site->world;
     const struct mysqld *m = primary->site->servers[server];
     sim_node node = mysqld_node(m), reader = mysqld_node(head);
+    if (primary->is_out[server] || primary->is_new[server] || mysqld_refuses_logins(m)) return false;
     if (!mysqld_is_up(m) || sim_process(w->sim, node) != SIM_RUNNING) return false;
     if (sim_host(w->sim, node) != SIM_HOST_UP || check_is_cut_off(w, node)) return false;
     if (sim_link(w->sim, node, reader)->cut || sim_link(w->sim, reader, node)->cut) return false;
@@ -38,7 +39,8 @@ void check_rebuild_look(struct check_site *cs)
     int64_t now_us = sim_now_us(cs->site->world->sim);
     if (!check_is_standby(cs) || cs->epoch == 0 || now_us - r->looked_us < LOOK_US) return;
     const struct mysqld *head = cs->site->servers[cs->master];
-    if (mysqld_trx_n(head) != r->trx_n) r->received_us = now_us;
+    if (mysqld_trx_n(head) != r->trx_n) r->refused_us = 0;
+    if (r->refused_us == 0 && mysqld_link_is_refused(head)) r->refused_us = now_us;
     r->trx_n = mysqld_trx_n(head);
     r->looked_us = now_us;
     for (uint8_t i = 0; i < primary->site->servers_n; i++) {
@@ -53,10 +55,12 @@ static void judge_copy(const struct check_site *cs, const struct fsm_cluster *so
     int64_t now_us = sim_now_us(w->sim);
     for (uint8_t i = 0; i < primary->site->servers_n; i++) {
         const char *name = sim_node_name(w->sim, mysqld_node(primary->site->servers[i]));
+        const struct fsm_server *s = &source->servers[i];
+        if (s->state != SERVER_MEMBER && !fsm_server_is_replaced(s)) continue;
         if (!has_logs(primary, i, cs->site->servers[cs->master])) continue;
-        if (!source->servers[i].maintenance && now_us - cs->rebuild.unable_us[i] > FOUND_US)
+        if (!s->maintenance && now_us - cs->rebuild.unable_us[i] > FOUND_US)
             world_break(w, WORLD_LIVENESS, "G5: %s is copied again, and %s can send its logs", cs->site->name, name);
-        if (now_us - cs->rebuild.received_us < AWAITED_US)
+        if (cs->rebuild.refused_us == 0 || now_us - cs->rebuild.refused_us < AWAITED_US)
             world_break(w, WORLD_LIVENESS, "G5: %s is copied again without a wait for %s, which has its logs",
                         cs->site->name, name);
     }

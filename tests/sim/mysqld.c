@@ -338,6 +338,11 @@ void mysqld_refuse_logins(struct mysqld *m, const char *user, unsigned code)
     m->refuse_code = code;
 }
 
+bool mysqld_refuses_logins(const struct mysqld *m)
+{
+    return m->refuse_code != 0;
+}
+
 void mysqld_break_applier(struct mysqld *m, unsigned code)
 {
     m->break_code = code;
@@ -499,6 +504,13 @@ sim_node mysqld_link_source(const struct mysqld *m)
     for (const struct channel *c = &m->channels[DEFAULT + 1]; c < m->channels + CHANNELS_MAX; c++)
         if (c->io == IO_YES && c->sql) return c->source;
     return SIM_WORLD;
+}
+
+bool mysqld_link_is_refused(const struct mysqld *m)
+{
+    for (const struct channel *c = &m->channels[DEFAULT + 1]; c < m->channels + CHANNELS_MAX; c++)
+        if (c->io_errno == 1236 || c->io_errno == 13114) return true;
+    return false;
 }
 
 bool mysqld_link_has_write(const struct mysqld *m, uint64_t write_id)

@@ -95,6 +95,7 @@ void mysqld_set_up_master(struct mysqld *m, bool is_lossless);
 
 /* While set, new logins of 'user' (NULL: of all) are answered with error 'code' (1045, 1040, ...); 0 lifts it. */
 void mysqld_refuse_logins(struct mysqld *m, const char *user, unsigned code);
+bool mysqld_refuses_logins(const struct mysqld *m);
 /* The applier stops at the next transaction with this error (1062, 1032, ...) until mysqld_break_applier(m, 0). */
 void mysqld_break_applier(struct mysqld *m, unsigned code);
 /* While true, nothing is applied: a long transaction or a table lock holds the applier; it runs. */
@@ -216,6 +217,8 @@ void mysqld_received_pos(const struct mysqld *m, struct gtid_pos *pos);
 sim_node mysqld_source(const struct mysqld *m, bool *is_receiving);
 /* The source of a named channel whose threads both work; SIM_WORLD: it has no such channel. */
 sim_node mysqld_link_source(const struct mysqld *m);
+/* True when a source has refused one of those channels for its position. */
+bool mysqld_link_is_refused(const struct mysqld *m);
 /* True when the write waits in the relay log of a named channel whose applier runs. */
 bool mysqld_link_has_write(const struct mysqld *m, uint64_t write_id);
 /* True when one of its named channels acknowledges what it receives. */

@@ -304,12 +304,14 @@ static void refuse_channel(uint8_t c, char **words)
     link->source_port = (uint16_t)(3300 + channel->source.server_id);
     link->io = VIEW_IO_NO;
     link->io_errno = 1236;
+    (void)TEXT_COPY(channel->received, link->received); /* As each plan leaves it. */
     while (p->token != 0) p++;
     for (; times > 0; times--, p++) {
         *p = (struct fsm_plan){.token = p[-1].token + 1, .kind = PLAN_LINK, .state = PLAN_STATE_FAILED, .cluster = c,
                                .step = STEP_REPOINT, .step_at[STEP_REPOINT].us = 1, .link.source = channel->source,
                                .verdict = LINK_SOURCE_REFUSES};
         if (words[4] != NULL) p->state = PLAN_STATE_FINISHED;
+        (void)TEXT_COPY(p->target, link->received);
         (void)TEXT_COPY(p->link.channel, channel->spec.name);
     }
 }
