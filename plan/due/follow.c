@@ -173,13 +173,15 @@ static bool is_left_salvaging(const struct work *w, uint8_t server)
  * master would not do: after a loss MariaDB uses the same numbers again. */
 static bool is_received_kept(const struct work *w, const struct view_facts *f)
 {
-    const struct fsm_plan *last = NULL;
+    bool was_replaced = false;
     FOR_EACH_PLAN(w, p) {
-        if (p->kind != PLAN_FAILOVER || p->state != PLAN_STATE_FINISHED || p->from == FSM_SERVER_NONE) continue;
+        if (!fsm_plan_is_promotion(p) || p->state != PLAN_STATE_FINISHED || p->from == FSM_SERVER_NONE) continue;
         if (evidence_channel_from(w->cluster, f, p->from) == NULL) continue;
-        if (last == NULL || p->token > last->token) last = p;
+        if (p->epoch <= filter_last_reign(f)) continue; /* That was before it received this. */
+        if (!position_contains(w->cluster->flavour, p->target, f->channels[0].received)) return false;
+        was_replaced = true;
     }
-    return last != NULL && position_contains(w->cluster->flavour, last->target, f->channels[0].received);
+    return was_replaced;
 }
 
 /* True when a plan has switched GTID off to execute its relay log, has ended before it started the applier, and that
