@@ -192,7 +192,7 @@ uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *chann
 {
     const struct view_channel *link = ring_link(ring_master(w, w->in->cluster), channel);
     uint8_t now = fsm_server_with_id(from->cluster, channel->source.server_id);
-    if (link == NULL || !fsm_set_has(senders, now)) return best;
+    if (link == NULL || (now != best && !fsm_set_has(senders, now))) return best;
     bool is_refused = link_is_refused(w, channel);
     if (now == best && !link_lacks_logs(w, channel)) return best;
     struct link_tries tries;
@@ -202,13 +202,14 @@ uint8_t link_find_stand_in(const struct work *w, const struct fsm_channel *chann
         return best; /* It needs other logs now, so the search begins again. */
     }
     if (!needs_stand_in(&tries, now, best)) return best;
-    if (tries.has_received) return work_since_ms(w, tries.arrival) < KEEP_MS || link->lag_ms > LAG_MS ? now : best;
+    bool is_new = work_since_ms(w, find_try_before(w, channel, UINT64_MAX)) < KEEP_MS;
+    if (tries.has_received) return is_new || link->lag_ms > LAG_MS ? now : best;
 
     MARK(channel_needs_stand_in);
     if (!has_refused(&tries, now) && !is_to_leave_silent_stand_in(w, &tries)) return now;
     uint8_t next = find_next(&tries, senders & ~FSM_BIT(now));
     if (next == FSM_SERVER_NONE && has_refused(&tries, now)) return now;
-    if (next == FSM_SERVER_NONE) {
+    if (next == FSM_SERVER_NONE || (!has_refused(&tries, now) && tries.tokens[best] < tries.tokens[next])) {
         MARK(channel_asks_usual_source_again);
         return best; /* The same error has causes that an operator can remove, such as max_allowed_packet. */
     }
