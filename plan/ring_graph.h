@@ -16,7 +16,7 @@ ring_set ring_others(const struct fsm_state *state, uint8_t cluster);
 ring_set ring_readers(const struct fsm_state *state, uint8_t cluster);
 /* The other clusters whose updates it is declared to get, directly or through others. */
 ring_set ring_upstream(const struct fsm_state *state, uint8_t cluster);
-/* The cluster itself, and those but 'source' whose updates it is declared to get by its channels from others. */
+/* The cluster itself, and those whose updates reach it by channels from others than 'source'; never 'source'. */
 ring_set ring_beside(const struct fsm_state *state, uint8_t cluster, uint8_t source);
 /* The other clusters that are declared to get its updates. */
 ring_set ring_downstream(const struct fsm_state *state, uint8_t cluster);

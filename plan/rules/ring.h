@@ -165,7 +165,7 @@ static inline bool link_is_plan_of(const struct fsm_plan *p, const struct fsm_ch
 bool link_is_at(const struct view_channel *link, const struct fsm_server *server);
 /* True when the present source of the channel has refused its link for the position. */
 bool link_is_refused(const struct work *w, const struct fsm_channel *channel);
-/* True when that source also has all that the reader has of its cluster: the cause can only be in its binary log. */
+/* True when that source also has all that the reader has of its cluster: the likely cause is a purged binary log. */
 bool link_lacks_logs(const struct work *w, const struct fsm_channel *channel);
 /* True when it has also received nothing since its last plan. */
 bool link_is_stuck(const struct work *w, const struct fsm_channel *channel);

@@ -178,7 +178,7 @@ static unsigned voters_of(struct member *m)
 struct hand_over {
     struct member *from;
     uint64_t to;
-    bool told, is_target_behind;
+    bool has_ended, is_target_behind;
 };
 
 static void on_handed_over(void *arg, int status, uint64_t index)
@@ -187,7 +187,7 @@ static void on_handed_over(void *arg, int status, uint64_t index)
     (void)index;
     raft_node_status(h->from->node, &h->from->status);
     h->is_target_behind = status == -ETIMEDOUT && peer_of(h->from, h->to)->match_index < h->from->status.last_index;
-    h->told = true;
+    h->has_ended = true;
 }
 
 /* A hand-over gives up when the target's disk stalls for an election timeout. Only that one is asked for again: with
@@ -199,7 +199,7 @@ static void hand_over(struct fixture *f, struct member *leader, uint64_t to)
     do {
         h = (struct hand_over){.from = leader, .to = to};
         assert_int_equal(raft_node_transfer(leader->node, to, on_handed_over, &h), 0);
-        WAIT_UNTIL(f, h.told);
+        WAIT_UNTIL(f, h.has_ended);
     } while (h.is_target_behind && leader->status.established && now_ms() < deadline);
     WAIT_UNTIL(f, fixture_leader(f) != NULL && fixture_leader(f) != leader);
 }
