@@ -24,10 +24,10 @@ static inline bool relay_log_is_read(const struct view_channel *channel)
     return strstr(channel->doing, "has read all relay log") != NULL;
 }
 
-/* MariaDB: as SALVAGE sets a channel up, to execute the relay log from before a restart. */
+/* MariaDB: as SALVAGE sets a channel up, to execute its relay log after a restart or an error of the applier. */
 static inline bool relay_log_is_salvaged(const struct view_channel *channel)
 {
-    return channel->io == VIEW_IO_NO && channel->applier && !channel->gtid && channel->received[0] == '\0';
+    return channel->io == VIEW_IO_NO && channel->applier && !channel->gtid;
 }
 
 /* MariaDB: as SALVAGE leaves a channel when it ends between its CHANGE and its START. */

@@ -162,10 +162,12 @@ static bool was_restarted(const struct work *w, const struct view_channel *ch)
     return stopped_by_restart(w->cluster->flavour, ch);
 }
 
-/* True when a plan has started its applier on the relay log from before its restart, and has ended meanwhile. */
+/* True when a plan has started its applier on its relay log, without GTID, and has ended meanwhile. */
 static bool is_left_salvaging(const struct work *w, uint8_t server)
 {
-    if (!relay_log_is_salvaged(only_channel(facts_of(w, server)))) return false;
+    const struct view_channel *ch = only_channel(facts_of(w, server));
+    if (!relay_log_is_salvaged(ch)) return false;
+    if (ch->received[0] != '\0') MARK(follow_sees_salvage_after_error);
     return stopped_by_plan(w, server) || stopped_awaits_repointing(w, server);
 }
 
@@ -194,7 +196,7 @@ static bool is_left_before_salvage(const struct work *w, uint8_t server)
     return stopped_by_plan(w, server) || stopped_awaits_repointing(w, server);
 }
 
-/* No received position shows the end of that relay log, and parallel workers outlast its reader. */
+/* After a restart no position shows the end of that relay log, and parallel workers outlast its reader. */
 static bool has_ended_salvage(const struct view_facts *f)
 {
     enum { QUIET_MS = 5000 };
@@ -499,8 +501,8 @@ static const char *refusal(const struct work *w, uint8_t server)
         return ADVICE(f, "it stopped on an error: correct its cause, then ", ADVICE_START, " there");
     }
     if (is_left_salvaging(w, server) && !has_ended_salvage(f)) {
-        return "it executes the relay log from before its restart, and Regent waits for that: leave its replication "
-               "alone, since a change would discard that log";
+        return "it executes its relay log, and Regent waits for that: leave its replication alone, since a change "
+               "would discard that log";
     }
     if (!ch->gtid && !was_restarted(w, ch) && !is_left_salvaging(w, server) && !is_left_before_salvage(w, server)) {
         return ADVICE(f, "it replicates without GTID: ", ADVICE_CHANGE_TO_GTID, " there");
