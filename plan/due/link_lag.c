@@ -30,8 +30,7 @@ bool link_is_ahead_of(const struct work *w, const struct work *from, uint8_t sou
     ring_executed(from->cluster, master, its);
     if (!ring_rest(w->in->state, ring_one(w->in->cluster), has, foreign)) return false;
     if (!position_contains(flavour, its, foreign) || !position_intersect(flavour, has, its)) return false;
-    ring_executed(from->cluster, facts_of(from, source), its);
-    (void)position_add(flavour, its, facts_of(from, source)->executed); /* The log of a copy lacks idle domains. */
+    ring_executed_by_source(from->cluster, facts_of(from, source), its);
     return !position_contains(flavour, its, has);
 }
 

@@ -134,7 +134,7 @@ bool link_is_refused(const struct work *w, const struct fsm_channel *channel)
 bool link_lacks_logs(const struct work *w, const struct fsm_channel *channel)
 {
     struct ring_other room;
-    char has[FSM_GTID_SIZE], part[FSM_GTID_SIZE];
+    char has[FSM_GTID_SIZE], part[FSM_GTID_SIZE], its[FSM_GTID_SIZE];
     if (!link_is_refused(w, channel)) return false;
     const struct work *from = ring_other(w, ring_place(w->in->state, channel->source.cluster), &room);
     if (from == NULL) return false;
@@ -142,7 +142,8 @@ bool link_lacks_logs(const struct work *w, const struct fsm_channel *channel)
     ring_received(w->cluster, ring_master(w, w->in->cluster), has);
     if (!ring_part(w->in->state, ring_one(from->in->cluster), has, part)) return false;
     uint8_t source = fsm_server_with_id(from->cluster, channel->source.server_id);
-    return position_contains(w->cluster->flavour, facts_of(from, source)->binlog, part);
+    ring_executed_by_source(from->cluster, facts_of(from, source), its);
+    return position_contains(w->cluster->flavour, its, part);
 }
 
 bool link_is_stuck(const struct work *w, const struct fsm_channel *channel)

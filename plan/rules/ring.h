@@ -26,6 +26,9 @@ bool ring_own_part(const struct work *w, const char *position, const char *histo
 /* All that a server has executed; and that with the relay logs of its links that it can still execute. */
 void ring_executed(const struct fsm_cluster *cluster, const struct view_facts *facts, char all[FSM_GTID_SIZE]);
 void ring_received(const struct fsm_cluster *cluster, const struct view_facts *facts, char all[FSM_GTID_SIZE]);
+/* All that the source of a channel has executed; it may be a replica. */
+void ring_executed_by_source(const struct fsm_cluster *cluster, const struct view_facts *facts,
+                             char all[FSM_GTID_SIZE]);
 /* Reduces 'offered' to what 'sink', which 'has' so much, lacks and is declared to get. False when it would lack more of
  * 'offered' than that: MySQL cannot fetch one without the other. */
 bool ring_want(const struct fsm_state *state, uint8_t sink, const char *has, char offered[FSM_GTID_SIZE]);

@@ -108,6 +108,12 @@ void ring_executed(const struct fsm_cluster *cluster, const struct view_facts *f
     (void)position_add(cluster->flavour, all, facts->applied);
 }
 
+void ring_executed_by_source(const struct fsm_cluster *cluster, const struct view_facts *facts, char all[FSM_GTID_SIZE])
+{
+    ring_executed(cluster, facts, all);
+    (void)position_add(cluster->flavour, all, facts->executed); /* The log of a copy lacks idle domains. */
+}
+
 void ring_received(const struct fsm_cluster *cluster, const struct view_facts *facts, char all[FSM_GTID_SIZE])
 {
     ring_executed(cluster, facts, all);

@@ -17,6 +17,7 @@
  *     untried CLUSTER             no manager has a reading of its master, nor has tried to get one
  *     replaced CLUSTER TARGET     a failover has replaced its third server
  *     third CLUSTER POSITION      what that server has; "away": it cannot be read
+ *     rebuilt CLUSTER             its second server has executed all, and its binary log is empty
  *     refused CLUSTER N TIMES [late]    the N-th server of its source refuses its first channel, in so many plans,
  *                                       or just after each
  *     promotes CLUSTER            its failover is at step promote, with its second server
@@ -323,6 +324,12 @@ static void set_third(uint8_t c, const char *position)
     if (!is_away) (void)TEXT_COPY(facts(c, 2)->binlog, position);
 }
 
+static void empty_log(struct view_facts *f)
+{
+    (void)TEXT_COPY(f->executed, f->binlog);
+    f->binlog[0] = '\0';
+}
+
 static void begin_promotion(uint8_t c)
 {
     struct fsm_cluster *cluster = &x->state->clusters[c];
@@ -449,6 +456,7 @@ static void perform(char **words)
     else if (text_equal(words[0], "untried")) forget_master(c);
     else if (text_equal(words[0], "replaced")) add_failover(c, words[2]);
     else if (text_equal(words[0], "refused")) refuse_channel(c, words);
+    else if (text_equal(words[0], "rebuilt")) empty_log(facts(c, 1));
     else if (text_equal(words[0], "third")) set_third(c, words[2]);
     else if (text_equal(words[0], "rejects")) reject_managers(c, strtol(words[2], NULL, 10));
     else if (text_equal(words[0], "promotes")) begin_promotion(c);
