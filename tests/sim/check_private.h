@@ -58,7 +58,7 @@ struct check_rebuild {
     uint64_t trx_n;                         /* Of its head, */
     int64_t refused_us;                     /* and its first refusal with so many; 0: there was none. */
     int64_t unable_us[CLUSTER_SERVERS_MAX]; /* When each server of the primary site was last unable to feed it. */
-    bool is_copying;                        /* Its head, as committed. */
+    fsm_set copying;                        /* Its servers that are being rebuilt, as committed. */
 };
 
 struct check_site {

@@ -70,9 +70,14 @@ void check_rebuild_follow(struct check_site *cs, const struct fsm_state *state, 
 {
     if (!check_is_standby(cs) || c->epoch == 0) return;
     const struct fsm_server *head = &c->servers[c->master];
-    bool was_copying = cs->rebuild.is_copying;
-    cs->rebuild.is_copying = head->job.kind == JOB_REBUILD && fsm_job_runs(&head->job);
-    if (was_copying || !cs->rebuild.is_copying || (head->job.flags & JOB_BY_OPERATOR) != 0) return;
+    fsm_set before = cs->rebuild.copying;
+    cs->rebuild.copying = 0;
+    for (uint8_t i = 0; i < c->servers_n; i++) {
+        const struct fsm_job *job = &c->servers[i].job;
+        if (job->kind == JOB_REBUILD && fsm_job_runs(job)) cs->rebuild.copying |= FSM_BIT(i);
+    }
+    /* A replica that is promoted before its own rebuild has ended was copied within its site. */
+    if (!fsm_set_has(cs->rebuild.copying & ~before, c->master) || (head->job.flags & JOB_BY_OPERATOR) != 0) return;
     if (c->fork.stage == FORK_DIVERGED || head->doubt.state == DOUBT_DIFFERS) return; /* No log would help. */
     judge_copy(cs, &state->clusters[cs->check->sites[cs->check->primary].cluster]);
 }
