@@ -61,8 +61,9 @@ static bool read_columns(struct session *s, struct table *t)
             return session_fail(s, "a column has an unknown character set");
         *c = (struct column){.name = keep(t, session_cell(s, row, 0)), .kind = kind_of(type, charset)};
         c->charset = c->kind == COLUMN_PRINTED ? "utf8mb4" : keep(t, charset);
-        c->is_long = text_equal(type, "json") || ((c->kind == COLUMN_TEXT || c->kind == COLUMN_BYTES) &&
-                                                  !is_among(type, " char varchar binary varbinary "));
+        c->is_json = text_equal(type, "json");
+        c->is_long = c->is_json || ((c->kind == COLUMN_TEXT || c->kind == COLUMN_BYTES) &&
+                                    !is_among(type, " char varchar binary varbinary "));
         c->is_unsigned = c->kind == COLUMN_NUMBER && strstr(session_cell(s, row, 4), " unsigned") != NULL;
         c->is_uuid = text_equal(type, "uuid");
         c->choices_n = text_equal(type, "enum") ? count_choices(session_cell(s, row, 4)) : 0;

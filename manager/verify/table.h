@@ -19,7 +19,7 @@ struct column {
     const char *charset; /* COLUMN_TEXT and COLUMN_PRINTED. */
     enum column_kind kind;
     unsigned choices_n; /* Of an ENUM, or some more; else 0. */
-    bool is_unsigned, is_uuid;
+    bool is_unsigned, is_uuid, is_json;
     bool is_long;      /* Its hex might exceed max_allowed_packet. */
     bool is_full_set;  /* A SET whose last member has the bit that the server takes for a sign. */
     bool is_generated; /* It is not written, */
@@ -85,6 +85,8 @@ void table_add_checksum(const struct table *t, const struct scope *scope, struct
 void table_add_listing(const struct table *t, const struct scope *scope, struct text *sql);
 /* The tokens of each row, in one cell. */
 void table_add_values(const struct table *t, const struct scope *scope, struct text *sql);
+/* Gives 0 if a JSON value of those rows would be another one when written as text. False: 't' has no such column. */
+bool table_add_json_test(const struct table *t, const struct scope *scope, struct text *sql);
 /* An INSERT of the rows that 's' has read by that statement; nothing for none. False: a row is not whole. */
 bool table_add_insert(const struct table *t, const struct session *s, struct text *sql);
 

@@ -226,6 +226,24 @@ void table_add_values(const struct table *t, const struct scope *scope, struct t
     text_addf(sql, " LIMIT %d", DB_ROWS_MAX + 1);
 }
 
+bool table_add_json_test(const struct table *t, const struct scope *scope, struct text *sql)
+{
+    bool has_json = false;
+    text_add(sql, "SELECT IFNULL(MIN(TRUE");
+    for (const struct column *c = t->columns; c < t->columns + t->columns_n; c++) {
+        if (!c->is_json || c->is_generated) continue;
+        has_json = true;
+        text_add(sql, " AND ");
+        add_quoted(sql, c->name);
+        text_add(sql, " <=> CAST(CAST(");
+        add_quoted(sql, c->name);
+        text_add(sql, " AS CHAR CHARACTER SET utf8mb4) AS JSON)");
+    }
+    text_add(sql, "), 1)");
+    add_from(t, scope, sql);
+    return has_json;
+}
+
 /* A value whose hex exceeds max_allowed_packet is left out by the server, with a warning only. */
 static bool add_tuple(const struct table *t, const char *row, struct text *sql)
 {

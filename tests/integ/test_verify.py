@@ -456,6 +456,20 @@ def test_a_unique_value_in_the_way_stops_the_repair(lab):
     assert rows_of(lab.db3, "t") == damaged
 
 
+@pytest.mark.mysql_in_full
+def test_json_that_text_cannot_express_is_not_repaired(lab):
+    """The date would become a string, also in the rows that were right, and no checksum would show that."""
+    lab.run("CREATE TABLE t (id INT, j JSON)",
+            "INSERT INTO t VALUES (1, JSON_OBJECT('at', DATE '2020-01-02')), (2, NULL)")
+    lab.damage(lab.db3, "DELETE FROM t WHERE id = 2")
+    assert "its JSON has a date" in lab.verify("--repair", code=1)["notes"][0]
+    assert lab.db3.value("JSON_TYPE(j->'$.at') FROM lab.t") == "DATE"
+    lab.run("UPDATE t SET j = JSON_OBJECT('price', 19.95) WHERE id = 1")
+    assert lab.verify("--repair")["state"] == "repaired"
+    lab.run("UPDATE t SET id = id + 2")
+    assert rows_of(lab.db3, "t") == rows_of(lab.master, "t")
+
+
 def test_differences_that_simple_checksums_miss(lab):
     lab.run("CREATE TABLE moved (id INT PRIMARY KEY, a TEXT, b VARCHAR(9))", "INSERT INTO moved VALUES (1, 'a,', 'b')",
             "CREATE TABLE swapped (id INT PRIMARY KEY, u INT UNIQUE)", "INSERT INTO swapped VALUES (1, 2), (2, 1)",
