@@ -403,9 +403,10 @@ static enum verb_next point(struct script *s, bool is_acker)
         }
         return script_poll(s, "the IO thread to connect");
     }
+    bool skips = s->run->verb.skips_relay_log && channel != NULL && !channel->applier;
     if (channel != NULL && channel->io != VIEW_IO_NO && script_once(s, STAGE_STOPPED)) {
         script_block(s);
-        if (!channel->applier) s->dialect->start_applier(s, channel->name); /* While the receiver runs. */
+        if (!channel->applier && !skips) s->dialect->start_applier(s, channel->name); /* While the receiver runs. */
         script_on_channel(s, "STOP", channel->name, "IO_THREAD");
         return script_send(s);
     }
@@ -416,6 +417,7 @@ static enum verb_next point(struct script *s, bool is_acker)
     if (refetches) MARK(verb_refetches_relay_log);
     /* A delayed replica would receive nothing until its delay is over. The plan knows that its source has it all. */
     refetches |= s->run->verb.has_new_password && s->run->verb.may_refetch;
+    refetches |= skips && is_at_source;
     if (!script_has_all_received(s) && keeps_backlog(s)) MARK(verb_keeps_backlog);
     if (!script_has_all_received(s) && !refetches && !keeps_backlog(s)) {
         const char *awaited = "the SQL thread to execute what was received";

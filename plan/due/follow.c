@@ -438,14 +438,28 @@ bool follow_is_hopeless(const struct work *w, uint8_t server)
     return has_error(facts_of(w, server), ch) || (was_restarted(w, ch) && is_certainly_diverged(w, server));
 }
 
-/* A replaced master that runs would send the transactions that its successor lacks. */
-static bool has_quarantined_source(const struct work *w, const struct view_facts *f)
+/* A replaced master that runs would send the transactions that its successor lacks. FSM_SERVER_NONE: the replica has
+ * no such source. */
+static uint8_t find_quarantined_source(const struct work *w, const struct view_facts *f)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (w->cluster->servers[i].state != SERVER_QUARANTINED || !work_reads(w, i)) continue;
-        if (evidence_channel_from(w->cluster, f, i) != NULL) return true;
+        if (evidence_channel_from(w->cluster, f, i) != NULL) return i;
     }
-    return false;
+    return FSM_SERVER_NONE;
+}
+
+uint8_t follow_find_source_of_tail(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = only_channel(f);
+    if (!is_returning(w, server) || ch == NULL || ch->applier || ch->sql_errno != 0) return FSM_SERVER_NONE;
+    if (was_restarted(w, ch)) return FSM_SERVER_NONE; /* No position shows what its relay log has. */
+    if (is_received_kept(w, f)) return FSM_SERVER_NONE; /* The master may lack the binary logs to send that again. */
+    uint8_t source = find_quarantined_source(w, f);
+    if (source == FSM_SERVER_NONE) return FSM_SERVER_NONE;
+    /* S5: the relay log must not be the last copy. */
+    return position_contains(w->cluster->flavour, facts_of(w, source)->binlog, ch->received) ? source : FSM_SERVER_NONE;
 }
 
 /* A8: such a candidate may have answered OK for writes that only its ackers have. */
@@ -507,9 +521,9 @@ static const char *refusal(const struct work *w, uint8_t server)
     if (!ch->gtid && !was_restarted(w, ch) && !is_left_salvaging(w, server) && !is_left_before_salvage(w, server)) {
         return ADVICE(f, "it replicates without GTID: ", ADVICE_CHANGE_TO_GTID, " there");
     }
-    if (stopped_by_hand(w, server) && has_quarantined_source(w, f)) {
-        return "it was stopped by hand, and a start there would fetch from a quarantined server: when it may resume, "
-               "run regent maintenance on, then off, for it";
+    if (stopped_by_hand(w, server) && find_quarantined_source(w, f) != FSM_SERVER_NONE) {
+        return "it was stopped by hand, and a start there would execute transactions of a quarantined server: when it "
+               "may resume, run regent maintenance on, then off, for it";
     }
     if (stopped_by_hand(w, server)) return by_hand;
     bool is_ours_to_start = was_restarted(w, ch) || stopped_by_plan(w, server) || has_given_up(ch) ||

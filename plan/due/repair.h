@@ -78,6 +78,9 @@ bool detach_leaves_connection(const struct work *w, uint8_t server);
 
 /* The current reign if commits wait for 'server' in it, else NULL. */
 const struct fsm_reign *follow_reign_of_acker(const struct work *w, uint8_t server);
+/* The quarantined server whose unreplicated transactions 'server' has in its relay log, when it returns from
+ * maintenance with a stopped applier. They are not to be executed. FSM_SERVER_NONE: it has none. */
+uint8_t follow_find_source_of_tail(const struct work *w, uint8_t server);
 /* The newest ended plan FOLLOW of 'server'; NULL: none. */
 const struct fsm_plan *follow_find_last(const struct work *w, uint8_t server);
 /* True when 'server' is due for a plan FOLLOW, and too few ackers are attached without it. */

@@ -76,11 +76,12 @@ static bool end_step(struct work *w)
 }
 
 /* STOP SLAVE leaves a rest in the relay log, as does a SALVAGE that was cut short. MariaDB discards it at the next
- * start, so it is fetched again. */
+ * start, so it is fetched again. So is a rest that ends with the tail of an old master. */
 static bool refetches(const struct work *w)
 {
     const struct view_facts *f = facts_of(w, w->plan->from);
     const struct view_channel *ch = &f->channels[0];
+    if (follow_find_source_of_tail(w, w->plan->from) != FSM_SERVER_NONE) return true;
     if (!traits_of(w->cluster)->start_discards_relay_log || f->channels_n != 1) return false;
     if (w->cluster->servers[w->plan->from].window.phase != WINDOW_RETURNING && !relay_log_awaits_salvage(ch))
         return false;
@@ -118,8 +119,10 @@ static void follow(struct work *w)
     struct verb *v = work_ask_follow(w, server, w->plan->to, w->plan->acker == server);
     received_allow_refetch(w, v);
     if (v != NULL && refetches(w)) {
+        uint8_t old = follow_find_source_of_tail(w, server);
         v->may_refetch = true;
-        work_target(v, facts_of(w, w->plan->to)->binlog);
+        v->skips_relay_log = old != FSM_SERVER_NONE;
+        work_target(v, facts_of(w, v->skips_relay_log ? old : w->plan->to)->binlog);
     }
     WORK_WHY(w, "making %s receive from %s again", work_name(w, server), work_name(w, w->plan->to));
 }

@@ -4,6 +4,7 @@ import time
 import pytest
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
+from test_old_master_returns import commit_unanswered
 
 pytestmark = [pytest.mark.also_on_8_0, pytest.mark.on_8_0_in_full]
 
@@ -63,6 +64,28 @@ def test_failover_starts_no_stopped_replica(stage):
     db1.kill()
     wait_spared(stage, db2, db3, db4)
     start(stage, db2, db3, db4)
+
+
+@pytest.mark.both_in_full
+def test_stopped_replica_does_not_execute_what_it_has_fetched_from_the_old_master(stage):
+    """Its receiver reconnects to that server, whose last transaction cannot be undone."""
+    db1, db2, _, db4 = stage.cluster.servers
+    db1.sql("CREATE TABLE shop.plain (id INT PRIMARY KEY) ENGINE=MyISAM")
+    stop_and_drop(stage, {db4: "SQL_THREAD"})
+    wait_recorded(stage, db4)
+    stage.cluster.servers.remove(db4)  # It is not to follow yet.
+    commit_unanswered(stage, ["INSERT INTO shop.plain VALUES (1)"])
+    db1.start()
+    stage.group.wait_cluster(lambda c: "cannot be undone" in str(c["servers"][0]["reason"]), "db1 has a tail", 40)
+    log, end = (db1.sql("SHOW BINARY LOGS")[-1][column] for column in ("Log_name", "File_size"))
+    wait_for("db4 has fetched it", 30,
+             lambda: (db4.slave()["Master_Log_File"], db4.slave()["Read_Master_Log_Pos"]) == (log, end))
+    stage.group.wait_cluster(lambda c: "maintenance on, then off" in c["servers"][3]["reason"], "status advises that")
+    stage.group.regent("maintenance", "on", "db4", "--reason", "to start it", seconds=60)
+    stage.group.regent("maintenance", "off", "db4", seconds=60)
+    stage.cluster.wait_caught_up(db2, [db4])
+    assert not has_table(db4) and not db4.sql("SELECT * FROM shop.plain")
+    assert not db4.sql("SELECT * FROM shop.writes WHERE seq = 88888888")
 
 
 @pytest.mark.only_in_full
