@@ -30,6 +30,12 @@ static inline bool relay_log_is_salvaged(const struct view_channel *channel)
     return channel->io == VIEW_IO_NO && channel->applier && !channel->gtid;
 }
 
+/* The same after a restart, when no position shows what that log has. */
+static inline bool relay_log_is_salvaged_after_restart(const struct view_channel *channel)
+{
+    return relay_log_is_salvaged(channel) && channel->received[0] == '\0';
+}
+
 /* MariaDB: as SALVAGE leaves a channel when it ends between its CHANGE and its START. */
 static inline bool relay_log_awaits_salvage(const struct view_channel *channel)
 {

@@ -153,7 +153,7 @@ static bool may_follow(const struct work *w, uint8_t server)
     bool is_unread = w->plan->kind == PLAN_SWITCHOVER && !evidence_is_after(o, plan_age_ms(w));
     if (is_unread || !o->facts.set) return false;
     /* Its relay log may have acknowledged writes, and FOLLOW would discard it, since no position shows them. */
-    if (w->plan->fence != FENCE_F1_ACKS_REVOKED && relay_log_is_salvaged(&o->facts.channels[0])) {
+    if (w->plan->fence != FENCE_F1_ACKS_REVOKED && relay_log_is_salvaged_after_restart(&o->facts.channels[0])) {
         if (w->plan->kind == PLAN_SWITCHOVER) MARK(switchover_leaves_salvaging_replica);
         return false;
     }

@@ -193,7 +193,7 @@ static bool is_unread_since_salvage(const struct work *w, uint8_t server, const 
 {
     const struct view_observation *seen = evidence_self(w->in->view, server);
     if (!async_is_unprotected(w->cluster) || !work_reads(w, server) || evidence_is_after(seen, o->age_ms)) return false;
-    if (seen->facts.channels_n != 1 || !relay_log_is_salvaged(&seen->facts.channels[0])) return false;
+    if (seen->facts.channels_n != 1 || !relay_log_is_salvaged_after_restart(&seen->facts.channels[0])) return false;
     MARK(revoke_reads_salvaged);
     return true;
 }
