@@ -166,9 +166,16 @@ static bool was_restarted(const struct work *w, const struct view_channel *ch)
 static bool is_left_salvaging(const struct work *w, uint8_t server)
 {
     const struct view_channel *ch = only_channel(facts_of(w, server));
-    if (!relay_log_is_salvaged(ch)) return false;
+    if (!traits_of(w->cluster)->start_discards_relay_log || !relay_log_is_salvaged(ch)) return false;
     if (ch->received[0] != '\0') MARK(follow_sees_salvage_after_error);
     return stopped_by_plan(w, server) || stopped_awaits_repointing(w, server);
+}
+
+/* True when 'p' has replaced its source as master, after the last reign that it has executed. */
+static bool has_replaced_source(const struct work *w, const struct fsm_plan *p, const struct view_facts *f)
+{
+    if (!fsm_plan_is_promotion(p) || p->state != PLAN_STATE_FINISHED || p->from == FSM_SERVER_NONE) return false;
+    return evidence_channel_from(w->cluster, f, p->from) != NULL && p->epoch > filter_last_reign(f);
 }
 
 /* True when its source was master, and the next one has begun with all that it had received. A comparison with the
@@ -177,9 +184,7 @@ static bool is_received_kept(const struct work *w, const struct view_facts *f)
 {
     bool was_replaced = false;
     FOR_EACH_PLAN(w, p) {
-        if (!fsm_plan_is_promotion(p) || p->state != PLAN_STATE_FINISHED || p->from == FSM_SERVER_NONE) continue;
-        if (evidence_channel_from(w->cluster, f, p->from) == NULL) continue;
-        if (p->epoch <= filter_last_reign(f)) continue; /* That was before it received this. */
+        if (!has_replaced_source(w, p, f)) continue;
         if (!position_contains(w->cluster->flavour, p->target, f->channels[0].received)) return false;
         was_replaced = true;
     }
@@ -396,6 +401,33 @@ static bool has_backlog(const struct fsm_cluster *cluster, const struct view_fac
     return !position_contains(cluster->flavour, f->executed, ch->received);
 }
 
+/* S5: true when the master that 'p' has replaced still has all of 'received', with its own transactions beyond the
+ * target. A rebuilt MariaDB has the same numbers from its successor. */
+static bool keeps_tail(const struct work *w, const struct fsm_plan *p, const char *received)
+{
+    const struct fsm_server *old = &w->cluster->servers[p->from];
+    const char *binlog = facts_of(w, p->from)->binlog;
+    if (old->state != SERVER_QUARANTINED) return false;
+    if (!work_reads(w, p->from) && !work_has_missed_probe(w, p->from)) return false;
+    if (!position_is_own(w->cluster->flavour, binlog, p->target, old->server_id)) return false;
+    return position_contains(w->cluster->flavour, binlog, received);
+}
+
+uint8_t follow_find_source_of_tail(const struct work *w, uint8_t server)
+{
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = only_channel(f);
+    if (!is_returning(w, server) || ch == NULL || ch->applier || ch->sql_errno != 0) return FSM_SERVER_NONE;
+    if (was_restarted(w, ch)) return FSM_SERVER_NONE; /* No position shows what its relay log has. */
+    FOR_EACH_PLAN(w, p) {
+        if (!has_replaced_source(w, p, f)) continue;
+        /* A backlog without a tail is executed: the master may lack the binary logs to send it again. */
+        if (position_contains(w->cluster->flavour, p->target, ch->received)) continue;
+        if (keeps_tail(w, p, ch->received)) return p->from;
+    }
+    return FSM_SERVER_NONE;
+}
+
 /* True when it has transactions that the master lacks, or has at another place: it would not attach, or would diverge
  * (A6). */
 static bool is_diverged(const struct work *w, uint8_t server)
@@ -412,7 +444,8 @@ static bool is_diverged(const struct work *w, uint8_t server)
     if (only_channel(f)->io == VIEW_IO_YES && is_fed_by_former_source(w, server)) {
         return choose_is_errant(w, f->binlog) || errant_is_in(w, f->executed);
     }
-    if (!is_halted(w, f) && !position_contains(flavour, m->binlog, only_channel(f)->received)) return true;
+    bool counts_relay_log = !is_halted(w, f) && follow_find_source_of_tail(w, server) == FSM_SERVER_NONE;
+    if (counts_relay_log && !position_contains(flavour, m->binlog, only_channel(f)->received)) return true;
     return !position_contains(flavour, m->binlog, f->executed) || !position_contains(flavour, f->executed, f->binlog) ||
            choose_is_errant(w, f->executed);
 }
@@ -438,28 +471,14 @@ bool follow_is_hopeless(const struct work *w, uint8_t server)
     return has_error(facts_of(w, server), ch) || (was_restarted(w, ch) && is_certainly_diverged(w, server));
 }
 
-/* A replaced master that runs would send the transactions that its successor lacks. FSM_SERVER_NONE: the replica has
- * no such source. */
-static uint8_t find_quarantined_source(const struct work *w, const struct view_facts *f)
+/* A replaced master that runs would send the transactions that its successor lacks. */
+static bool has_quarantined_source(const struct work *w, const struct view_facts *f)
 {
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (w->cluster->servers[i].state != SERVER_QUARANTINED || !work_reads(w, i)) continue;
-        if (evidence_channel_from(w->cluster, f, i) != NULL) return i;
+        if (evidence_channel_from(w->cluster, f, i) != NULL) return true;
     }
-    return FSM_SERVER_NONE;
-}
-
-uint8_t follow_find_source_of_tail(const struct work *w, uint8_t server)
-{
-    const struct view_facts *f = facts_of(w, server);
-    const struct view_channel *ch = only_channel(f);
-    if (!is_returning(w, server) || ch == NULL || ch->applier || ch->sql_errno != 0) return FSM_SERVER_NONE;
-    if (was_restarted(w, ch)) return FSM_SERVER_NONE; /* No position shows what its relay log has. */
-    if (is_received_kept(w, f)) return FSM_SERVER_NONE; /* The master may lack the binary logs to send that again. */
-    uint8_t source = find_quarantined_source(w, f);
-    if (source == FSM_SERVER_NONE) return FSM_SERVER_NONE;
-    /* S5: the relay log must not be the last copy. */
-    return position_contains(w->cluster->flavour, facts_of(w, source)->binlog, ch->received) ? source : FSM_SERVER_NONE;
+    return false;
 }
 
 /* A8: such a candidate may have answered OK for writes that only its ackers have. */
@@ -521,7 +540,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     if (!ch->gtid && !was_restarted(w, ch) && !is_left_salvaging(w, server) && !is_left_before_salvage(w, server)) {
         return ADVICE(f, "it replicates without GTID: ", ADVICE_CHANGE_TO_GTID, " there");
     }
-    if (stopped_by_hand(w, server) && find_quarantined_source(w, f) != FSM_SERVER_NONE) {
+    if (stopped_by_hand(w, server) && has_quarantined_source(w, f)) {
         return "it was stopped by hand, and a start there would execute transactions of a quarantined server: when it "
                "may resume, run regent maintenance on, then off, for it";
     }

@@ -177,7 +177,8 @@ bool plan_report_events(const struct fsm_cluster *cluster, const struct view *vi
         text_addf(t, "%u scheduled events are ENABLED there as on a master: " EVENTS_ALTER " %s with %s",
                   here->on_n, words_for(f, WORD_DISABLE_ON_REPLICA),
                   ADVICE(f, "sql_log_bin = 0, ", ADVICE_BY_FLAVOUR("before its event_scheduler is switched on",
-                                                                   "while event_scheduler and super_read_only are OFF"),
+                                                                   "in maintenance, with super_read_only and "
+                                                                   "event_scheduler OFF"),
                          ""));
         return true;
     }

@@ -2,6 +2,7 @@
 import time
 
 import pytest
+from fixtures import variant
 from jepsen.nemesis.faults import Stage
 from jepsen.stage.scene import wait_for
 from test_old_master_returns import commit_unanswered
@@ -67,7 +68,8 @@ def test_failover_starts_no_stopped_replica(stage):
 
 
 @pytest.mark.both_in_full
-def test_stopped_replica_does_not_execute_what_it_has_fetched_from_the_old_master(stage):
+@pytest.mark.parametrize("receiver", ["runs", variant("stopped")])
+def test_stopped_replica_does_not_execute_what_it_has_fetched_from_the_old_master(stage, receiver):
     """Its receiver reconnects to that server, whose last transaction cannot be undone."""
     db1, db2, _, db4 = stage.cluster.servers
     db1.sql("CREATE TABLE shop.plain (id INT PRIMARY KEY) ENGINE=MyISAM")
@@ -80,6 +82,8 @@ def test_stopped_replica_does_not_execute_what_it_has_fetched_from_the_old_maste
     log, end = (db1.sql("SHOW BINARY LOGS")[-1][column] for column in ("Log_name", "File_size"))
     wait_for("db4 has fetched it", 30,
              lambda: (db4.slave()["Master_Log_File"], db4.slave()["Read_Master_Log_Pos"]) == (log, end))
+    if receiver == "stopped":
+        db4.sql("STOP SLAVE")
     stage.group.wait_cluster(lambda c: "maintenance on, then off" in c["servers"][3]["reason"], "status advises that")
     stage.group.regent("maintenance", "on", "db4", "--reason", "to start it", seconds=60)
     stage.group.regent("maintenance", "off", "db4", seconds=60)

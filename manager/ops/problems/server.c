@@ -187,7 +187,8 @@ static const char *judge(const struct report_cluster *c, uint8_t server, struct 
     if (alters_events) {
         problem_next(p, "List the events on %s: SELECT DEFINER, EVENT_SCHEMA, EVENT_NAME, STATUS FROM "
                         "information_schema.EVENTS. Then alter each as above, with its own definer: without one it "
-                        "would run as you.", p->subject);
+                        "would run as you. If you have switched event_scheduler off, switch it on at the end.",
+                     p->subject);
     }
     return "attention";
 }
