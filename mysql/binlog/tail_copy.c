@@ -114,9 +114,16 @@ static void note_transaction(struct tail_copy *t, bool is_in_a_row)
     if (is_in_a_row) doubt(t, in_a_row);
 }
 
-/* MariaDB makes up a list of GTIDs when it has passed the transaction before the tail. From 11.4 on it also does so
- * wherever its GTID index lets it begin, and hides the sign of a start. If that is the beginning of a file, the
- * checkpoint that ends the file's header comes next, and no transaction was passed. */
+/* MariaDB makes up a list of GTIDs when it has passed the transaction before the tail. It hides an earlier start,
+ * unless that position is its own gtid_slave_pos, as in a ring. */
+static void note_position(struct tail_copy *t)
+{
+    t->has_position = true;
+    if (t->transactions == 0) t->is_restarted = false;
+}
+
+/* From 11.4 on it also makes up that list wherever its GTID index lets it begin, and hides the sign of a start. If that
+ * is the beginning of a file, the checkpoint that ends the file's header comes next, and no transaction was passed. */
 static void note_checkpoint(struct tail_copy *t)
 {
     if (!t->has_checkpoint && t->transactions == 0) t->has_position = false;
@@ -222,7 +229,9 @@ void tail_copy_add(struct tail_copy *t, const uint8_t *event, size_t size)
     switch (event[TAIL_EVENT_TYPE]) {
     case TAIL_FORMAT: take_format(t, event, size); return;
     case TAIL_COMPRESSED: take_compressed(t, &whole); return;
-    case TAIL_GTID_LIST: t->has_position |= is_artificial; return;
+    case TAIL_GTID_LIST:
+        if (is_artificial) note_position(t);
+        return;
     case TAIL_ROTATE: t->is_rotated |= !is_artificial; return;
     case TAIL_CHECKPOINT: note_checkpoint(t); return;
     case TAIL_ENCRYPTION: case TAIL_PREVIOUS_GTIDS: return;

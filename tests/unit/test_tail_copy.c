@@ -45,11 +45,13 @@ static void a_tail_in_the_file_of_the_transaction_before_it_was_not_answered(voi
     assert_null(doubt_after("FACAGSLC"));  /* With a GTID index, from the beginning of the file, */
     assert_null(doubt_after("FAGSLC"));    /* and from its middle. */
     assert_null(doubt_after("FAGFLCGSLC"));
+    assert_null(doubt_after("SLCAAGSLC")); /* In a ring, where its own transactions have come back to it. */
 }
 
 static void a_tail_that_begins_a_file_may_follow_a_restart(void **state)
 {
-    static const char *const orders[] = {"SLCGSLC", "FLCGCSLC", "FACGSLC", "FACCGSLC", "FCGSLC", "FAGSLCG"};
+    static const char *const orders[] = {"SLCGSLC", "FLCGCSLC", "FACGSLC", "FACCGSLC", "FCGSLC", "FAGSLCG",
+                                         "SLCASLCG", "SLCGAG", "SACG"};
 
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(orders); i++) {
