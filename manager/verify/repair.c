@@ -82,23 +82,6 @@ static bool prepare(struct repair *x)
 
 /* --- one point on both servers --- */
 
-/* A new session would hide from point_unlock() that the locks were lost. */
-static bool ask_under_locks(struct repair *x, struct session *master, const struct text *sql)
-{
-    if (!session_ask(master, sql)) return fail(x, master);
-    return !master->is_fresh || session_fail(master, "the session that held the locks has ended") || fail(x, master);
-}
-
-/* MySQL's JSON is compared and written as text, which has no type for a date, a time or bytes. */
-static bool check_json(struct repair *x, struct session *master)
-{
-    struct text sql = session_sql();
-    if (!table_add_json_test(x->t, &x->scope, &sql)) return true;
-    if (!ask_under_locks(x, master, &sql)) return false;
-    if (text_equal(session_cell(master, 0, 0), "1")) return true;
-    return refuse(x, "its JSON has a date, or another value that text cannot express: rebuild the server");
-}
-
 static bool read_master(struct repair *x)
 {
     struct session *s = &x->run->servers[0].session;
@@ -107,10 +90,11 @@ static bool read_master(struct repair *x)
     if (!table_add_insert(x->t, s, &insert)) return refuse(x, "a row of the master is too large to be fetched");
     struct text sql = session_sql();
     table_add_listing(x->t, &x->scope, &sql);
-    if (!ask_under_locks(x, s, &sql)) return false;
+    if (!session_ask(s, &sql)) return fail(x, s);
+    if (s->is_fresh) return session_fail(s, "the session that held the locks has ended") || fail(x, s);
     json_decref(x->checksums);
     x->checksums = rows_take(s);
-    return check_json(x, s);
+    return true;
 }
 
 /* An idle session is ended, so that a frozen worker does not hold up the applier. */

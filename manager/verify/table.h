@@ -85,8 +85,6 @@ void table_add_checksum(const struct table *t, const struct scope *scope, struct
 void table_add_listing(const struct table *t, const struct scope *scope, struct text *sql);
 /* The tokens of each row, in one cell. */
 void table_add_values(const struct table *t, const struct scope *scope, struct text *sql);
-/* Gives 0 if a JSON value of those rows would be another one when written as text. False: 't' has no such column. */
-bool table_add_json_test(const struct table *t, const struct scope *scope, struct text *sql);
 /* An INSERT of the rows that 's' has read by that statement; nothing for none. False: a row is not whole. */
 bool table_add_insert(const struct table *t, const struct session *s, struct text *sql);
 

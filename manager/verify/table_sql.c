@@ -7,7 +7,10 @@
 
 #include "manager/verify/table.h"
 
-enum { SHOWN_BYTES = 48 }; /* Of one column of a key. */
+enum {
+    SHOWN_BYTES = 48, /* Of one column of a key. */
+    SEARCHED_JSON_BYTES = 65536,
+};
 
 static void add_quoted(struct text *sql, const char *name)
 {
@@ -43,6 +46,17 @@ static void add_token(const struct column *c, bool may_hash, struct text *sql)
     text_addf(sql, "%s%s", around[c->kind][1], hashes ? ", 256)" : ")");
 }
 
+/* MySQL prints a date, a time or bytes inside JSON as a string, and a dump or a repair makes it one. So a checksum also
+ * has the number of strings. Not in a long document: the time of that search grows with its square. */
+static void add_count_of_strings(const struct column *c, struct text *sql)
+{
+    text_add(sql, ", ':', IF(LENGTH(");
+    add_quoted(sql, c->name);
+    text_addf(sql, ") > %d, 0, IFNULL(JSON_LENGTH(JSON_SEARCH(", SEARCHED_JSON_BYTES);
+    add_quoted(sql, c->name);
+    text_add(sql, ", 'all', _utf8mb4'%')), 0))");
+}
+
 /* The columns for a checksum, or else those that are written. The inner CONCAT keeps a number from taking on the type
  * of the 'N'. */
 static void add_row(const struct table *t, bool is_for_checksum, struct text *sql)
@@ -54,6 +68,7 @@ static void add_row(const struct table *t, bool is_for_checksum, struct text *sq
         add_quoted(sql, c->name);
         text_add(sql, "), 'N', CONCAT(");
         add_token(c, is_for_checksum, sql);
+        if (is_for_checksum && c->is_json) add_count_of_strings(c, sql);
         text_add(sql, "))");
     }
     text_add(sql, ")");
@@ -224,24 +239,6 @@ void table_add_values(const struct table *t, const struct scope *scope, struct t
     add_row(t, false, sql);
     add_from(t, scope, sql);
     text_addf(sql, " LIMIT %d", DB_ROWS_MAX + 1);
-}
-
-bool table_add_json_test(const struct table *t, const struct scope *scope, struct text *sql)
-{
-    bool has_json = false;
-    text_add(sql, "SELECT IFNULL(MIN(TRUE");
-    for (const struct column *c = t->columns; c < t->columns + t->columns_n; c++) {
-        if (!c->is_json || c->is_generated) continue;
-        has_json = true;
-        text_add(sql, " AND ");
-        add_quoted(sql, c->name);
-        text_add(sql, " <=> CAST(CAST(");
-        add_quoted(sql, c->name);
-        text_add(sql, " AS CHAR CHARACTER SET utf8mb4) AS JSON)");
-    }
-    text_add(sql, "), 1)");
-    add_from(t, scope, sql);
-    return has_json;
 }
 
 /* A value whose hex exceeds max_allowed_packet is left out by the server, with a warning only. */

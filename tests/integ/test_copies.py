@@ -94,6 +94,15 @@ def test_dump_is_refused_where_it_would_change_rows(scene):
     finish(stage)
 
 
+@pytest.mark.mysql_in_full
+def test_dump_that_has_made_strings_of_dates_in_json_is_not_used(scene):
+    stage = set_up(scene)
+    on_all(stage, "CREATE TABLE shop.t (id INT PRIMARY KEY, j JSON)",
+           "INSERT INTO shop.t VALUES (1, JSON_OBJECT('at', DATE '2020-01-02'))")
+    code, out, err = stage.group.regent(*REBUILD, "--dump", seconds=240, check=False)
+    assert code == 1 and "the copy is not the master's data" in err and "shop.t" in err, out + err
+
+
 @pytest.mark.also_on_8_0
 def test_dump_of_a_replica_under_load_has_all_rows_and_leaves_it_as_it_is(scene):
     stage = set_up(scene, servers_n=4)

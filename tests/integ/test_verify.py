@@ -457,17 +457,19 @@ def test_a_unique_value_in_the_way_stops_the_repair(lab):
 
 
 @pytest.mark.mysql_in_full
-def test_json_that_text_cannot_express_is_not_repaired(lab):
-    """The date would become a string, also in the rows that were right, and no checksum would show that."""
+@pytest.mark.also_on_8_0
+def test_a_date_in_json_is_not_its_string(lab):
+    """Both print alike. A repair writes text, and without a key also the rows that were right."""
     lab.run("CREATE TABLE t (id INT, j JSON)",
-            "INSERT INTO t VALUES (1, JSON_OBJECT('at', DATE '2020-01-02')), (2, NULL)")
+            "INSERT INTO t VALUES (1, JSON_OBJECT('at', DATE '2020-01-02')), (2, NULL)",
+            "INSERT INTO t SELECT 3, CONCAT('[', REPEAT('\"a\",', 200000), '1]')")  # Too long to be searched.
+    assert lab.verify()["state"] == "same"
+    lab.run("DELETE FROM t WHERE id = 3")
     lab.damage(lab.db3, "DELETE FROM t WHERE id = 2")
-    assert "its JSON has a date" in lab.verify("--repair", code=1)["notes"][0]
+    assert "cannot be written exactly" in lab.verify("--repair", code=1)["notes"][0]
     assert lab.db3.value("JSON_TYPE(j->'$.at') FROM lab.t") == "DATE"
-    lab.run("UPDATE t SET j = JSON_OBJECT('price', 19.95) WHERE id = 1")
-    assert lab.verify("--repair")["state"] == "repaired"
-    lab.run("UPDATE t SET id = id + 2")
-    assert rows_of(lab.db3, "t") == rows_of(lab.master, "t")
+    lab.damage(lab.db3, "DELETE FROM t", """INSERT INTO t VALUES (1, '{"at": "2020-01-02"}'), (2, NULL)""")
+    assert found(lab.verify(code=1)) == [("db3", "lab.t", "content", None, None)]
 
 
 def test_differences_that_simple_checksums_miss(lab):
