@@ -247,8 +247,8 @@ static enum fsm_code check_change(struct fsm_apply *a, const struct fsm_cluster 
                               "status shows another master", s->name, cluster->name);
         }
         if (at == FSM_SERVER_NONE) {
-            return FSM_REFUSE(a, FSM_INVALID, "server %s of %s is missing: regent server remove takes it out",
-                              s->name, cluster->name);
+            return FSM_REFUSE(a, FSM_INVALID, "server %s of %s is missing, so nothing of the file is applied: add it "
+                              "there, or take it out by regent server remove", s->name, cluster->name);
         }
         if (s->state == SERVER_MEMBER && !text_equal(s->address, spec->servers[at].address)) {
             return FSM_REFUSE(a, FSM_INVALID, "%s is managed, and keeps its address: regent server move changes it",

@@ -298,8 +298,8 @@ enum fsm_code fsm_apply_server_change(struct fsm_apply *a)
     if (x.cluster == NULL) return FSM_NOT_FOUND;
     if (x.cluster->plan != 0) return fsm_refuse_busy(a, x.cluster);
     if (x.cluster->epoch == 0 && !is_for_sql_node(&x)) {
-        return FSM_REFUSE(a, FSM_INVALID, "%s is not registered yet: correct its file, then regent cluster remove and "
-                                          "regent cluster add", c->cluster);
+        return FSM_REFUSE(a, FSM_INVALID, "%s is not registered yet, and regent status says why. If its file is wrong, "
+                                          "correct it, then regent cluster remove and regent cluster add", c->cluster);
     }
     x.server = fsm_server_find(x.cluster, c->server);
     if (x.server == FSM_SERVER_NONE) {
