@@ -137,3 +137,9 @@ const char *fork_report_rebuild_cause(const struct plan_input *input)
 {
     return fork_find_rebuild_cause(&(struct work){.in = input, .cluster = &input->state->clusters[input->cluster]});
 }
+
+const struct fsm_server *fork_report_unasked(const struct plan_input *input)
+{
+    const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
+    return is_purged(&w) ? link_find_unasked(&w, fsm_site_channel(w.cluster)) : NULL;
+}

@@ -277,6 +277,30 @@ def test_a_standby_is_made_from_empty_hosts(sites: Sites) -> None:
     finish(sites)
 
 
+def purge_logs(server: Any) -> None:
+    def is_purged() -> bool:
+        server.sql("FLUSH LOCAL BINARY LOGS", "DO SLEEP(1.1)", "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY")
+        return len(server.sql("SHOW BINARY LOGS")) == 1
+
+    wait_for("the logs are purged", 60, is_purged)
+
+
+@pytest.mark.mariadb_in_full
+def test_status_names_the_server_that_may_have_the_logs_of_a_standby(sites: Sites) -> None:
+    start(sites)
+    sites.kill("west")
+    sites.write(5)
+    sites.wait_flowing()
+    master, keeper = sites["east"].servers
+    keeper.kill()
+    purge_logs(master)
+    sites.restart("west")
+    sites.group.wait_cluster(lambda c: f"Bring {keeper.name} back" in str(c["problems"]),
+                             "status names it", 240, "west")
+    keeper.start()
+    finish(sites)
+
+
 @pytest.mark.only_in_full
 def test_a_standby_is_rebuilt_when_its_binary_logs_are_purged(sites: Sites) -> None:
     start(sites)
@@ -284,11 +308,7 @@ def test_a_standby_is_rebuilt_when_its_binary_logs_are_purged(sites: Sites) -> N
     sites.write(5)
     sites.wait_flowing()
     for server in sites["east"].servers:
-        def is_purged(server: Any = server) -> bool:
-            server.sql("FLUSH LOCAL BINARY LOGS", "DO SLEEP(1.1)", "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY")
-            return len(server.sql("SHOW BINARY LOGS")) == 1
-
-        wait_for("the logs are purged", 60, is_purged)
+        purge_logs(server)
     sites["west"].backup.start()  # So the head is not the declared one.
     sites.group.wait_cluster(lambda c: c["master"] == "west2", "west fails over", 90, "west")
     sites.restart("west")

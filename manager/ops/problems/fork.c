@@ -24,7 +24,11 @@ static void find_diverged(const struct report_cluster *c, const char *cause, str
         problem_doing(p, "Regent keeps it read-only, and has saved them: regent salvage show %llu.",
                       (unsigned long long)saved->id);
     }
-    if (observed_has_agent(c, c->cluster->master)) {
+    const struct fsm_server *unasked = fork_report_unasked(c->input);
+    if (unasked != NULL) {
+        problem_next(p, "Bring %s back into service: it may have those logs, and %s then follows by itself. If it is "
+                        "lost for good, %s needs a rebuild.", unasked->name, c->cluster->name, c->cluster->name);
+    } else if (observed_has_agent(c, c->cluster->master)) {
         problem_next(p, "Let the agents rebuild all its servers. Their old data is moved aside and kept.");
         problem_offer_on_subject(p, "server rebuild", c->cluster);
     } else {
