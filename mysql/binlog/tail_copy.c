@@ -19,6 +19,7 @@
 enum {
     FORMAT_STARTED = TAIL_EVENT_HEAD + 52, /* In a format event: not 0 in the first file after a start of the server. */
     FLAG_ARTIFICIAL = 0x20,
+    LIST_COUNT_MASK = 0x0fffffff, /* The other bits are flags. */
     GTID_STANDALONE = 1,
     GTID_HAS_GROUP = 2, /* The id of its commit group follows the flags. */
     /* On MariaDB two groups of commits wait in the binary log at most (SS-5). Those queued behind them follow when the
@@ -114,12 +115,28 @@ static void note_transaction(struct tail_copy *t, bool is_in_a_row)
     if (is_in_a_row) doubt(t, in_a_row);
 }
 
-/* MariaDB makes up a list of GTIDs when it has passed the transaction before the tail. It hides an earlier start,
- * unless that position is its own gtid_slave_pos, as in a ring. */
-static void note_position(struct tail_copy *t)
+/* The sum of the server's own sequence numbers in a list of GTIDs. It grows with each transaction that it writes. */
+static uint64_t sum_own(const struct tail_copy *t, const struct tail_event *list)
 {
-    t->has_position = true;
-    if (t->transactions == 0) t->is_restarted = false;
+    struct cursor c = cursor_on(list, 0);
+    uint64_t sum = 0;
+    for (uint64_t n = cursor_take(&c, 4) & LIST_COUNT_MASK; n > 0 && !c.is_bad; n--) {
+        (void)cursor_take(&c, 4); /* The domain. */
+        bool is_own = cursor_take(&c, 4) == t->server_id;
+        uint64_t seq = cursor_take(&c, 8);
+        if (is_own) sum += seq;
+    }
+    return sum;
+}
+
+/* MariaDB makes up a list of GTIDs when it has passed the transaction before the tail, in each domain. It hides an
+ * earlier start, unless that position is its own gtid_slave_pos, as in a ring. Such a start is harmless if the
+ * successor has a write that the server took after it. One of another cluster may have come by another way. */
+static void note_list(struct tail_copy *t, const struct tail_event *list, bool is_artificial)
+{
+    t->has_position |= is_artificial;
+    if (!is_artificial) t->own_before_file = sum_own(t, list);
+    else if (t->transactions == 0 && sum_own(t, list) > t->own_before_file) t->is_restarted = false;
 }
 
 /* From 11.4 on it also makes up that list wherever its GTID index lets it begin, and hides the sign of a start. If that
@@ -229,9 +246,7 @@ void tail_copy_add(struct tail_copy *t, const uint8_t *event, size_t size)
     switch (event[TAIL_EVENT_TYPE]) {
     case TAIL_FORMAT: take_format(t, event, size); return;
     case TAIL_COMPRESSED: take_compressed(t, &whole); return;
-    case TAIL_GTID_LIST:
-        if (is_artificial) note_position(t);
-        return;
+    case TAIL_GTID_LIST: note_list(t, &whole, is_artificial); return;
     case TAIL_ROTATE: t->is_rotated |= !is_artificial; return;
     case TAIL_CHECKPOINT: note_checkpoint(t); return;
     case TAIL_ENCRYPTION: case TAIL_PREVIOUS_GTIDS: return;

@@ -24,6 +24,7 @@ struct tail_copy {
     bool has_position;        /* The server has passed the transaction before the tail. */
     bool has_checkpoint;      /* MariaDB has sent one. */
     bool is_restarted;
+    uint64_t own_before_file; /* MariaDB: the sum of its own sequence numbers where the present file begins. */
     bool is_alone;            /* The last event began a transaction that has one statement, or a BEGIN, next. */
     const char *doubt_before; /* As it was before that transaction. */
     bool is_foreign;          /* Another server wrote the transaction that is being copied. */

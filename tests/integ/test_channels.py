@@ -4,6 +4,7 @@
 """
 import json
 import re
+import threading
 
 import pytest
 
@@ -11,6 +12,7 @@ from checked_api import Api
 from jepsen.stage.managers import Follow, Group
 from jepsen.stage.ring import MESH, RING, TABLE, Ring
 from jepsen.stage.scene import binary, tail, wait_for
+from test_old_master_returns import commit_in_vain
 
 pytestmark = pytest.mark.rings
 
@@ -236,6 +238,32 @@ def test_a_promoted_server_first_fetches_what_its_master_sent_to_the_ring(scene)
     ring.writers["west"].is_paused = False
     ring.restart("west")
     finish(ring)
+
+
+@pytest.mark.mariadb_in_full
+def test_tail_is_undone_although_the_old_master_had_got_its_own_writes_back(scene):
+    """Its gtid_slave_pos is then the position before the tail, from which MariaDB shows the start of its log."""
+    ring = Ring(scene, names=("east", "west"))
+    ring.start()
+    ring.link((("east", "west"), ("west", "east")))
+    old, new = ring["east"].master, ring["east"].backup
+    ring.burst("west", 1)
+    ring.burst("east", 1)
+    ring.wait_equal()
+    wait_for("they have come back", 30, lambda: old.value("@@gtid_slave_pos = @@gtid_binlog_pos"))
+    with ring.group.paused("east"):
+        new.sql("STOP SLAVE IO_THREAD")
+        client = threading.Thread(target=commit_in_vain,
+                                  args=(old.connect(timeout=60), [f"INSERT INTO {TABLE} VALUES ('tail', 1, 0)"]))
+        client.start()
+        wait_for("a commit waits", 10, lambda: int(old.status("Rpl_semi_sync_master_wait_sessions")) > 0)
+        old.kill()
+        client.join()
+        new.sql("START SLAVE IO_THREAD")
+    wait_for("east2 opens", 60, new.is_writable)
+    old.start()
+    ring.group.wait_cluster(lambda c: c["backup"] == old.name, "east1 is back", 60, "east")
+    assert old.value("COUNT(*) FROM regent.undone") == 1 and ring.rows(old) == ring.rows(new)
 
 
 def lose_tail_of_east_with_west(scene):

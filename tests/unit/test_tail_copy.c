@@ -16,19 +16,31 @@ enum { EVENT_SIZE = 100, FORMAT_STARTED = TAIL_EVENT_HEAD + 52, FLAG_ARTIFICIAL 
 
 static struct tail_copy tail;
 
-/* A letter an event: Format, the Started server's format, the List of a file, an Artificial list, Checkpoint, Gtid.
- * The orders in the tests are those of MariaDB 10.11 and 11.8. */
+/* Two GTIDs: of the server itself, whose id is 0, and of another one. */
+static void fill_list(uint8_t *body, char letter)
+{
+    enum { OWN_SEQ = 12, OTHER_ID = 24, OTHER_SEQ = 28 };
+    body[0] = 2;
+    body[OWN_SEQ] = letter == 'A' ? 6 : 5;
+    body[OTHER_ID] = 7;
+    body[OTHER_SEQ] = letter == 'O' ? 9 : 8;
+}
+
+/* A letter an event: Format, the Started server's format, the List of a file, an Artificial list, one in which
+ * only Other servers have advanced, Checkpoint, Gtid. The orders in the tests are those of MariaDB 10.11 and 11.8. */
 static const char *doubt_after(const char *letters)
 {
     static const uint8_t types[] = {['F'] = TAIL_FORMAT,    ['S'] = TAIL_FORMAT,     ['L'] = TAIL_GTID_LIST,
-                                    ['A'] = TAIL_GTID_LIST, ['C'] = TAIL_CHECKPOINT, ['G'] = TAIL_GTID};
+                                    ['A'] = TAIL_GTID_LIST, ['C'] = TAIL_CHECKPOINT, ['G'] = TAIL_GTID,
+                                    ['O'] = TAIL_GTID_LIST};
 
     tail_copy_begin(&tail, false);
     for (const char *letter = letters; *letter != '\0'; letter++) {
         uint8_t event[EVENT_SIZE] = {0};
         event[TAIL_EVENT_TYPE] = types[(uint8_t)*letter];
-        event[TAIL_EVENT_FLAGS] = *letter == 'A' ? FLAG_ARTIFICIAL : 0;
+        event[TAIL_EVENT_FLAGS] = *letter == 'A' || *letter == 'O' ? FLAG_ARTIFICIAL : 0;
         event[TAIL_EVENT_HEAD] = (uint8_t)(tail.transactions + 11); /* The number of a GTID. */
+        if (event[TAIL_EVENT_TYPE] == TAIL_GTID_LIST) fill_list(event + TAIL_EVENT_HEAD, *letter);
         event[FORMAT_STARTED] = *letter == 'S';
         bytes_put_u32(event + TAIL_EVENT_LENGTH, sizeof(event));
         tail_copy_add(&tail, event, sizeof(event));
@@ -45,13 +57,13 @@ static void a_tail_in_the_file_of_the_transaction_before_it_was_not_answered(voi
     assert_null(doubt_after("FACAGSLC"));  /* With a GTID index, from the beginning of the file, */
     assert_null(doubt_after("FAGSLC"));    /* and from its middle. */
     assert_null(doubt_after("FAGFLCGSLC"));
-    assert_null(doubt_after("SLCAAGSLC")); /* In a ring, where its own transactions have come back to it. */
+    assert_null(doubt_after("SLCOAGSLC")); /* In a ring, where its own transactions have come back to it. */
 }
 
 static void a_tail_that_begins_a_file_may_follow_a_restart(void **state)
 {
     static const char *const orders[] = {"SLCGSLC", "FLCGCSLC", "FACGSLC", "FACCGSLC", "FCGSLC", "FAGSLCG",
-                                         "SLCASLCG", "SLCGAG", "SACG"};
+                                         "SLCASLCG", "SLCGAG", "SACG", "SLCOG", "FLCASLCOG"};
 
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(orders); i++) {
