@@ -417,7 +417,8 @@ static enum verb_next point(struct script *s, bool is_acker)
     if (refetches) MARK(verb_refetches_relay_log);
     /* A delayed replica would receive nothing until its delay is over. The plan knows that its source has it all. */
     refetches |= s->run->verb.has_new_password && s->run->verb.may_refetch;
-    refetches |= skips && is_at_source;
+    if (skips && !is_at_source) return script_fail(s, "it has received more since its old source was read");
+    refetches |= skips;
     if (!script_has_all_received(s) && keeps_backlog(s)) MARK(verb_keeps_backlog);
     if (!script_has_all_received(s) && !refetches && !keeps_backlog(s)) {
         const char *awaited = "the SQL thread to execute what was received";

@@ -257,6 +257,19 @@ static void test_relay_log_is_fetched_again_only_if_the_source_has_it(void **sta
     done(&v);
 }
 
+static void test_relay_log_that_is_to_be_skipped_is_never_executed(void **state)
+{
+    (void)state;
+    struct verb v = a_verb(VERB_FOLLOW);
+
+    model.s.channels[0].sql = "No";
+    model.s.channels[0].received = "0-1-105";
+    v.may_refetch = v.skips_relay_log = true;
+    TEXT_COPY(v.target, "0-1-104");
+    assert_non_null(strstr(perform("", &v)->error, "has received more"));
+    assert_null(strstr(model.log, "START SLAVE"));
+}
+
 static void test_stopped_applier_is_started_before_the_receiver_stops(void **state)
 {
     (void)state;
@@ -741,6 +754,7 @@ int main(void)
         T(test_revoke_of_a_server_whose_applier_has_stopped),
         T(test_applier_is_not_started_without_a_receiver),
         T(test_relay_log_is_fetched_again_only_if_the_source_has_it),
+        T(test_relay_log_that_is_to_be_skipped_is_never_executed),
         T(test_stopped_applier_is_started_before_the_receiver_stops),
         T(test_server_with_own_transactions_does_not_attach),
         T(test_rejoin_waits_until_the_master_accepts),
