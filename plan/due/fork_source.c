@@ -77,13 +77,18 @@ static bool is_purged(const struct work *w)
            position_contains(primary->flavour, master->binlog, has);
 }
 
+/* A cause of a rebuild against which no binary log helps; NULL: none. */
+static const char *find_difference(const struct work *w)
+{
+    if (w->cluster->fork.stage == FORK_DIVERGED) return fsm_fork_show_cause(&w->cluster->fork);
+    bool differs = w->cluster->servers[w->cluster->master].doubt.state == DOUBT_DIFFERS;
+    return differs ? "its data differs from that of the primary site" : NULL;
+}
+
 const char *fork_find_rebuild_cause(const struct work *w)
 {
     if (!fsm_site_is_standby(w->cluster) || w->cluster->epoch == 0) return NULL;
-    if (w->cluster->fork.stage == FORK_DIVERGED) return fsm_fork_show_cause(&w->cluster->fork);
-    if (w->cluster->servers[w->cluster->master].doubt.state == DOUBT_DIFFERS) {
-        return "its data differs from that of the primary site";
-    }
+    if (find_difference(w) != NULL) return find_difference(w);
     if (!is_purged(w)) return NULL;
     MARK(standby_lacks_logs_everywhere);
     return "the primary site no longer has the binary logs that it needs";
@@ -141,5 +146,6 @@ const char *fork_report_rebuild_cause(const struct plan_input *input)
 const struct fsm_server *fork_report_unasked(const struct plan_input *input)
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
-    return is_purged(&w) ? link_find_unasked(&w, fsm_site_channel(w.cluster)) : NULL;
+    if (find_difference(&w) != NULL || !is_purged(&w)) return NULL;
+    return link_find_unasked(&w, fsm_site_channel(w.cluster));
 }
