@@ -114,6 +114,9 @@ static const char *judge_open(const struct judged *j)
         return "it is read-only, and may have missed writes of other clusters: make it writable, but keep "
                "applications away until its channels are declared and have caught up";
     }
+    if (j->f->channels_n > 0 && j->f->channels[0].io == VIEW_IO_YES) {
+        return "it is read-only, and receives from another server, which may be the master: correct the declared roles";
+    }
     return "it is read-only: is it the master? Make it writable, or correct the declared roles";
 }
 

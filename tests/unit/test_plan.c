@@ -117,6 +117,7 @@ static bool do_server(struct world_server *s, char **word)
     else if (text_equal(verb, "attaches")) s->never_attaches = false;
     else if (text_equal(verb, "writable")) s->read_only = false;
     else if (text_equal(verb, "read-only")) s->read_only = true;
+    else if (text_equal(verb, "follows")) s->source = server(word[2]), s->receiving = s->applier = true;
     else if (text_equal(verb, "no-channel")) s->source = -1, s->receiving = false;
     else if (text_equal(verb, "unsupported")) s->supported = false;
     else if (text_equal(verb, "login-refused")) s->login_refused = true;
