@@ -518,7 +518,7 @@ static void judge_channel(const struct work *w, struct returning *r)
                                      "they never come, save its data directory and rebuild it", "");
     } else if (is_refused(w, f, p)) {
         hinder(r, RETURNING_COMMAND, "its source refuses it as a replica: that lacks the last transaction of this "
-                                     "server, or has purged what came after it; then it needs a rebuild", "");
+                                     "server, or has purged what came after it, which leaves only a rebuild", "");
     }
 }
 
