@@ -155,7 +155,8 @@ struct verb {
     bool may_refetch; /* FOLLOW: a stopped relay log may be discarded, if 'target', which the source has, covers it.
                          CLEAR: the channel is stopped, and its relay log, which a salvage has too, is discarded.
                          LINK, UNLINK: the relay log may be discarded. */
-    bool skips_relay_log;          /* FOLLOW: a stopped applier is not started on it. With 'may_refetch'. */
+    bool skips_relay_log;          /* FOLLOW, with 'may_refetch': a stopped applier is not started on the old relay log.
+                                      'target' is then what the old source has. */
     bool keeps_backlog;            /* FOLLOW: the new source has all of the relay log, so it need not be executed
                                       first where the server keeps it. */
     bool has_new_password;         /* FOLLOW: a channel that works is set up again, too. */

@@ -52,8 +52,8 @@ static bool has_empty_relay_log(const struct script *s, const struct view_channe
 /* At its end mysqld loses the received position, which is then empty until a receiver is started again. The relay log
  * may hold acknowledged transactions beyond the executed position, so such a server proves nothing (A4).
  * With an empty relay log there is nothing beyond: a FOLLOW or CATCH_UP was interrupted between CHANGE and START. (The
- * transactions that CHANGE discarded were executed: point() ensures that.) An interrupted SALVAGE leaves the position
- * as it was. */
+ * transactions that CHANGE discarded were executed, or another server has them: point() ensures that.) An interrupted
+ * SALVAGE leaves the position as it was. */
 bool maria_has_forgotten(const struct script *s, unsigned c)
 {
     const struct view_channel *channel = &s->facts->channels[c];
