@@ -31,6 +31,7 @@
 #include "model/position.h"
 #include "model/relay_log.h"
 #include "plan/doubt.h"
+#include "plan/due/old_source.h"
 #include "plan/due/repair.h"
 #include "plan/errant.h"
 #include "plan/evidence.h"
@@ -49,11 +50,6 @@ enum {
     AGAIN_MS = 5000,         /* Between two that succeeded; */
     SOURCE_AGAIN_MS = 30000, /* where an operator or a tool keeps switching the semi-sync source on. */
 };
-
-static const struct view_channel *only_channel(const struct view_facts *f)
-{
-    return f->channels_n == 1 ? &f->channels[0] : NULL;
-}
 
 /* --- the master --- */
 
@@ -171,33 +167,13 @@ static bool is_left_salvaging(const struct work *w, uint8_t server)
     return stopped_by_plan(w, server) || stopped_awaits_repointing(w, server);
 }
 
-/* True when 'p' has replaced its source as master, after the last reign that it has executed. */
-static bool has_replaced_source(const struct work *w, const struct fsm_plan *p, const struct view_facts *f)
-{
-    if (!fsm_plan_is_promotion(p) || p->state != PLAN_STATE_FINISHED || p->from == FSM_SERVER_NONE) return false;
-    return evidence_channel_from(w->cluster, f, p->from) != NULL && p->epoch > filter_last_reign(f);
-}
-
-/* True when its source was master, and the next one has begun with all that it had received. A comparison with the
- * master would not do: after a loss MariaDB uses the same numbers again. */
-static bool is_received_kept(const struct work *w, const struct view_facts *f)
-{
-    bool was_replaced = false;
-    FOR_EACH_PLAN(w, p) {
-        if (!has_replaced_source(w, p, f)) continue;
-        if (!position_contains(w->cluster->flavour, p->target, f->channels[0].received)) return false;
-        was_replaced = true;
-    }
-    return was_replaced;
-}
-
 /* True when a plan has switched GTID off to execute its relay log, has ended before it started the applier, and that
  * log is not needed any more. */
 static bool is_left_before_salvage(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     if (!traits_of(w->cluster)->start_discards_relay_log) return false;
-    if (!relay_log_awaits_salvage(only_channel(f)) || !is_received_kept(w, f)) return false;
+    if (!relay_log_awaits_salvage(only_channel(f)) || !old_source_has_left_no_tail(w, f)) return false;
     return stopped_by_plan(w, server) || stopped_awaits_repointing(w, server);
 }
 
@@ -275,123 +251,6 @@ static bool may_pass_refusal(const struct work *w, uint8_t server)
     return attempts_n < allowed_n;
 }
 
-/* True when a finished plan after 'move' has given it a source. */
-static bool was_placed_after(const struct work *w, uint8_t server, const struct fsm_plan *move)
-{
-    FOR_EACH_PLAN(w, p) {
-        if (p->token <= move->token || p->state != PLAN_STATE_FINISHED) continue;
-        if (p->kind == PLAN_FOLLOW ? p->from == server : fsm_plan_moves_master(p) && p->found[server].set) return true;
-    }
-    return false;
-}
-
-/* A plan REOPEN gives a source to its ackers alone. */
-static bool has_only_detached(const struct fsm_plan *p, uint8_t server)
-{
-    if (p->kind != PLAN_REOPEN || fsm_set_has(fsm_plan_ackers(p), server)) return false;
-    MARK(follow_sees_past_reopen);
-    return true;
-}
-
-/* True when its token shows that 'move' or a later plan has given it a source. Some plans keep any source. */
-static bool was_pointed_since(const struct work *w, uint8_t server, const struct fsm_plan *move)
-{
-    uint64_t token = facts_of(w, server)->token;
-    const struct fsm_plan *last = fsm_plan_find(w->in->state, token);
-    if (last == NULL || token < move->token) return token >= move->token;
-    /* A verb stores the token first, and may get no further. */
-    if (last->state != PLAN_STATE_FINISHED) return move->found[server].set || was_placed_after(w, server, move);
-    if (last->kind == PLAN_NEUTRALISE || last->kind == PLAN_TUNE) return false;
-    if (has_only_detached(last, server)) return move->found[server].set || was_placed_after(w, server, move);
-    if (move->kind != PLAN_FAILOVER || move->found[server].set) return true;
-    /* A failover may lose a replica just after it has stored its token, or list it as acker and never reach it. Such an
-     * acker is detached afterwards. */
-    return last != move && last->kind != PLAN_DETACH;
-}
-
-/* A switchover changes the master when step OPEN is committed, also if it fails then. */
-static bool has_moved_master(const struct fsm_plan *p)
-{
-    if (p->state == PLAN_STATE_RUNNING || !fsm_plan_moves_master(p)) return false;
-    return p->state == PLAN_STATE_FINISHED || (p->kind == PLAN_SWITCHOVER && p->step_at[STEP_OPEN].us != 0);
-}
-
-/* True when its source was replaced as master by a plan that did not reach it, and is a member again. */
-static bool follows_returned_master(const struct work *w, uint8_t server)
-{
-    const struct view_facts *f = facts_of(w, server);
-    FOR_EACH_PLAN(w, p) {
-        if (!has_moved_master(p) || p->from >= w->cluster->servers_n || p->from == w->cluster->master) continue;
-        bool is_member = w->cluster->servers[p->from].state == SERVER_MEMBER;
-        if (!is_member || evidence_channel_from(w->cluster, f, p->from) != only_channel(f)) continue;
-        if (was_pointed_since(w, server, p)) continue;
-        if (p->state != PLAN_STATE_FINISHED) MARK(follow_after_failed_switchover);
-        return true;
-    }
-    return false;
-}
-
-/* True when a plan has given it a source since 'move' has failed. */
-static bool was_taken_back(const struct work *w, uint8_t server, const struct fsm_plan *move)
-{
-    const struct fsm_plan *last = fsm_plan_find(w->in->state, facts_of(w, server)->token);
-    if (last == NULL || was_placed_after(w, server, move)) return true;
-    bool may_keep_source = last->kind == PLAN_NEUTRALISE || last->kind == PLAN_TUNE || last->kind == PLAN_DETACH;
-    may_keep_source |= has_only_detached(last, server);
-    return last->state == PLAN_STATE_FINISHED && !may_keep_source && !fsm_plan_moves_master(last);
-}
-
-/* The replica to which a move has pointed it before that move failed: the candidate, or, if it is the candidate, the
- * replica from which it fetched. None: it has another source. That channel works again when that source follows the
- * master, so that its threads do not show the failure. */
-static uint8_t find_source_of_failed_move(const struct work *w, uint8_t server)
-{
-    const struct view_facts *f = facts_of(w, server);
-    FOR_EACH_PLAN(w, p) {
-        if (!fsm_plan_moves_master(p) || p->state == PLAN_STATE_FINISHED || p->state == PLAN_STATE_RUNNING) continue;
-        bool is_candidate = p->to == server;
-        uint8_t source = is_candidate ? p->holder : p->to;
-        enum fsm_step pointing = is_candidate ? STEP_CATCH_UP : STEP_ESTABLISH;
-        if (p->step_at[pointing].us == 0 || f->token < p->token) continue; /* It has not pointed this one. */
-        if (source >= w->cluster->servers_n || source == w->cluster->master) continue;
-        if (evidence_channel_from(w->cluster, f, source) != only_channel(f) || was_taken_back(w, server, p)) continue;
-        if (is_candidate && only_channel(f) != NULL && only_channel(f)->io == VIEW_IO_YES) MARK(follow_leaves_holder);
-        return source;
-    }
-    return FSM_SERVER_NONE;
-}
-
-/* True when it gets the master's writes through a server that was master, or that a failed move has given it, and
- * not by an operator's choice. */
-static bool is_fed_by_former_source(const struct work *w, uint8_t server)
-{
-    if (follows_returned_master(w, server)) return true;
-    uint8_t source = find_source_of_failed_move(w, server);
-    if (source == FSM_SERVER_NONE || w->cluster->servers[source].state != SERVER_MEMBER) return false;
-    if (!work_reads(w, source)) return false; /* Its last reading may be from before it was promoted. */
-    return evidence_feed(w->cluster, facts_of(w, source)) != NULL; /* Until then it may send what the master lacks. */
-}
-
-/* True when its source is a replaced master: a failover ended while the replica still applied, or could not be reached.
- * Also when a failed move has given it that source. Not true for a replica that an operator made receive from another
- * replica. */
-static bool was_passed_over(const struct work *w, uint8_t server)
-{
-    const struct view_facts *f = facts_of(w, server);
-    const struct view_channel *ch = only_channel(f);
-    if (evidence_feed(w->cluster, f) == ch) {
-        /* The old master of a switchover may be the backup now, from which replicas are to receive. */
-        const struct fsm_plan *p = work_find_plan(w, f->token);
-        return p != NULL && fsm_plan_moves_master(p) && ch->io == VIEW_IO_NO &&
-               p->from == w->cluster->backup && evidence_channel_from(w->cluster, f, p->from) == ch;
-    }
-    for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        bool is_source = i != server && evidence_channel_from(w->cluster, f, i) == ch;
-        if (is_source && (ch->io == VIEW_IO_NO || w->cluster->servers[i].state != SERVER_MEMBER)) return true;
-    }
-    return follows_returned_master(w, server) || find_source_of_failed_move(w, server) != FSM_SERVER_NONE;
-}
-
 /* True when it has not executed all that it received from an earlier master. */
 static bool has_backlog(const struct fsm_cluster *cluster, const struct view_facts *f)
 {
@@ -401,31 +260,13 @@ static bool has_backlog(const struct fsm_cluster *cluster, const struct view_fac
     return !position_contains(cluster->flavour, f->executed, ch->received);
 }
 
-/* S5: true when the master that 'p' has replaced still has all of 'received', with its own transactions beyond the
- * target. A rebuilt MariaDB has the same numbers from its successor. */
-static bool keeps_tail(const struct work *w, const struct fsm_plan *p, const char *received)
-{
-    const struct fsm_server *old = &w->cluster->servers[p->from];
-    const char *binlog = facts_of(w, p->from)->binlog;
-    if (old->state != SERVER_QUARANTINED) return false;
-    if (!work_reads(w, p->from) && !work_has_missed_probe(w, p->from)) return false;
-    if (!position_is_own(w->cluster->flavour, binlog, p->target, old->server_id)) return false;
-    return position_contains(w->cluster->flavour, binlog, received);
-}
-
 uint8_t follow_find_source_of_tail(const struct work *w, uint8_t server)
 {
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = only_channel(f);
     if (!is_returning(w, server) || ch == NULL || ch->applier || ch->sql_errno != 0) return FSM_SERVER_NONE;
     if (was_restarted(w, ch)) return FSM_SERVER_NONE; /* No position shows what its relay log has. */
-    FOR_EACH_PLAN(w, p) {
-        if (!has_replaced_source(w, p, f)) continue;
-        /* A backlog without a tail is executed: the master may lack the binary logs to send it again. */
-        if (position_contains(w->cluster->flavour, p->target, ch->received)) continue;
-        if (keeps_tail(w, p, ch->received)) return p->from;
-    }
-    return FSM_SERVER_NONE;
+    return old_source_find_with_tail(w, f);
 }
 
 /* True when it has transactions that the master lacks, or has at another place: it would not attach, or would diverge
@@ -441,7 +282,7 @@ static bool is_diverged(const struct work *w, uint8_t server)
     /* A replica that still receives may be ahead of an older reading of the master. */
     bool may_receive = has_old_address(w, f) || is_returning(w, server);
     if (may_receive && only_channel(f)->io == VIEW_IO_YES) return choose_is_errant(w, f->binlog);
-    if (only_channel(f)->io == VIEW_IO_YES && is_fed_by_former_source(w, server)) {
+    if (only_channel(f)->io == VIEW_IO_YES && old_source_feeds(w, server)) {
         return choose_is_errant(w, f->binlog) || errant_is_in(w, f->executed);
     }
     bool counts_relay_log = !is_halted(w, f) && follow_find_source_of_tail(w, server) == FSM_SERVER_NONE;
@@ -529,7 +370,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     if (ring_replica_has_lost_tail(w, server)) return RING_LOST_TAIL;
     const char *by_hand = advise_start(f);
     /* A former master may lack the binary logs that the present one has. */
-    bool has_wrong_source = ch->sql_errno == 0 && is_fed_by_former_source(w, server);
+    bool has_wrong_source = ch->sql_errno == 0 && old_source_feeds(w, server);
     if (has_error(f, ch) && !has_wrong_source && !may_pass_refusal(w, server)) {
         return ADVICE(f, "it stopped on an error: correct its cause, then ", ADVICE_START, " there");
     }
@@ -546,7 +387,7 @@ static const char *refusal(const struct work *w, uint8_t server)
     }
     if (stopped_by_hand(w, server)) return by_hand;
     bool is_ours_to_start = was_restarted(w, ch) || stopped_by_plan(w, server) || has_given_up(ch) ||
-                            is_held_up(w, f) || was_passed_over(w, server) || is_locked_out(w, server, f) ||
+                            is_held_up(w, f) || old_source_remains(w, server) || is_locked_out(w, server, f) ||
                             has_old_address(w, f) || is_returning(w, server) || stopped_awaits_repointing(w, server) ||
                             may_pass_refusal(w, server);
     if (!is_ours_to_start && ch->io != VIEW_IO_NO) {
@@ -651,7 +492,7 @@ static bool awaits_applier(const struct work *w, uint8_t server)
     /* Nor does that of a delayed replica, until the plan has stopped its receiver. */
     if (f->channels[0].delay_s > 0 && f->channels[0].io == VIEW_IO_YES) return false;
     /* Nor while a former master, now a replica, passes new writes on. */
-    if (f->channels[0].io == VIEW_IO_YES && f->channels[0].applier && is_fed_by_former_source(w, server)) {
+    if (f->channels[0].io == VIEW_IO_YES && f->channels[0].applier && old_source_feeds(w, server)) {
         MARK(follow_ends_endless_backlog);
         return false;
     }
@@ -719,12 +560,12 @@ static const char *find_cause(const struct work *w, uint8_t server, const char *
         *text = "it stopped acknowledging commits while its SQL thread was stopped, and that runs again";
         return "applier-started";
     }
-    if (ch->io != VIEW_IO_NO && find_source_of_failed_move(w, server) != FSM_SERVER_NONE) {
+    if (ch->io != VIEW_IO_NO && old_source_find_of_failed_move(w, server) != FSM_SERVER_NONE) {
         if (facts_of(w, server)->has_resumed) MARK(follow_leaves_failed_candidate);
         *text = "set to another replica by a plan that did not succeed";
         return "replica-left";
     }
-    if (was_passed_over(w, server)) {
+    if (old_source_remains(w, server)) {
         if (last != NULL && last->kind == PLAN_DETACH && ch->io != VIEW_IO_NO) MARK(follow_detached_unreached);
         if (last != NULL && last->kind == PLAN_FAILOVER && ch->io == VIEW_IO_YES) MARK(follow_only_got_token);
         if (last != NULL && last->kind == PLAN_FOLLOW && facts_of(w, server)->has_resumed) MARK(follow_after_own_token);
