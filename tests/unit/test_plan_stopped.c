@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "fsm/version.h"
+#include "plan/due/repair.h"
 #include "plan/maintenance.h"
 #include "plan/rules/stopped.h"
 #include "plan_world.h"
@@ -579,6 +580,61 @@ static void only_its_name_hands_it_back(void **state)
     assert_true(s->applier);
 }
 
+/* The applier of db3 is stopped. The old master db1 runs again, and db3 has received the three transactions of its
+ * tail. Returns the leader's own reading of the servers. */
+static struct view_observation *receive_tail(void)
+{
+    begin_with_stop(DB3, 2000);
+    write_and_kill_master();
+    world_run(w, 10000);
+    assert_one_failover();
+    world_cluster(w)->paused = true; /* So that db1 stays as it is. */
+    world_write(&w->servers[DB1], 3);
+    world_restart(&w->servers[DB1]);
+    world_run(w, 3000);
+    assert_int_equal(w->servers[DB3].received, w->servers[DB1].executed);
+    world_cluster(w)->servers[DB3].window.phase = WINDOW_RETURNING;
+    return w->view->managers[w->view->self].servers;
+}
+
+static bool discards_relay_log(void)
+{
+    const struct plan_input in = {.state = w->state, .view = w->view};
+    uint8_t old = follow_find_source_of_tail(&(struct work){.in = &in, .cluster = world_cluster(w)}, DB3);
+    assert_true(old == DB1 || old == FSM_SERVER_NONE);
+    return old == DB1;
+}
+
+static void a_tail_is_discarded_only_while_its_master_has_all_of_it(void **state)
+{
+    (void)state;
+    struct view_observation *old = &receive_tail()[DB1];
+    uint64_t end = w->servers[DB1].executed;
+    assert_true(discards_relay_log());
+
+    world_position_of(old->facts.binlog, end - 1, DB1 + 1); /* A crash has cut its binary log. */
+    assert_false(discards_relay_log());
+    world_position_of(old->facts.binlog, end + 5, DB2 + 1); /* Rebuilt: these numbers are its successor's. */
+    assert_false(discards_relay_log());
+    world_position_of(old->facts.binlog, end, DB1 + 1);
+    assert_true(discards_relay_log());
+
+    world_cluster(w)->servers[DB1].state = SERVER_MEMBER;
+    assert_false(discards_relay_log());
+    world_cluster(w)->servers[DB1].state = SERVER_QUARANTINED;
+    world_fail(old, VIEW_REFUSED, 60000, 3); /* Its disk may be lost. */
+    assert_false(discards_relay_log());
+}
+
+static void a_backlog_without_a_tail_is_not_discarded(void **state)
+{
+    (void)state;
+    struct view_facts *f = &receive_tail()[DB3].facts;
+    world_position(f->channels[0].received, w->servers[DB1].executed - 3);
+    assert_string_not_equal(f->channels[0].received, f->executed);
+    assert_false(discards_relay_log());
+}
+
 static void maintenance_waits_for_the_record(void **state)
 {
     (void)state;
@@ -651,6 +707,7 @@ int main(void)
         T(a_switchover_explains_no_restart_after_its_end),
         T(nor_does_it_bring_back_a_switchover_that_was_aborted_long_ago),
         T(a_failed_discard_explains_a_stop_with_a_backlog),
+        T(a_tail_is_discarded_only_while_its_master_has_all_of_it), T(a_backlog_without_a_tail_is_not_discarded),
         T(a_failed_failover_explains_a_stop_after_its_record_is_gone),
     };
     return cmocka_run_group_tests_name("plan_stopped", tests, NULL, NULL);
