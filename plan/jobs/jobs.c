@@ -13,6 +13,7 @@
 #include "fsm/salvage.h"
 #include "fsm/version.h"
 #include "lib/base/mark.h"
+#include "plan/backups.h"
 #include "plan/broken.h"
 #include "plan/due/repair.h"
 #include "plan/due/returning.h"
@@ -205,9 +206,15 @@ static void end_as_reported(struct work *w, uint8_t server, const struct host_re
 {
     const struct fsm_server *s = &w->cluster->servers[server];
     bool has_new_data = s->job.kind == JOB_REBUILD && s->job.step == JOB_STEP_CLEAN;
+    const struct host_report *archiver = s->job.kind == JOB_BACKUP && !r->is_final ? backups_archiver(w->in) : NULL;
     char why[FSM_TEXT_SIZE];
-    TEXT_FORMAT(why, "%s%s", has_new_data ? "it has the new data, and the old data stays until you delete it: " : "",
-                r->text);
+    struct text t = TEXT_ON(why);
+    if (has_new_data) text_add(&t, "it has the new data, and the old data stays until you delete it: ");
+    text_add(&t, r->text);
+    /* A backup waits for the archive, and only the agent that archives knows why that stands still. */
+    if (archiver != NULL && archiver->archive.problem[0] != '\0') {
+        text_addf(&t, "; the binary log is not archived: %s", archiver->archive.problem);
+    }
     end(w, server, PLAN_STATE_FAILED, why);
     if (r->is_final || has_new_data) w->update->command.u.job.flags = JOB_IS_FINAL;
 }

@@ -13,6 +13,7 @@ enum {
     LISTED_MS = 60000,     /* From the end of a backup until the summary has it, at most. */
     FIRST_PAUSE_MS = 2000, /* After a failure; then it doubles, */
     DOUBLINGS_MAX = 11,    /* up to about an hour. */
+    REFUSAL_DOUBLINGS = 5, /* After an agent's refusal it begins at about a minute. */
     CANCELLED_MS = 3600000,
     /* The backup master is taken only after each replica has failed twice. */
     COST_OF_BUSY = 1,
@@ -154,7 +155,9 @@ static const char *find_pause(const struct work *w)
         return "an operator has cancelled a backup within the last hour";
     }
     if (last->job.state != PLAN_STATE_FAILED) return NULL;
-    uint32_t doublings = last->job.failures_n - 1 < DOUBLINGS_MAX ? last->job.failures_n - 1 : DOUBLINGS_MAX;
+    /* The cause of a refusal lasts until an operator corrects it, and each try keeps a server from being a donor. */
+    uint32_t doublings = last->job.failures_n - 1 + ((last->job.flags & JOB_IS_FINAL) != 0 ? REFUSAL_DOUBLINGS : 0);
+    if (doublings > DOUBLINGS_MAX) doublings = DOUBLINGS_MAX;
     return since_ms < (int64_t)FIRST_PAUSE_MS << doublings ? "the last try has failed" : NULL;
 }
 

@@ -177,6 +177,34 @@ static void the_backup_master_steps_in_after_two_failures(void **state)
     assert_int_equal(after(INT64_C(24) * HOUR_MS), DB3);
 }
 
+static void a_refusal_is_reported_at_once_and_tried_again_late(void **state)
+{
+    (void)state;
+    hosts[DB3].report.is_final = hosts[DB2].report.is_final = true;
+    assert_int_equal(after(0), DB3);
+    report(DB3, PLAN_STATE_FAILED);
+    assert_string_equal(problems(), "backup_failed");
+    assert_int_equal(after(63999), FSM_SERVER_NONE);
+    uint8_t server = after(1);
+    assert_int_equal(server, DB3);
+    for (unsigned i = 0; i < 20; i++) { /* The longest pause is that of any failure. */
+        report(server, PLAN_STATE_FAILED);
+        assert_int_equal(after(63999), FSM_SERVER_NONE);
+        server = after(70 * 60000 - 63999);
+        assert_int_not_equal(server, FSM_SERVER_NONE);
+    }
+}
+
+static void a_failure_names_what_stops_the_archive(void **state)
+{
+    (void)state;
+    assert_int_equal(ask(JOB_ACT_BEGIN, "db3"), FSM_OK);
+    (void)TEXT_COPY(archive->problem, "the store is full");
+    (void)TEXT_COPY(hosts[DB3].report.text, "the archive is behind");
+    report(DB3, PLAN_STATE_FAILED);
+    assert_string_equal(job_of(DB3)->text, "the archive is behind; the binary log is not archived: the store is full");
+}
+
 static void after_an_upgrade_only_an_upgraded_server_takes_one_at_once(void **state)
 {
     (void)state;
@@ -410,6 +438,8 @@ int main(void)
         TEST(a_summary_that_is_late_makes_no_further_one_due),
         TEST(a_gap_asks_for_one_even_without_a_schedule),
         TEST(the_backup_master_steps_in_after_two_failures),
+        TEST(a_refusal_is_reported_at_once_and_tried_again_late),
+        TEST(a_failure_names_what_stops_the_archive),
         TEST(after_an_upgrade_only_an_upgraded_server_takes_one_at_once),
         TEST(a_new_one_is_proven_at_once_when_no_proven_one_counts),
         TEST(a_proof_waits_for_a_host_of_its_version),

@@ -100,11 +100,13 @@ static bool find_future_dates(const struct report_cluster *c, const struct host_
     return true;
 }
 
-/* A single failure is no problem: a switchover may cause one. */
+/* A single failure is no problem, since a switchover may cause one. An agent's refusal of a scheduled backup is. */
 static const struct fsm_server *find_failing(const struct fsm_cluster *cluster, const struct host_archive *a)
 {
     for (const struct fsm_server *s = cluster->servers; s < cluster->servers + cluster->servers_n; s++) {
-        if (s->job.kind == JOB_BACKUP && s->job.failures_n > 1 && s->job.changed.us > a->backed_up.us) return s;
+        if (s->job.kind != JOB_BACKUP || s->job.changed.us <= a->backed_up.us) continue;
+        bool was_refused = (s->job.flags & (JOB_IS_FINAL | JOB_BY_OPERATOR)) == JOB_IS_FINAL;
+        if (s->job.failures_n > (was_refused ? 0 : 1)) return s;
     }
     return NULL;
 }
@@ -114,7 +116,9 @@ static bool find_missing_backup(const struct report_cluster *c, const struct hos
     const struct fsm_server *s = find_failing(c->cluster, a);
     bool is_on_its_way = backups_is_on_its_way(c->input);
     long long age_s = since_s(c, a->backed_up), every_s = c->cluster->backup_every_s;
-    if (s != NULL) {
+    if (s != NULL && s->job.failures_n == 1) {
+        problem_is(p, PROBLEM_BACKUP_FAILED, "The backup on %s has failed: %s.", s->name, s->job.text);
+    } else if (s != NULL) {
         problem_is(p, PROBLEM_BACKUP_FAILED, "The backup on %s has failed %u times: %s.", s->name, s->job.failures_n,
                    fsm_job_runs(&s->job) ? "see regent events" : s->job.text);
     } else if (a->backed_up.us == 0) {
