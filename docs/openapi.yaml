@@ -2249,6 +2249,29 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/agents"}}
         default: {$ref: "#/components/responses/failure"}
+  /v1/agent/forget:
+    post:
+      operationId: agent_forget
+      x-role: operator
+      summary: "stop warning of an agent that you have removed"
+      parameters: [{$ref: "#/components/parameters/key"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [cluster, server]
+              properties:
+                cluster: {type: string, minLength: 1, maxLength: 63, description: "the name of the cluster"}
+                server: {type: string, minLength: 1, maxLength: 63, description: "the name of the server"}
+      responses:
+        "200":
+          description: Done.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/receipt"}}
+        default: {$ref: "#/components/responses/failure"}
   /v1/backup/take:
     post:
       operationId: backup_take

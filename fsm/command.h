@@ -217,9 +217,11 @@ struct fsm_cmd_options {
 };
 
 /* CONFIRM: the agent has read the server's unit, as an operator does for CLUSTER_CONFIRM.
- * VIP, NO_VIP: whether the agents of its cluster report a virtual IP. Since version 3. */
-#define FSM_JOB_ACTS(X) \
-    X(BEGIN, begin) X(ADVANCE, advance) X(END, end) X(CONFIRM, confirm) X(VIP, vip) X(NO_VIP, no_vip)
+ * VIP, NO_VIP: whether the agents of its cluster report a virtual IP. KNOW, FORGET: set fsm_server.agent. These four
+ * since version 3. */
+#define FSM_JOB_ACTS(X)                                                                                               \
+    X(BEGIN, begin) X(ADVANCE, advance) X(END, end) X(CONFIRM, confirm) X(VIP, vip) X(NO_VIP, no_vip)                 \
+    X(KNOW, know) X(FORGET, forget)
 #define FSM_ENUM_ITEM_fsm_job_act(id, text) JOB_ACT_##id,
 FSM_ENUM(fsm_job_act, FSM_JOB_ACTS);
 

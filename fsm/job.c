@@ -440,6 +440,10 @@ enum fsm_code fsm_apply_job(struct fsm_apply *a)
         x.cluster->has_vip = c->act == JOB_ACT_VIP;
         return FSM_OK;
     }
+    if (c->act == JOB_ACT_KNOW || c->act == JOB_ACT_FORGET) {
+        x.cluster->servers[x.server].agent = c->act == JOB_ACT_KNOW ? AGENT_KNOWN : AGENT_FORGOTTEN;
+        return FSM_OK;
+    }
     if (c->act != JOB_ACT_ADVANCE && c->act != JOB_ACT_END) return FSM_REFUSE(a, FSM_INVALID, "no such change");
     bool is_cancel = c->act == JOB_ACT_END && c->state == PLAN_STATE_ABORTED;
     bool ends_retries = is_cancel && a->state->version >= 3 && fsm_job_is_unfinished_rebuild(x.job);

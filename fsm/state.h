@@ -148,6 +148,12 @@ FSM_ENUM(fsm_thread, FSM_THREADS);
 #define FSM_ENUM_ITEM_fsm_promotion(id, text) PROMOTION_##id,
 FSM_ENUM(fsm_promotion, FSM_PROMOTIONS);
 
+/* What the group knows of a server's agent; none: it has never reported. FORGOTTEN: an operator has said that it is
+ * gone for good. Since version 3. */
+#define FSM_AGENTS(X) X(KNOWN, known) X(FORGOTTEN, forgotten)
+#define FSM_ENUM_ITEM_fsm_agent(id, text) AGENT_##id,
+FSM_ENUM(fsm_agent, FSM_AGENTS);
+
 struct fsm_server {
     char name[FSM_NAME_SIZE];
     char address[FSM_ADDRESS_SIZE]; /* host:port, as declared. */
@@ -168,6 +174,7 @@ struct fsm_server {
     uint32_t leaving;               /* FSM_LEAVE_*; 0: it stays. Since version 2. */
     enum fsm_thread stopped;        /* What an operator has stopped (fsm/stopped.c). Since version 3. */
     enum fsm_roll_step roll_step;   /* In the last rolling restart. Since version 3. */
+    enum fsm_agent agent;           /* So a new leader misses an agent that has died. Since version 3. */
     char uuid[FSM_UUID_SIZE];       /* MySQL's server_uuid, once its cluster has a channel. Since version 2. */
 #define SETTING(type, member, ...) typeof(type) member;
 #include "fsm/server_settings.h"

@@ -59,6 +59,7 @@ static uint32_t begin_needs(const struct fsm_cmd_plan_begin *begin)
 static uint32_t job_needs(const struct fsm_cmd_job *job)
 {
     if (job->act == JOB_ACT_VIP || job->act == JOB_ACT_NO_VIP) return FSM_VERSION_VIP;
+    if (job->act == JOB_ACT_KNOW || job->act == JOB_ACT_FORGET) return FSM_VERSION_AGENTS;
     return job->kind > JOB_BACKUP || job->flags > JOB_FLAGS_OF_VERSION_2 ? FSM_VERSION_BACKUPS : FSM_VERSION_FIRST;
 }
 

@@ -27,7 +27,7 @@ enum {
 
 struct agent {
     struct agents *owner;
-    struct stream *stream; /* NULL: closed. Its last report stays while its server is declared. */
+    struct stream *stream; /* NULL: closed. Its last report stays until it is forgotten, or its server removed. */
     uint64_t number;       /* Of the last report; 0: there was none. */
     bool is_due;           /* That report is not answered yet. */
     bool has_readers, takes_renewals;
@@ -470,7 +470,8 @@ static bool is_kept(const struct agent *agent, bool leads)
 {
     if (agent->stream) return true;
     const struct fsm_cluster *c = fsm_cluster_find(state_of(agent->owner), agent->view.report.cluster);
-    return leads && agent->number != 0 && c && fsm_server_find(c, agent->view.report.server) != FSM_SERVER_NONE;
+    uint8_t server = leads && agent->number != 0 && c ? fsm_server_find(c, agent->view.report.server) : FSM_SERVER_NONE;
+    return server != FSM_SERVER_NONE && c->servers[server].agent != AGENT_FORGOTTEN;
 }
 
 static void mark_lists(struct agents *a)

@@ -529,6 +529,10 @@ COMMAND(PLAIN, "server cancel", "CLUSTER SERVER", "end the running job of a serv
 READ(AGENT_LIST, 39, OP_ANY_CLUSTER | OP_FRESH, answer_agent_list)
 COMMAND(SHOW(render_agents), "agent list", "[CLUSTER]", "list the agents: mysqld, disk, clock, job, problems", "",
         .op = CLIENT_AGENT_LIST, .role = USER_VIEWER, .takes = {P_CLUSTER}, .schema = "agents", .example = "shop")
+COMMAND(PLAIN, "agent forget", "CLUSTER SERVER", "stop warning of an agent that you have removed",
+        "Refused (exit code 5) while that agent is connected.",
+        .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER},
+        .sets = {SET(job.act, JOB_ACT_FORGET)}, .example = "shop db3")
 
 COMMAND(RUN(run_backup_take), "backup take", "CLUSTER [SERVER]", "back up a replica, or else the backup master",
         "The backup goes to the cluster's store. Without one it stays on that host, in its agent's backup_dir.",

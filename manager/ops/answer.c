@@ -675,7 +675,6 @@ SAYS(say_switchover, "switchover of %s began: plan %" PRIu64, r->cluster, result
 SAYS(say_adoption, "accepting the promotion in %s began: plan %" PRIu64, r->cluster, result->value)
 SAYS(say_rejoin, "rejoin of %s began: plan %" PRIu64, r->server, result->value)
 SAYS(say_relink, "%s reconnects: plan %" PRIu64, r->server, result->value)
-SAYS(say_job, "job %" PRIu64 " %s", result->value, r->job.act == JOB_ACT_END ? "is cancelled" : "began")
 SAYS(say_rolling, "the managers restart %s, also if this command is interrupted", r->cluster)
 SAYS(say_verifying, "verification %" PRIu64 " began", result->value)
 SAYS(say_verify_cancelled, "verification %" PRIu64 " is cancelled", result->value)
@@ -689,6 +688,14 @@ SAYS(say_channels_set, "the channels are declared")
 SAYS(say_channel_removed, "channel %s is being removed", r->server)
 SAYS(say_healed, "%s is lost to its ring, which closes around it", r->cluster)
 SAYS(say_returning, "%s returns to its ring", r->cluster)
+
+void say_job(const struct answer_world *w, const struct client_request *r, const struct fsm_result *result,
+             struct client_answer *a)
+{
+    (void)w;
+    if (r->job.act == JOB_ACT_FORGET) say(a, CLIENT_OK, "%s is managed without an agent, until one reports", r->server);
+    else say(a, CLIENT_OK, "job %" PRIu64 " %s", result->value, r->job.act == JOB_ACT_END ? "is cancelled" : "began");
+}
 
 void answer_add_units(const struct fsm_cluster *c, const char *between, struct client_answer *a)
 {

@@ -129,7 +129,7 @@ enum answer_kind answer_job(const struct answer_world *w, const struct client_re
     struct fsm_cmd_job *job = &command->u.job;
     struct client_request read = *r;
     struct plan_input input;
-    if (r->job.act != JOB_ACT_BEGIN && r->job.act != JOB_ACT_END)
+    if (r->job.act != JOB_ACT_BEGIN && r->job.act != JOB_ACT_END && r->job.act != JOB_ACT_FORGET)
         return say(a, CLIENT_FAILED, "only the leader advances a job");
     bool needs_source = r->job.kind == JOB_REBUILD || r->job.kind == JOB_BACKUP || r->job.kind == JOB_PROVE;
     bool judges_servers = r->job.act == JOB_ACT_BEGIN && needs_source;

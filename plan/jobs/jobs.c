@@ -186,7 +186,7 @@ static const char *find_obstacle(const struct work *w, uint8_t server)
         if (fsm_is_forked(w->cluster) && w->cluster->epoch != 0) return "its donor has to be checked first";
     }
     if (job->kind == JOB_START || (job->kind == JOB_REBUILD && job->step > JOB_STEP_SWAP)) return NULL;
-    if (is_wanted && job->kind != JOB_REBUILD) return "a new master needs it";
+    if (is_wanted && job->kind != JOB_REBUILD) return "a change of master needs that server";
     if (holds_up_move(w, server)) return "its locks could hold up the change of master";
     if (holds_up_semi_sync(w, server)) return "its locks could keep it from becoming a semi-sync replica";
     /* A server is not started while it has a job. CLONE would wait five minutes for its donor, and the upload of a
@@ -211,7 +211,7 @@ static void end_as_reported(struct work *w, uint8_t server, const struct host_re
     struct text t = TEXT_ON(why);
     if (has_new_data) text_add(&t, "it has the new data, and the old data stays until you delete it: ");
     text_add(&t, r->text);
-    /* A backup waits for the archive, and only the agent that archives knows why that stands still. */
+    /* A backup waits for the archive, and only the agent that archives knows why that has stalled. */
     if (archiver != NULL && archiver->archive.problem[0] != '\0') {
         text_addf(&t, "; the binary log is not archived: %s", archiver->archive.problem);
     }
@@ -376,6 +376,16 @@ static void note_vip(struct work *w)
     (void)jobs_propose(w, c->master, is_reported ? JOB_ACT_VIP : JOB_ACT_NO_VIP);
 }
 
+/* A leader hears only the agents that run, so it would not miss one that has died under an earlier leader. */
+static void note_agents(struct work *w)
+{
+    if (w->in->state->version < FSM_VERSION_AGENTS || w->plan != NULL) return;
+    for (uint8_t i = 0; i < w->cluster->servers_n && !w->update->propose; i++) {
+        if (w->cluster->servers[i].agent == AGENT_KNOWN || jobs_agent(w, i) == NULL) continue;
+        (void)jobs_propose(w, i, JOB_ACT_KNOW);
+    }
+}
+
 bool jobs_are_used(const struct plan_input *input)
 {
     const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
@@ -396,6 +406,7 @@ void jobs_step(const struct plan_input *input, struct plan_update *update)
     }
     if (input->may_act && !update->propose) backup_begin(&w);
     if (input->may_act && !update->propose) note_vip(&w);
+    if (input->may_act && !update->propose) note_agents(&w);
 }
 
 void jobs_step_broken(const struct plan_input *input, struct plan_update *update)

@@ -4,6 +4,7 @@
 #include "model/advice.h"
 #include "plan/due/returning.h"
 #include "plan/evidence.h"
+#include "plan/host_times.h"
 #include "plan/privileged.h"
 #include "plan/temporary.h"
 
@@ -96,6 +97,9 @@ enum fsm_code jobs_judge(const struct plan_input *input, bool anyway, struct fsm
     job->flags = (job->flags & (JOB_DISCARDS | JOB_BY_DUMP | JOB_REMOVES)) | JOB_BY_OPERATOR;
     job->state = job->act == JOB_ACT_END ? PLAN_STATE_ABORTED : fsm_plan_state_none;
     const char *problem = job->act == JOB_ACT_BEGIN ? judge_begin(&w, server, anyway, job) : NULL;
+    if (job->act == JOB_ACT_FORGET && input->hosts[server] != NULL && input->hosts[server]->is_connected) {
+        problem = "its agent is connected: stop and disable regent-agent on its host first";
+    }
     struct text text = TEXT_ON(job->text);
     text_add(&text, "by an operator");
     if (job->kind == JOB_REBUILD) text_addf(&text, "; the data comes from %s%s", job->peer, job->backup);
@@ -163,19 +167,30 @@ static bool report_rebuild(const struct work *w, uint8_t server, struct text *t)
     return false;
 }
 
+static void report_silence(const struct fsm_cluster *cluster, uint8_t server, int64_t silent_ms, struct text *t)
+{
+    const struct fsm_server *s = &cluster->servers[server];
+    text_addf(t, "its agent has not reported for %lld s, so it is neither restarted nor rebuilt: check regent-agent "
+                 "and its log on its host", (long long)(silent_ms / 1000));
+    if (s->agent == AGENT_KNOWN) text_addf(t, " (if it is gone: regent agent forget %s %s)", cluster->name, s->name);
+    text_add(t, "\n");
+}
+
 void jobs_find_problems(const struct plan_input *input, uint8_t server, struct plan_update *scratch,
                         struct jobs_problems *out)
 {
     *out = (struct jobs_problems){0};
     struct text lines = TEXT_ON(out->host), *t = &lines, rebuild = TEXT_ON(out->rebuild);
     const struct host_view *host = input->hosts[server];
+    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
+    bool is_missed = cluster->servers[server].agent == AGENT_KNOWN && input->led_ms > HOST_SEARCH_MS;
+    if (host == NULL && is_missed) report_silence(cluster, server, input->led_ms, t);
     if (host == NULL) return;
     const struct work w = jobs_work(input, scratch);
     if (jobs_agent_problem(&w, server) != NULL) {
         text_addf(t, "%s\n", jobs_agent_problem(&w, server));
     } else if (jobs_agent(&w, server) == NULL) {
-        text_addf(t, "its agent has not reported for %lld s, so it is neither restarted nor rebuilt: check "
-                     "regent-agent on its host\n", (long long)(host->age_ms / 1000));
+        report_silence(cluster, server, host->age_ms, t);
     } else if (host->report.package_problem[0] != '\0') {
         text_addf(t, "%s\n", host->report.package_problem);
         report_gauges(host, out, t);

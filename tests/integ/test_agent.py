@@ -332,6 +332,33 @@ def test_server_that_does_not_start_is_rebuilt(scene):
 
 
 @pytest.mark.only_in_full
+def test_new_leader_misses_a_dead_agent_until_it_is_forgotten(scene):
+    stage = Stage(scene, servers_n=2)
+    stage.set_up()
+    agents = stage.add_agents()
+    group = stage.group
+
+    def warns():
+        return "regent agent forget shop db2" in group.regent("status", check=False)[1]
+
+    code, _, error = group.regent("agent", "forget", "shop", "db2", check=False)
+    assert code == 5 and "is connected" in error
+    agents["db2"].stop()
+    wait_for("status warns of the agent", 60, warns)
+    regent(stage, "member", "transfer")
+    wait_for("the new leader warns of it too", 60, warns)
+    assert "without an agent" in regent(stage, "agent", "forget", "shop", "db2")
+    assert not warns()
+
+    agents["db2"].start()
+    agents.wait_connected()
+    agents["db2"].stop()
+    wait_for("an agent that has reported again is missed again", 60, warns)
+    regent(stage, "agent", "forget", "shop", "db2")
+    wait_for("the same leader forgets it", 60, lambda: "has not reported" not in group.regent("status", check=False)[1])
+
+
+@pytest.mark.only_in_full
 def test_add_waits_for_an_agent_that_connects_again(scene):
     stage = Stage(scene, servers_n=2)
     stage.set_up()

@@ -45,6 +45,7 @@ static inline int teardown(void **state)
     assert_int_equal(proto_snapshot_decode(back, data, size, NULL), 0);
     for (uint8_t i = 0; i < SERVERS_N; i++) {
         assert_memory_equal(&back->clusters[0].servers[i].job, job_of(i), sizeof(struct fsm_job));
+        assert_int_equal(back->clusters[0].servers[i].agent, world_cluster(w)->servers[i].agent);
     }
     assert_int_equal(back->clusters[0].has_vip, world_cluster(w)->has_vip);
     free(data);

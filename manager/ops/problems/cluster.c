@@ -64,12 +64,17 @@ static void list_lines(struct listing *l, const char *subject, char *lines)
     }
 }
 
+static bool is_agent_expected(const struct report_cluster *c, uint8_t server)
+{
+    return c->input != NULL && (c->input->hosts[server] != NULL || c->cluster->servers[server].agent == AGENT_KNOWN);
+}
+
 /* Lists 'p', the problem of a server, and those of its agent. Why a rebuild does not begin is part of the first. */
 static void list_with_agent(struct listing *l, uint8_t server, struct problem *p)
 {
     const struct report_cluster *c = l->c;
     struct jobs_problems agent = {0};
-    if (c->input != NULL && c->input->hosts[server] != NULL && c->broken == NULL && observed_by_leader(c)) {
+    if (is_agent_expected(c, server) && c->broken == NULL && observed_by_leader(c)) {
         struct plan_update *scratch = malloc(sizeof(*scratch));
         MUST(scratch != NULL);
         jobs_find_problems(c->input, server, scratch, &agent);
