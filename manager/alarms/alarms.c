@@ -9,6 +9,7 @@
 #include "lib/log.h"
 #include "manager/alarms/causes.h"
 #include "manager/alarms/record.h"
+#include "manager/group/upgrade.h"
 #include "manager/ops/seen.h"
 
 enum {
@@ -194,6 +195,20 @@ static bool awaits_agent(const struct alarm *alarm, const struct plan_input *inp
     return true;
 }
 
+/* The end of a certificate is known only from a connection, which an expired one no longer gets. */
+static bool awaits_owner(const struct alarm *alarm, const struct answer_world *w, const struct plan_input *input)
+{
+    if (alarm->cause == ALARM_CERTIFICATE) {
+        const struct fsm_member *m = fsm_member_named(w->state, alarm->name);
+        if (m == NULL || m->want == MEMBER_GONE) return false;
+        return upgrade_find_hello(w->node->hellos, w->node->hellos_n, m->id) == NULL;
+    }
+    if (alarm->cause != ALARM_AGENT_CERTIFICATE || input == NULL) return false;
+    const struct fsm_cluster *cluster = &w->state->clusters[input->cluster];
+    uint8_t server = fsm_server_find(cluster, alarm->name);
+    return server != FSM_SERVER_NONE && cluster->servers[server].agent == AGENT_KNOWN && input->hosts[server] == NULL;
+}
+
 /* The search of the group also ends the alarms of clusters that were removed. */
 static void search(struct alarms *a, unsigned slot)
 {
@@ -218,6 +233,7 @@ static void search(struct alarms *a, unsigned slot)
         if (cluster != NULL && !text_equal(cluster->name, name)) continue; /* Spares the search of all clusters. */
         if (fsm_cluster_find(w.state, name) != cluster) continue;
         bool is_unknown = !is_complete || (cluster != NULL && awaits_agent(&e->alarm, seen.report.input));
+        is_unknown |= awaits_owner(&e->alarm, &w, cluster != NULL ? seen.report.input : NULL);
         /* The site that has taken over has its own alarm. */
         if (e->alarm.cause == ALARM_NO_WRITES && cluster != NULL && fsm_site_is_standby(cluster)) is_unknown = false;
         update(a, e, e->is_found || (is_unknown && e->is_open), &w);

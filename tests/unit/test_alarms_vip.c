@@ -1,4 +1,4 @@
-/* The alarm no_writes while Regent knows too little, as of the virtual IP, which only agents report.
+/* Alarms while Regent knows too little: of the virtual IP, which only agents report, and of certificates.
  * manager/alarms/alarms.c is compiled into this test. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -84,6 +84,35 @@ static void agent_that_cannot_take_the_address_raises_it(void **state)
     free(h);
 }
 
+static void expired_certificate_stays_open_without_its_owner(void **state)
+{
+    static struct config config;
+    static struct host_view agent = {.is_connected = true, .not_after_s = HANDMADE_TIME / 1000000 + 60};
+    struct handmade *h = handmade_new();
+    struct alarms *a = alarms_new(&config, NULL, &(struct serve_hooks){h, fill_world, NULL});
+    (void)state;
+    h->state.clusters[0].servers[0].agent = AGENT_KNOWN;
+    heard = &agent;
+    assert_true(has_after_search(a, ALARM_AGENT_CERTIFICATE));
+    heard = NULL;
+    assert_true(has_after_search(a, ALARM_AGENT_CERTIFICATE));
+    h->state.clusters[0].servers[0].agent = AGENT_FORGOTTEN;
+    assert_false(has_after_search(a, ALARM_AGENT_CERTIFICATE));
+
+    h->state.members[0] = (struct fsm_member){.id = 2, .name = "m2", .role = MEMBER_VOTER, .want = MEMBER_VOTER};
+    h->state.members_n = 1;
+    h->state.members_next = 3;
+    h->node.hellos[0] = (struct hello){.manager_id = 2, .not_after_s = agent.not_after_s};
+    for (unsigned step = 0; step < 3; step++) { /* It is connected, refused, and connected with a new one. */
+        h->node.hellos_n = step == 1 ? 0 : 1;
+        if (step == 2) h->node.hellos[0].not_after_s += 400 * 86400;
+        search(a, GROUP);
+        assert_int_equal(has_after_search(a, ALARM_CERTIFICATE), step < 2);
+    }
+    alarms_free(a);
+    free(h);
+}
+
 static void it_ends_when_another_site_has_taken_over(void **state)
 {
     static struct config config;
@@ -109,6 +138,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(leader_that_hears_no_agent_does_not_end_it),
                                        cmocka_unit_test(agent_that_cannot_take_the_address_raises_it),
+                                       cmocka_unit_test(expired_certificate_stays_open_without_its_owner),
                                        cmocka_unit_test(it_ends_when_another_site_has_taken_over)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
