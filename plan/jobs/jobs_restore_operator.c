@@ -119,12 +119,30 @@ enum fsm_code restore_judge(struct work *w, bool anyway, struct fsm_cmd_job *job
     return FSM_OK;
 }
 
+/* Without a target the operator wants the newest data, and the archive is always some seconds behind the servers. */
+static void warn_of_survivors(const struct work *w, const struct fsm_cmd_job *job, struct text *steps)
+{
+    bool has_target = job->backup[0] != '\0' || job->restore_to.time.us != 0 || job->restore_to.before_gtid[0] != '\0';
+    for (uint8_t i = 0; !has_target && i < w->cluster->servers_n; i++) {
+        const struct fsm_server *s = &w->cluster->servers[i];
+        if (s->state != SERVER_MEMBER || !evidence_reached(w->cluster, w->in->view, i)) continue;
+        if (!text_equal(facts_of(w, i)->identity, s->identity)) continue;
+        text_addf(steps, DRY_WARNING "%s runs, and may have later transactions than the archive", s->name);
+        if (!evidence_reached(w->cluster, w->in->view, w->cluster->master)) {
+            text_addf(steps, ". To keep them, see regent failover %s --to %s --accept-loss --dry-run", w->cluster->name,
+                      s->name);
+        }
+        text_add(steps, "\n");
+    }
+}
+
 void restore_preview(const struct plan_input *input, const struct fsm_cmd_job *job, struct text *steps)
 {
     const struct work w = {.in = input, .cluster = &input->state->clusters[input->cluster]};
     text_addf(steps, "%s restores into a new directory; if that fails, nothing has changed\n", job->server);
     text_addf(steps, DRY_LOSS_ACCEPTED "%s gives up all later transactions, also those that are written from now on\n",
               w.cluster->name);
+    warn_of_survivors(&w, job, steps);
     text_add(steps, "all servers are stopped; their old data is moved aside, and kept until you delete it\n");
     text_addf(steps, "%s becomes the master of a new epoch, and takes writes %s\n", job->server,
               restore_count_needed_copies(w.cluster) > 0 ? "once a semi-sync replica has its copy" : "at once");

@@ -140,6 +140,29 @@ static bool is_hook_due(void)
     return false;
 }
 
+static const char *preview(struct fsm_target target)
+{
+    static char buffer[2048];
+    struct text steps = TEXT_ON(buffer);
+    run(3000);
+    restore_preview(input(), &(struct fsm_cmd_job){.server = "db1", .restore_to = target}, &steps);
+    return buffer;
+}
+
+static void a_restore_to_the_end_warns_of_a_server_that_has_survived(void **state)
+{
+    (void)state;
+    shop->paused = true; /* No failover, as when the survivor is a delayed replica. */
+    for (uint8_t i = 0; i < SERVERS_N; i++) {
+        if (i != DB3) stop(i);
+    }
+    assert_has(preview((struct fsm_target){0}), "WARNING: db3 runs, and may have later transactions than the archive. "
+                                                "To keep them, see regent failover shop --to db3");
+    assert_null(strstr(preview((struct fsm_target){.before_gtid = "0-1-7"}), "db3 runs"));
+    stop(DB3);
+    assert_null(strstr(preview((struct fsm_target){0}), "db3 runs"));
+}
+
 static void a_lossless_cluster_opens_only_with_an_acker(void **state)
 {
     (void)state;
@@ -327,6 +350,7 @@ static void a_repeated_copy_keeps_the_delay(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(a_restore_to_the_end_warns_of_a_server_that_has_survived),
         TEST(a_lossless_cluster_opens_only_with_an_acker),
         TEST(a_server_that_was_away_returns_only_with_a_copy),
         TEST(a_master_that_falls_silent_holds_the_restore_back),
