@@ -213,8 +213,8 @@ static enum fsm_verify_state describe(const struct run *run, struct text *text)
         return VERIFY_FAILED;
     }
     if (state == VERIFY_SAME) {
-        text_addf(text, "no difference in %llu table%s with %llu rows", (unsigned long long)run->tables_n,
-                  run->tables_n == 1 ? "" : "s", (unsigned long long)run->rows_n);
+        text_addf(text, "no difference in %llu table%s with %llu row%s", (unsigned long long)run->tables_n,
+                  run->tables_n == 1 ? "" : "s", (unsigned long long)run->rows_n, run->rows_n == 1 ? "" : "s");
     }
     if (run->left_out_n == 0) return state;
     const char *part = run->reader != READER_NONE ? "row" : "replica";

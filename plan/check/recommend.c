@@ -404,7 +404,8 @@ void recommend_replicas(const struct checked *c)
         struct check_finding f = {.server = FSM_SERVER_NONE, .level = CHECK_YOU, .point = "replica",
                                   .should = "in the cluster file",
                                   .why = "a failover leaves out a replica that is not declared, or was not read"};
-        TEXT_FORMAT(f.is, "%s:%u with server_id %u is not", r->host[0] != '\0' ? r->host : "?", r->port, r->server_id);
+        TEXT_FORMAT(f.is, "%s:%u with server_id %u is undeclared", r->host[0] != '\0' ? r->host : "?", r->port,
+                    r->server_id);
         c->each(c->arg, &f);
     }
     struct check_finding skip = {.server = FSM_SERVER_NONE, .level = CHECK_UNKNOWN, .point = "skip_slave_start",

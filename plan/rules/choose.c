@@ -136,10 +136,13 @@ static const struct view_channel *first_channel(const struct view_facts *f)
 }
 
 /* A delay can only be ended by CHANGE MASTER, which discards what the replica received and has not executed yet. */
-static const char *delay_problem(const struct work *w, const struct view_channel *ch, const struct view_facts *f,
-                                 bool is_named)
+static const char *delay_problem(const struct work *w, uint8_t server, bool is_named)
 {
+    const struct view_facts *f = facts_of(w, server);
+    const struct view_channel *ch = first_channel(f);
     if (ch == NULL || ch->delay_s == 0) return NULL;
+    bool may_be_named = w->cluster->servers[server].promote != PROMOTION_NEVER;
+    if (!may_be_named && !is_named) return "it is a delayed replica, and has promote: never in the cluster file";
     if (ch->io == VIEW_IO_YES) {
         return ADVICE(f, "it is a delayed replica: ", ADVICE_CHANGE("DELAY=0", "; "), " there first");
     }
@@ -193,7 +196,7 @@ static const char *find_problem(const struct work *w, uint8_t server, bool is_na
     if (problem == NULL) problem = overrun_problem(w, server);
     if (problem == NULL) problem = overrun_backlog_problem(w, server);
     if (problem == NULL) problem = sick_replica_problem(w, server);
-    if (problem == NULL) problem = delay_problem(w, ch, f, is_named);
+    if (problem == NULL) problem = delay_problem(w, server, is_named);
     return problem != NULL ? problem : choose_settings_problem(w, f);
 }
 
@@ -796,6 +799,11 @@ static bool is_blocked_master(const struct work *w, const struct fsm_reign *r)
     return true;
 }
 
+static bool has_ended(const struct work *w, uint8_t server)
+{
+    return evidence_self(w->in->view, server)->outcome == VIEW_REFUSED;
+}
+
 static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_set reached, struct text *t)
 {
     const char *master = work_name(w, r->master);
@@ -831,6 +839,7 @@ static void add_unproven(const struct work *w, const struct fsm_reign *r, fsm_se
         if (weakness != NULL) text_addf(t, "; %s %s", master, weakness);
         else if (is_blocked_master(w, r)) text_addf(t, " or run regent failover %s", w->cluster->name);
         else text_addf(t, " or %s", master);
+        if (work_select(w, missing & ~restarted, has_ended) != 0) text_add(t, "; a restarted replica is not enough");
     } else if (weakness != NULL) {
         work_names(t, w->cluster, restarted);
         text_addf(t, " was restarted, and %s %s (last resort: regent failover %s --accept-loss)", master, weakness,

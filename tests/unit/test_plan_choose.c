@@ -311,6 +311,8 @@ static void a_delayed_replica_is_left_out(void **state)
     assert_non_null(strstr(choose_problem(&w, DB3), "--to"));
     has_received(DB3, "0-11-1240");
     assert_non_null(strstr(choose_problem_of_named(&w, DB3, false), "not executed all"));
+    cluster->servers[DB3].promote = PROMOTION_NEVER; /* Then --to would be refused. */
+    assert_null(strstr(choose_problem(&w, DB3), "--to"));
 }
 
 static void an_acker_with_a_backlog_comes_last(void **state)

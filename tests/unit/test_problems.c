@@ -21,11 +21,13 @@ enum { DB1, DB2, DB3, DB4 };
 static struct handmade *h;
 static struct fsm_cluster *shop;
 static struct host_view agent; /* Of db4. */
+static struct host_view agent_of_master;
 
 static bool give_input(void *ctx, uint8_t cluster, struct plan_input *out, const char **next)
 {
     bool is_given = handmade_input(ctx, cluster, out, next);
     out->hosts[DB4] = agent.report.version[0] != '\0' ? &agent : NULL;
+    out->hosts[DB1] = agent_of_master.is_connected ? &agent_of_master : NULL;
     return is_given;
 }
 
@@ -33,7 +35,7 @@ static void set_up(void)
 {
     h = handmade_new();
     shop = &h->state.clusters[0];
-    agent = (struct host_view){0};
+    agent = agent_of_master = (struct host_view){0};
     h->world.plan_input = give_input;
     h->state.version = FSM_VERSION_CODES;
     h->state.version_since = 2;
@@ -73,6 +75,14 @@ static void master_and_semi_sync_replica_down(void)
 {
     master_down();
     handmade_fails(h, DB2, VIEW_REFUSED);
+}
+
+static void master_is_empty_and_a_replica_is_left(void)
+{
+    master_and_semi_sync_replica_down();
+    (void)TEXT_COPY(shop->backup_store, "/mnt/backups");
+    agent_of_master = (struct host_view){
+        .is_connected = true, .report = {.version = "10.11.14-MariaDB", .gauges.is_empty = true}};
 }
 
 static void old_master(void)
@@ -427,6 +437,18 @@ static void certificate(void)
     h->node.hellos[0] = (struct hello){.manager_id = 2, .not_after_s = HANDMADE_TIME / 1000000 + 6 * 86400};
 }
 
+static void certificate_in_its_last_day(void)
+{
+    certificate();
+    h->node.hellos[0].not_after_s = HANDMADE_TIME / 1000000 + 3600;
+}
+
+static void certificate_expired(void)
+{
+    certificate();
+    h->node.hellos[0].not_after_s = HANDMADE_TIME / 1000000 - 3600;
+}
+
 static void stopped(void)
 {
     HANDMADE_FACTS(h, DB3, (f->channels[0].io = VIEW_IO_NO, f->channels[0].applier = false));
@@ -677,6 +699,7 @@ static void situations(void **unused)
         ROW(master_with_wrong_data_from_its_source), ROW(binlog_failed), ROW(binlog_failed_at_version_2),
         ROW(copy_by_hand_never_catches_up),
         ROW(replicates_only_from_outside), ROW(replicates_only_from_outside_and_master_down),
+        ROW(certificate_in_its_last_day), ROW(certificate_expired), ROW(master_is_empty_and_a_replica_is_left),
     };
     char *text;
     size_t size;

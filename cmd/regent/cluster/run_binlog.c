@@ -77,7 +77,8 @@ static void print_extent(const struct listing *l, json_t *page)
     }
     (void)fflush(stdout);
     if (from[0] != '\0') {
-        fprintf(stderr, "note: the archive begins only at %s; to search before a gap, give an earlier --until\n",
+        fprintf(stderr, "note: the archive begins only at %s; if it has a gap there, an earlier --until searches "
+                        "before that\n",
                 time_to_second(from));
     }
     if (l->has_uncounted)

@@ -204,5 +204,6 @@ enum client_code run_pki_refresh(const struct cli *cli)
     if (code != CLIENT_OK) return code;
     if (ca.not_after_s < r.due_s) return refuse(CLIENT_FAILED, "no certificate can outlast the CA, which ends soon");
     if (r.failed_n == 0) return CLIENT_OK;
-    return refuse(CLIENT_FAILED, "those that have failed keep their certificates; the next run tries them again");
+    return refuse(CLIENT_FAILED, "those that have failed keep their certificates; the next run tries them again. "
+                                 "One that has expired needs regent pki renew NAME");
 }

@@ -170,7 +170,11 @@ void render_backups(const struct style *s, json_t *agents)
     }
     table_add_optional(table, "PROVEN", rows, "proven");
     table_print(s, table, 0);
-    if (json_array_size(rows) == 0) fputs("No agent reports a backup: `regent backup take CLUSTER`.\n", s->out);
+    if (json_array_size(rows) == 0) {
+        /* A store that cannot be read may well have some. Its lines below tell. */
+        const char *next = json_array_size(stores) == 0 ? ": `regent backup take CLUSTER`" : "";
+        fprintf(s->out, "No agent reports a backup%s.\n", next);
+    }
     json_decref(rows);
     json_array_foreach(stores, i, entry)
     {

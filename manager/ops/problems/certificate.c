@@ -3,16 +3,26 @@
 
 enum { WARNING_DAYS = 30, DAY_S = 86400 };
 
-static bool ends_soon(int64_t not_after_s, struct wall now, long long *days)
+static bool ends_soon(int64_t not_after_s, struct wall now)
 {
-    int64_t left_s = not_after_s - now.us / 1000000;
-    *days = left_s > 0 ? left_s / DAY_S : 0;
-    return not_after_s != 0 && *days < WARNING_DAYS;
+    return not_after_s != 0 && not_after_s - now.us / 1000000 < WARNING_DAYS * DAY_S;
 }
 
-static void advise_renewal(struct problem *p)
+/* 'owner' and 'refusers' are parts of sentences: "manager", "The others". */
+static void describe(struct problem *p, enum problem_code code, const char *owner, const char *refusers, int64_t left_s)
 {
-    problem_doing(p, "regent-pki-refresh.timer on the CA's host has not renewed it.");
+    long long days = left_s / DAY_S;
+    char when[32] = "within a day";
+    if (left_s < 0) {
+        problem_is(p, code, "The certificate of %s %s has expired.", owner, p->subject);
+        problem_doing(p, "%s refuse it.", refusers);
+        problem_next(p, "Issue a new one on the CA's host with regent pki renew, and copy it there: see "
+                        "docs/operate/tls.md.");
+        return;
+    }
+    if (days > 0) TEXT_FORMAT(when, "in %lld day%s", days, days == 1 ? "" : "s");
+    problem_is(p, code, "The certificate of %s %s expires %s. %s refuse it then.", owner, p->subject, when, refusers);
+    problem_doing(p, "regent-pki-refresh.timer on the CA's host is not enabled, or has not renewed it.");
     problem_next(p, "Renew it there, with the directory that has ca.key as CA_DIR. No restart is needed.");
     (void)TEXT_COPY(p->command, "regent pki refresh --dir CA_DIR");
 }
@@ -21,12 +31,9 @@ void problems_of_manager_certificate(const struct problem_search *s, const char 
                                      struct wall now)
 {
     struct problem p;
-    long long days;
-    if (!ends_soon(not_after_s, now, &days)) return;
+    if (!ends_soon(not_after_s, now)) return;
     problem_clear(&p, manager);
-    problem_is(&p, PROBLEM_CERTIFICATE, "The certificate of manager %s expires in %lld day%s. The others refuse it "
-               "then.", manager, days, days == 1 ? "" : "s");
-    advise_renewal(&p);
+    describe(&p, PROBLEM_CERTIFICATE, "manager", "The others", not_after_s - now.us / 1000000);
     s->found(s->arg, &p);
 }
 
@@ -34,11 +41,9 @@ void problems_of_agent_certificate(const struct problem_search *s, const struct 
 {
     const struct host_view *host = c->input != NULL ? c->input->hosts[server] : NULL;
     struct problem p;
-    long long days;
-    if (host == NULL || !ends_soon(host->not_after_s, c->input->wall, &days)) return;
+    if (host == NULL || !ends_soon(host->not_after_s, c->input->wall)) return;
     problem_clear(&p, name_of(c->cluster, server));
-    problem_is(&p, PROBLEM_AGENT_CERTIFICATE, "The certificate of the agent of %s expires in %lld day%s. The managers "
-               "refuse it then.", p.subject, days, days == 1 ? "" : "s");
-    advise_renewal(&p);
+    describe(&p, PROBLEM_AGENT_CERTIFICATE, "the agent of", "The managers",
+             host->not_after_s - c->input->wall.us / 1000000);
     s->found(s->arg, &p);
 }

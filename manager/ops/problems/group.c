@@ -75,7 +75,8 @@ static void find_silence(const struct problem_search *s, const struct report_nod
     problem_clear(&p, m->name);
     problem_is(&p, PROBLEM_MANAGER_DOWN, "The manager %s (%s) does not answer.", m->name, m->address);
     problem_doing(&p, "Regent works as usual while a majority of the managers answers.");
-    problem_next(&p, "Start regentd on %s. If it runs there, repair the network to it.", m->name);
+    problem_next(&p, "Start regentd on %s. If it runs there, read its log: its certificate may be refused. Else "
+                     "repair the network to it.", m->name);
     s->found(s->arg, &p);
 }
 
@@ -88,7 +89,8 @@ static void find_stuck_log(const struct problem_search *s, const struct report_n
     problem_clear(&p, m->name);
     problem_is(&p, PROBLEM_MANAGER_FAULT, "The manager %s answers, but does not store the Raft log.", m->name);
     problem_doing(&p, "Regent works as usual while a majority of the managers stores it.");
-    problem_next(&p, "Check the disk of its data directory, and free space there.");
+    problem_next(&p, "Check the disk of its data directory, and free space there. If that directory was emptied or "
+                     "put back from a backup, stop that manager, and run regent member replace.");
     s->found(s->arg, &p);
 }
 

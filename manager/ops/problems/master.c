@@ -168,6 +168,21 @@ static bool advise_vetoed(const struct report_cluster *c, struct problem *p)
     return true;
 }
 
+/* No start brings such a master back. */
+static void advise_on_empty_master(const struct report_cluster *c, struct problem *p)
+{
+    char next[sizeof p->next];
+    struct text t = TEXT_ON(next);
+    if (!observed_has_agent(c, c->cluster->master)) return;
+    if (!c->input->hosts[c->cluster->master]->report.gauges.is_empty) return;
+    text_add(&t, "Its data directory is empty: check that its disk is mounted. If its data is lost, read what blocks "
+                 "the failover.");
+    if (fsm_has_store(c->cluster) && !fsm_site_is_in_set(c->cluster)) {
+        text_addf(&t, " Only if no replica can take over, see regent restore %s --dry-run.", c->cluster->name);
+    }
+    problem_refer(p, next, c->cluster);
+}
+
 static void find_down(const struct report_cluster *c, struct problem *p)
 {
     char buffer[FSM_TEXT_SIZE];
@@ -182,6 +197,7 @@ static void find_down(const struct report_cluster *c, struct problem *p)
     problem_doing(p, "Regent fails over as soon as that is safe, but cannot now%s.", buffer);
     problem_refer(p, "Bring the master back: that loses nothing. If you cannot, read what blocks the failover.",
                   c->cluster);
+    advise_on_empty_master(c, p);
     advise_other_copy(c, p);
 }
 

@@ -103,7 +103,8 @@ static void find_returned(const struct report_cluster *c, uint8_t server, const 
     if (r->needs == RETURNING_REBUILD) {
         problem_advise_rebuild(c, server, p);
     } else if (r->needs == RETURNING_DISCARD) {
-        problem_next(p, "Read those transactions before you decide whether to discard them.");
+        problem_next(p, "Read those transactions. To discard them, run regent server rejoin %s %s --discard.",
+                     c->cluster->name, p->subject);
         TEXT_FORMAT(p->command, "regent salvage show %llu", (unsigned long long)r->salvage);
     } else if (r->needs == RETURNING_COMMAND) {
         problem_next(p, "When the cause is corrected, let it rejoin.");

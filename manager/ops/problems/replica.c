@@ -201,7 +201,10 @@ const char *problem_of_replica(const struct report_cluster *c, uint8_t server, s
     const char *health = "applying";
     if (plan_report_backlog(c->cluster, c->view, server, detail)) {
         problem_is(p, PROBLEM_ATTENTION, "%s still applies what it received from the old master.", p->subject);
-        problem_doing(p, "Regent waits for that.");
+        const struct view_facts *f = report_facts(c->view, server);
+        uint32_t delay_s = f != NULL ? f->channels[0].delay_s : 0;
+        if (delay_s == 0) problem_doing(p, "Regent waits for that.");
+        else problem_doing(p, "Regent waits for that: its delay is %u s. Until then it gets no new writes.", delay_s);
     } else {
         health = problem_of_threads(c, server, p, detail);
     }
