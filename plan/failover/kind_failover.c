@@ -100,7 +100,8 @@ static bool waits_for_head(struct work *w)
 /* True when a former master is back, which the operator may take for an acker. */
 static bool add_returned(const struct work *w, struct text *t)
 {
-    bool is_master_serving = w->update->diagnosis.row == DIAGNOSIS_OK;
+    uint8_t master = w->cluster->master;
+    bool is_master_serving = work_reads(w, master) && evidence_is_serving(w->cluster, facts_of(w, master));
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!returning_is_back(w, i)) continue;
         struct returning r;
@@ -108,7 +109,7 @@ static bool add_returned(const struct work *w, struct text *t)
         uint8_t source = returning_find_awaiting(w);
         const char *problem = source != FSM_SERVER_NONE ? returning_source_problem(w, &r, source) : NULL;
         text_addf(t, " %s is back", work_name(w, i));
-        if (is_master_serving) { /* Only a dry run gets here. The rejoin is enough, and costs no protection. */
+        if (is_master_serving) { /* Then it can rejoin, which costs no protection. */
             text_add(t, ", and can be that replica once it has rejoined: see regent status.");
             return true;
         }

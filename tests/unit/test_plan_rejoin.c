@@ -71,6 +71,32 @@ static void assert_stays_out(const char *why)
     if (strstr(buffer, why) == NULL) fail_msg("expected \"%s\" in \"%s\"", why, buffer);
 }
 
+static const char *try_failover(void)
+{
+    static char said[2048];
+    static struct fsm_command command;
+    struct text t = TEXT_ON(said);
+    struct plan_input in;
+    struct verb_outcome outcomes[FSM_SERVERS_MAX];
+    world_run(w, 3000);
+    world_input(w, &in, outcomes);
+    assert_int_equal(plan_operator_failover(&in, FSM_SERVER_NONE, false, &command, &t), FSM_UNSAFE);
+    return said;
+}
+
+static void a_lower_durability_is_advised_only_without_a_master(void **state)
+{
+    (void)state;
+    begin_as(3, DURABILITY_LOSSLESS);
+    world_cluster(w)->paused = true; /* So db1 does not rejoin. */
+    world_restart(&w->servers[DB1]);
+    assert_non_null(strstr(try_failover(), "db1 is back, and can be that replica once it has rejoined"));
+    assert_null(strstr(try_failover(), "prefer-lossless"));
+    w->servers[DB2].alive = false;
+    w->servers[DB2].down_at = w->now;
+    assert_non_null(strstr(try_failover(), "apply prefer-lossless until it has rejoined"));
+}
+
 static void it_becomes_a_replica_and_then_the_acker(void **state)
 {
     (void)state;
@@ -589,6 +615,7 @@ int main(void)
         TEST(reign_rows_that_cannot_be_read_quarantine_no_replica),
         TEST(the_undo_of_a_removed_cluster_counts_only_for_the_same_data),
         TEST(any_manager_may_have_read_the_reign_rows_of_a_lost_master),
+        TEST(a_lower_durability_is_advised_only_without_a_master),
     };
 
     return cmocka_run_group_tests_name("plan_rejoin", tests, NULL, NULL);
