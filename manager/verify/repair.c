@@ -246,36 +246,32 @@ static bool repair_table(struct repair *x, struct difference *first, const struc
     return repair_batch(x, rows, rows_n);
 }
 
-/* Without TRIGGER the account would not see that a table has triggers. */
+/* Names all grants that are missing: each further try would compare the data again. Without TRIGGER the control account
+ * would not see that a table has triggers. An agent gives out no rows, so the probe account has to read the master. */
 static bool is_permitted(struct repair *x)
 {
-    char why[FSM_TEXT_SIZE];
+    struct session *master = &x->run->servers[0].session;
+    char why[FSM_TEXT_SIZE], account[FSM_TEXT_SIZE];
     struct text text = TEXT_ON(why);
     if (!leader_ask(x->replica, true, &x->permit)) return refuse(x, x->permit.problem);
     if (!session_askf(&x->control, "SELECT " SURVEY_ACCOUNT ", " SURVEY_HAS("SELECT") " AND " SURVEY_HAS("INSERT")
                       " AND " SURVEY_HAS("DELETE") " AND " SURVEY_HAS("TRIGGER"))) return fail(x, &x->control);
-    text_addf(&text, "run on %s: GRANT SELECT, INSERT, DELETE, TRIGGER ON *.* TO %s", x->run->grant_on,
-              session_cell(&x->control, 0, 0));
-    if (text_equal(session_cell(&x->control, 0, 1), "1") && !query_is_restricted(&x->control, "TRIGGER")) return true;
-    return x->control.is_ok ? refuse(x, why) : fail(x, &x->control);
-}
-
-/* An agent gives out no rows. */
-static bool may_read_master(struct repair *x)
-{
-    struct session *s = &x->run->servers[0].session;
-    char why[FSM_TEXT_SIZE];
-    struct text text = TEXT_ON(why);
-    if (s->relay == NULL) return true;
-    if (!session_askf(s, "SELECT " SURVEY_ACCOUNT)) return fail(x, s);
-    text_addf(&text, "run on %s: GRANT SELECT ON *.* TO %s", x->run->grant_on, session_cell(s, 0, 0));
-    return refuse(x, why);
+    text_addf(&text, "run on %s: ", x->run->grant_on);
+    (void)TEXT_COPY(account, session_cell(&x->control, 0, 0));
+    bool may_write = text_equal(session_cell(&x->control, 0, 1), "1") && !query_is_restricted(&x->control, "TRIGGER");
+    if (!x->control.is_ok) return fail(x, &x->control);
+    if (!may_write) text_addf(&text, "GRANT SELECT, INSERT, DELETE, TRIGGER ON *.* TO %s", account);
+    if (master->relay != NULL) {
+        if (!session_askf(master, "SELECT " SURVEY_ACCOUNT)) return fail(x, master);
+        text_addf(&text, "%sGRANT SELECT ON *.* TO %s", may_write ? "" : "; ", session_cell(master, 0, 0));
+    }
+    return (may_write && master->relay == NULL) || refuse(x, why);
 }
 
 static void repair_server(struct repair *x)
 {
     struct server *r = x->replica;
-    if (!is_permitted(x) || !may_read_master(x)) {
+    if (!is_permitted(x)) {
         result_note(x->run, "%s was not repaired: %s", r->name, x->why);
         return;
     }

@@ -101,9 +101,10 @@ static bool turn_to_agent(struct run *run, struct server *server, const char *ac
     if (s->is_ok && is_that_server(server) && may_read(s)) return true;
     run->is_hopeless = s->is_ok || relay_lacks_agent(s) || session_was_refused(s);
     text_add(&text, "the probe account may not read the data, ");
-    if (relay_lacks_agent(s)) text_add(&text, "and no agent can");
+    if (relay_lacks_agent(s)) text_add(&text, "and no agent can; start or upgrade its agent");
     else text_addf(&text, "nor can the agent (%.80s)", s->is_ok ? "its login lacks SELECT" : s->error);
-    text_addf(&text, "; run on %s: GRANT SELECT ON *.* TO %s", run->grant_on, account);
+    text_addf(&text, "%s run on %s: GRANT SELECT ON *.* TO %s", relay_lacks_agent(s) ? ", or" : ";", run->grant_on,
+              account);
     return session_fail(s, why);
 }
 

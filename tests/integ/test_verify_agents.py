@@ -61,7 +61,7 @@ def test_a_difference_is_named_with_the_default_grants(lab):
     expected = damage_three(lab, lab.db3)
     assert found(lab.verify(code=1)) == expected
     assert lab.master.position() == position
-    assert TO_REPAIR in lab.verify("--repair", code=1)["notes"][0]
+    assert f"{TO_REPAIR}; {TO_READ}" in lab.verify("--repair", code=1)["notes"][0]
     wait_for("no reader is left", 10, lambda: not any(map(readers_of, lab.agents.values())))
 
 
