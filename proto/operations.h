@@ -530,7 +530,7 @@ READ(AGENT_LIST, 39, OP_ANY_CLUSTER | OP_FRESH, answer_agent_list)
 COMMAND(SHOW(render_agents), "agent list", "[CLUSTER]", "list the agents: mysqld, disk, clock, job, problems", "",
         .op = CLIENT_AGENT_LIST, .role = USER_VIEWER, .takes = {P_CLUSTER}, .schema = "agents", .example = "shop")
 COMMAND(PLAIN, "agent forget", "CLUSTER SERVER", "stop warning of an agent that you have removed",
-        "Refused (exit code 5) while that agent is connected.",
+        "Refused (exit code 5) while that agent is connected, has a job, or is to hold the virtual IP.",
         .op = CLIENT_JOB, .role = USER_OPERATOR, .needs = {P_CLUSTER, P_SERVER},
         .sets = {SET(job.act, JOB_ACT_FORGET)}, .example = "shop db3")
 

@@ -76,6 +76,18 @@ static const char *judge_begin(const struct work *w, uint8_t server, bool anyway
     return job->kind == JOB_BACKUP ? backup_judge(w, server, job->backup) : NULL;
 }
 
+static const char *judge_forget(const struct work *w, uint8_t server)
+{
+    const struct host_view *host = w->in->hosts[server];
+    if (host != NULL && host->is_connected) return "its agent is connected: stop and disable regent-agent there first";
+    if (fsm_job_runs(&w->cluster->servers[server].job)) return "its agent has a job: see regent agent list";
+    /* Only the master's agent can report that the address is given up. */
+    if (server == w->cluster->master && w->cluster->has_vip) {
+        return "its agent is to hold the virtual IP: first remove `vip` from all agents, and restart them";
+    }
+    return NULL;
+}
+
 static uint8_t choose_server(const struct work *w, const struct fsm_cmd_job *job)
 {
     return job->kind == JOB_PROVE ? prove_choose_server(w) : backup_choose(w);
@@ -97,9 +109,7 @@ enum fsm_code jobs_judge(const struct plan_input *input, bool anyway, struct fsm
     job->flags = (job->flags & (JOB_DISCARDS | JOB_BY_DUMP | JOB_REMOVES)) | JOB_BY_OPERATOR;
     job->state = job->act == JOB_ACT_END ? PLAN_STATE_ABORTED : fsm_plan_state_none;
     const char *problem = job->act == JOB_ACT_BEGIN ? judge_begin(&w, server, anyway, job) : NULL;
-    if (job->act == JOB_ACT_FORGET && input->hosts[server] != NULL && input->hosts[server]->is_connected) {
-        problem = "its agent is connected: stop and disable regent-agent on its host first";
-    }
+    if (job->act == JOB_ACT_FORGET) problem = judge_forget(&w, server);
     struct text text = TEXT_ON(job->text);
     text_add(&text, "by an operator");
     if (job->kind == JOB_REBUILD) text_addf(&text, "; the data comes from %s%s", job->peer, job->backup);
@@ -167,11 +177,14 @@ static bool report_rebuild(const struct work *w, uint8_t server, struct text *t)
     return false;
 }
 
-static void report_silence(const struct fsm_cluster *cluster, uint8_t server, int64_t silent_ms, struct text *t)
+/* 'host' is NULL if it has not reported to this leader, or only under an earlier name of its server. */
+static void report_silence(const struct fsm_cluster *cluster, uint8_t server, const struct host_view *host,
+                           struct text *t)
 {
     const struct fsm_server *s = &cluster->servers[server];
-    text_addf(t, "its agent has not reported for %lld s, so it is neither restarted nor rebuilt: check regent-agent "
-                 "and its log on its host", (long long)(silent_ms / 1000));
+    if (host == NULL) text_add(t, "no agent reports for it any more");
+    else text_addf(t, "its agent has not reported for %lld s", (long long)((host->age_ms + 999) / 1000));
+    text_add(t, ", so it is neither restarted nor rebuilt: check regent-agent and its log on its host");
     if (s->agent == AGENT_KNOWN) text_addf(t, " (if it is gone: regent agent forget %s %s)", cluster->name, s->name);
     text_add(t, "\n");
 }
@@ -184,13 +197,13 @@ void jobs_find_problems(const struct plan_input *input, uint8_t server, struct p
     const struct host_view *host = input->hosts[server];
     const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
     bool is_missed = cluster->servers[server].agent == AGENT_KNOWN && input->led_ms > HOST_SEARCH_MS;
-    if (host == NULL && is_missed) report_silence(cluster, server, input->led_ms, t);
+    if (host == NULL && is_missed) report_silence(cluster, server, NULL, t);
     if (host == NULL) return;
     const struct work w = jobs_work(input, scratch);
     if (jobs_agent_problem(&w, server) != NULL) {
         text_addf(t, "%s\n", jobs_agent_problem(&w, server));
     } else if (jobs_agent(&w, server) == NULL) {
-        report_silence(cluster, server, host->age_ms, t);
+        report_silence(cluster, server, host, t);
     } else if (host->report.package_problem[0] != '\0') {
         text_addf(t, "%s\n", host->report.package_problem);
         report_gauges(host, out, t);

@@ -271,6 +271,9 @@ static void describe(const struct work *w, const struct fsm_cmd_plan_begin *b, s
         text_addf(dry, DRY_WARNING "sessions on %s have temporary tables. Other replicas keep their copies until a "
                        "restart, which then needs --anyway\n", from);
     }
+    if (traffic_lacks_vip(w->in, b->to)) {
+        text_addf(dry, DRY_WARNING "no agent gives %s the virtual IP, so its clients will reach no master\n", to);
+    }
     zones_warn_of_promotion(w->cluster, b->to, fsm_set_one(b->acker) | b->partners, dry);
     text_addf(dry, DRY_STEP(verify) "%s keeps up; look for long transactions, DDL and locks on %s; ", to, from);
     if (b->kill_after_s > 0) text_addf(dry, "wait %u s for them, then end their sessions\n", b->kill_after_s);

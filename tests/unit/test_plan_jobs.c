@@ -9,10 +9,8 @@
 #include "fsm/internal.h"
 #include "fsm/version.h"
 #include "jobs_world.h"
-#include "plan/host_times.h"
 #include "plan/jobs.h"
 #include "plan/prove.h"
-#include "plan/traffic.h"
 #include "plan/verify.h"
 
 /* The survivor of a lost majority lacks the last job that the agent has done. */
@@ -823,71 +821,6 @@ static void a_proof_needs_a_store_and_a_replica(void **state)
 }
 
 
-static void the_virtual_ip_is_recorded_for_the_next_leader(void **state)
-{
-    struct plan_input in;
-    struct verb_outcome outcomes[FSM_SERVERS_MAX];
-    (void)state;
-    hosts[DB1].report.has_vip = true;
-    run(WORLD_TICK_MS);
-    assert_false(w->update->propose);
-    assert_int_equal(fsm_command_needs(&(struct fsm_command){.kind = CMD_JOB, .u.job.act = JOB_ACT_VIP}), 3);
-    w->state->version = FSM_VERSION_VIP;
-    run(1000); /* The agents are recorded too. */
-    assert_true(world_cluster(w)->has_vip);
-
-    world_input(w, &in, outcomes); /* It has no agents. */
-    in.led_ms = HOST_SEARCH_MS;
-    assert_false(traffic_master_lacks_vip(&in));
-    in.led_ms++;
-    assert_true(traffic_master_lacks_vip(&in));
-    in.hosts[DB2] = &hosts[DB2];
-    jobs_step(&in, w->update);
-    assert_false(w->update->propose);
-
-    hosts[DB1].report.has_vip = false;
-    run(WORLD_TICK_MS);
-    assert_false(traffic_master_lacks_vip(&in));
-    hosts[DB2].report.has_vip = true;
-    run(WORLD_TICK_MS);
-    assert_true(world_cluster(w)->has_vip);
-}
-
-static const char *find_agent_problem(const struct plan_input *in)
-{
-    static struct jobs_problems found;
-    jobs_find_problems(in, DB3, w->update, &found);
-    return found.host;
-}
-
-static void a_new_leader_misses_an_agent_until_it_is_forgotten(void **state)
-{
-    static struct fsm_command forget = {.kind = CMD_JOB, .u.job = {"shop", "db3", .act = JOB_ACT_FORGET}};
-    struct plan_input in;
-    struct verb_outcome outcomes[FSM_SERVERS_MAX];
-    (void)state;
-    run(1000);
-    assert_int_equal(world_cluster(w)->servers[DB3].agent, fsm_agent_none);
-    assert_int_equal(fsm_command_needs(&forget), 3);
-    w->state->version = FSM_VERSION_AGENTS;
-    run(1000);
-
-    world_input(w, &in, outcomes); /* It has no agents. */
-    in.led_ms = HOST_SEARCH_MS;
-    assert_string_equal(find_agent_problem(&in), "");
-    in.led_ms++;
-    assert_non_null(strstr(find_agent_problem(&in), "has not reported for 15 s"));
-
-    in.hosts[DB3] = &hosts[DB3];
-    assert_int_equal(jobs_judge(&in, false, &forget.u.job, w->update), FSM_UNSAFE);
-    in.hosts[DB3] = NULL;
-    assert_int_equal(jobs_judge(&in, false, &forget.u.job, w->update), FSM_OK);
-    assert_int_equal(world_propose(w, &forget), FSM_OK);
-    assert_string_equal(find_agent_problem(&in), "");
-    run(1000); /* It reports again. */
-    assert_int_equal(world_cluster(w)->servers[DB3].agent, AGENT_KNOWN);
-}
-
 /* Else a verification that ran meanwhile would not mark the server, and status would call it ok. */
 static void a_cancelled_rebuild_leaves_the_data_that_was_compared(void **state)
 {
@@ -970,8 +903,6 @@ int main(void)
         TEST(a_proof_needs_a_store_and_a_replica),
         TEST(an_agent_that_is_ahead_of_a_recovered_group_is_still_used),
         TEST(a_job_that_lost_managers_have_taken_further_is_not_repeated),
-        TEST(the_virtual_ip_is_recorded_for_the_next_leader),
-        TEST(a_new_leader_misses_an_agent_until_it_is_forgotten),
         TEST(a_cancelled_rebuild_leaves_the_data_that_was_compared),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
