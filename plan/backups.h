@@ -16,4 +16,10 @@ bool backups_is_on_its_way(const struct plan_input *input);
 /* Why a scheduled backup could not begin now: a static text, or NULL. */
 const char *backups_find_hindrance(const struct plan_input *input, struct plan_update *scratch);
 
+/* True for a scheduled backup that its agent has refused. An operator's may just have had a wrong name. */
+static inline bool backups_was_refused(const struct fsm_job *job)
+{
+    return (job->flags & (JOB_IS_FINAL | JOB_BY_OPERATOR)) == JOB_IS_FINAL;
+}
+
 #endif

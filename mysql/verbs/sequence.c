@@ -160,7 +160,7 @@ enum verb_next script_refused(struct script *s, unsigned code)
         return script_fail(s, "another server answers at this address than the one that was registered");
     case GUARD_LATE:
         if (s->run->phase == PHASE_TAKEOVER && s->run->verb.takeover_ms != 0) MARK(verb_takeover_late);
-        return script_fail(s, "the deadline passed on the server's clock: nothing was done");
+        return script_fail(s, "a statement reached the server after its deadline, and was not executed");
     case GUARD_NOT_ENROLLED:
         return script_fail(s, "the server has no fence row: it is not registered");
     case GUARD_LOCK_BUSY:

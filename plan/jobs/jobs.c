@@ -215,6 +215,7 @@ static void end_as_reported(struct work *w, uint8_t server, const struct host_re
     if (archiver != NULL && archiver->archive.problem[0] != '\0') {
         text_addf(&t, "; the binary log is not archived: %s", archiver->archive.problem);
     }
+    text_mark_cut(&t);
     end(w, server, PLAN_STATE_FAILED, why);
     if (r->is_final || has_new_data) w->update->command.u.job.flags = JOB_IS_FINAL;
 }

@@ -156,7 +156,7 @@ static const char *find_pause(const struct work *w)
     }
     if (last->job.state != PLAN_STATE_FAILED) return NULL;
     /* The cause of a refusal lasts until an operator corrects it, and each try keeps a server from being a donor. */
-    uint32_t doublings = last->job.failures_n - 1 + ((last->job.flags & JOB_IS_FINAL) != 0 ? REFUSAL_DOUBLINGS : 0);
+    uint32_t doublings = last->job.failures_n - 1 + (backups_was_refused(&last->job) ? REFUSAL_DOUBLINGS : 0);
     if (doublings > DOUBLINGS_MAX) doublings = DOUBLINGS_MAX;
     return since_ms < (int64_t)FIRST_PAUSE_MS << doublings ? "the last try has failed" : NULL;
 }

@@ -125,10 +125,10 @@ static void warn_of_survivors(const struct work *w, const struct fsm_cmd_job *jo
     bool has_target = job->backup[0] != '\0' || job->restore_to.time.us != 0 || job->restore_to.before_gtid[0] != '\0';
     for (uint8_t i = 0; !has_target && i < w->cluster->servers_n; i++) {
         const struct fsm_server *s = &w->cluster->servers[i];
-        if (s->state != SERVER_MEMBER || !evidence_reached(w->cluster, w->in->view, i)) continue;
-        if (!text_equal(facts_of(w, i)->identity, s->identity)) continue;
+        if (s->state != SERVER_MEMBER || !work_reads(w, i)) continue;
         text_addf(steps, DRY_WARNING "%s runs, and may have later transactions than the archive", s->name);
-        if (!evidence_reached(w->cluster, w->in->view, w->cluster->master)) {
+        bool may_be_named = s->promote != PROMOTION_NEVER && !s->maintenance;
+        if (may_be_named && !work_reads(w, w->cluster->master)) {
             text_addf(steps, ". To keep them, see regent failover %s --to %s --accept-loss --dry-run", w->cluster->name,
                       s->name);
         }

@@ -163,7 +163,7 @@ void lease_report(const struct plan_input *input, struct text *t)
     } else if (r->lease_problem[0] != '\0') {
         text_addf(t, "%s: %s", is_held ? "its lease is at risk" : "it has no lease", r->lease_problem);
     } else if (!c->fence.is_strict && choose_confirmers(&w) == 0) {
-        text_addf(t, "no other server has an agent that can confirm its lease, so %s: start one",
+        text_addf(t, "no other server in service has an agent that can confirm its lease, so %s: see regent agent list",
                   is_held ? "it stops if the managers are lost" : "it has none");
     } else if (!is_held && input->lease_ms > LATE_MS && r->is_running) {
         text_add(t, "its agent has not taken the lease: see its version and its log");

@@ -141,8 +141,10 @@ static const char *delay_problem(const struct work *w, uint8_t server, bool is_n
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = first_channel(f);
     if (ch == NULL || ch->delay_s == 0) return NULL;
-    bool may_be_named = w->cluster->servers[server].promote != PROMOTION_NEVER;
-    if (!may_be_named && !is_named) return "it is a delayed replica, and has promote: never in the cluster file";
+    /* The other texts advise a step that would not be enough. A plan that has begun was judged then. */
+    if (w->cluster->servers[server].promote == PROMOTION_NEVER && (w->plan == NULL || !is_named)) {
+        return "it is a delayed replica, and has promote: never in the cluster file";
+    }
     if (ch->io == VIEW_IO_YES) {
         return ADVICE(f, "it is a delayed replica: ", ADVICE_CHANGE("DELAY=0", "; "), " there first");
     }

@@ -91,6 +91,21 @@ static void old_master(void)
     handmade_fails(h, DB4, VIEW_REFUSED);
 }
 
+static void old_master_with_a_lease_and_a_dead_agent(void)
+{
+    old_master();
+    shop->fence.lease_ms = 3000;
+    shop->servers[DB4].agent = AGENT_KNOWN;
+}
+
+static void no_server_answers_in_time(void)
+{
+    for (uint8_t i = DB1; i <= DB4; i++) {
+        handmade_fails(h, i, VIEW_TIMED_OUT);
+        for (uint8_t m = 0; m < 3; m++) h->view.managers[m].servers[i].failing_ms = 20000;
+    }
+}
+
 static void old_master_powered_off(void)
 {
     old_master();
@@ -700,6 +715,7 @@ static void situations(void **unused)
         ROW(copy_by_hand_never_catches_up),
         ROW(replicates_only_from_outside), ROW(replicates_only_from_outside_and_master_down),
         ROW(certificate_in_its_last_day), ROW(certificate_expired), ROW(master_is_empty_and_a_replica_is_left),
+        ROW(old_master_with_a_lease_and_a_dead_agent), ROW(no_server_answers_in_time),
     };
     char *text;
     size_t size;

@@ -105,8 +105,7 @@ static const struct fsm_server *find_failing(const struct fsm_cluster *cluster, 
 {
     for (const struct fsm_server *s = cluster->servers; s < cluster->servers + cluster->servers_n; s++) {
         if (s->job.kind != JOB_BACKUP || s->job.changed.us <= a->backed_up.us) continue;
-        bool was_refused = (s->job.flags & (JOB_IS_FINAL | JOB_BY_OPERATOR)) == JOB_IS_FINAL;
-        if (s->job.failures_n > (was_refused ? 0 : 1)) return s;
+        if (s->job.failures_n > (backups_was_refused(&s->job) ? 0 : 1)) return s;
     }
     return NULL;
 }

@@ -23,7 +23,9 @@ static void describe(struct problem *p, enum problem_code code, const char *owne
     if (days > 0) TEXT_FORMAT(when, "in %lld day%s", days, days == 1 ? "" : "s");
     problem_is(p, code, "The certificate of %s %s expires %s. %s refuse it then.", owner, p->subject, when, refusers);
     problem_doing(p, "regent-pki-refresh.timer on the CA's host is not enabled, or has not renewed it.");
-    problem_next(p, "Renew it there, with the directory that has ca.key as CA_DIR. No restart is needed.");
+    /* An alarm keeps this text when the owner can no longer connect. */
+    problem_next(p, "Renew it there, with the directory that has ca.key as CA_DIR. No restart is needed.%s",
+                 days == 0 ? " Once it has expired, use regent pki renew instead." : "");
     (void)TEXT_COPY(p->command, "regent pki refresh --dir CA_DIR");
 }
 

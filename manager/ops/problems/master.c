@@ -297,6 +297,10 @@ static bool has_no_master(const struct report_cluster *c, struct problem *p, str
         text_addf(detail, "%s answers no manager, and no replica is there to confirm its death, so it is not replaced "
                           "automatically: bring it back, or regent failover %s", p->subject, cluster->name);
         find_down(c, p);
+        if (observed_best(c->view, cluster->master)->outcome != VIEW_TIMED_OUT) return true;
+        /* So it looks, too, when the hosts are overloaded, or the managers are cut off from all servers. */
+        TEXT_FORMAT(p->what, "The master %s answers no manager in time, and no replica can confirm that it is down. It "
+                             "may still take writes.", p->subject);
         return true;
     }
     if (is_seen_closed(c)) {

@@ -58,6 +58,9 @@ void problem_advise_start(const struct report_cluster *c, uint8_t server, const 
                      EVENT_FIELD(off, "device"));
     } else if (!has_ended || (has_agent && c->input->hosts[server]->report.is_running)) {
         problem_next(p, "Check the host of %s, its mysqld and the network to it.", name);
+    } else if (!has_agent && c->cluster->fence.lease_ms != 0 && c->cluster->servers[server].agent == AGENT_KNOWN) {
+        /* A lease that has ended blocks the ports of a mysqld that runs. */
+        problem_next(p, "Start regent-agent on the host of %s. Its mysqld may still run, blocked by its lease.", name);
     } else if (traits_of(c->cluster)->has_sql_nodes) {
         problem_next(p, "Start mysqld on %s.", name);
     } else {
