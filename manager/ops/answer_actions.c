@@ -106,6 +106,14 @@ static bool can_abort(struct trial *t, struct client_request *r, struct client_a
     return is;
 }
 
+static bool can_forget(struct trial *t, struct client_request *r, struct client_answer *a)
+{
+    r->job.act = JOB_ACT_FORGET;
+    if (t->cluster->servers[fsm_server_find(t->cluster, r->server)].agent == AGENT_KNOWN) return is_possible(t, r, a);
+    say(a, CLIENT_REFUSED, "no agent of %s is known", r->server);
+    return false;
+}
+
 enum { OF_CLUSTER = 1, OF_SERVER = 2, OF_BOTH = OF_CLUSTER | OF_SERVER };
 
 /* Commands that depend on what the operator types, such as a new name, are not listed. */
@@ -134,6 +142,7 @@ static const struct action {
     {"server rejoin", CLIENT_SERVER_REJOIN, .of = OF_SERVER, .option = "discard"},
     {"server rebuild", CLIENT_JOB, .of = OF_SERVER, .job = JOB_REBUILD, .option = "discard"},
     {"server cancel", CLIENT_JOB, .of = OF_SERVER},
+    {"agent forget", CLIENT_JOB, .of = OF_SERVER, .can = can_forget},
     {"server start", CLIENT_JOB, .of = OF_SERVER, .job = JOB_START, .can = can_start},
     {"server stop", CLIENT_JOB, .of = OF_SERVER, .job = JOB_STOP, .can = can_stop},
     {"server restart", CLIENT_JOB, .of = OF_SERVER, .job = JOB_STOP, .can = can_stop},

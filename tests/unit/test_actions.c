@@ -337,7 +337,7 @@ static void actions_of_a_healthy_cluster(void **state)
     (void)state;
     hosts[STRAY].is_connected = false;
     assert_action("switchover", "", "", "");
-    assert_int_equal(json_array_size(json_object_get(json, "actions")), 15 + 4 * 14);
+    assert_int_equal(json_array_size(json_object_get(json, "actions")), 15 + 4 * 15);
     assert_int_equal(json_integer_value(json_object_get(json, "epoch")), 1);
     assert_action("switchover", "db1", "it is the master", "");
     assert_action("switchover", "db4", "", ""); /* The plans that were tried before it are gone. */
@@ -359,6 +359,9 @@ static void actions_of_a_healthy_cluster(void **state)
 static void actions_of_an_agent(void **state)
 {
     (void)state;
+    assert_action("agent forget", "db4", "no agent of db4 is known", "");
+    shop->servers[DB4].agent = AGENT_KNOWN;
+    assert_action("agent forget", "db4", "its agent is connected", "");
     assert_action("server start", "db4", "db4 runs already", "");
     assert_action("server stop", "db4", "", "");
     assert_action("server restart", "db1", "", "");

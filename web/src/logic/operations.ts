@@ -155,6 +155,12 @@ export const OPERATIONS: Record<string, Operation> = {
         isOccasional: true,
         purpose: "The agent ends its job on this server.",
     },
+    "agent forget": {
+        ...PLAIN,
+        label: "Forget agent",
+        isOccasional: true,
+        purpose: "For an agent that you have removed: Regent stops warning that it does not report.",
+    },
     "cluster pause": {
         ...PLAIN,
         label: "Pause",

@@ -17,7 +17,7 @@ const COMMANDS = {
     Operation: ["maintenance off", "maintenance on", "server start", "server stop", "server restart", "server cancel"],
     Role: ["switchover", "failover", "server rejoin", "server trust"],
     Data: ["backup take", "backup restore", "server rebuild", "verify"],
-    Registration: ["server enrol", "server rename", "server move", "server remove"],
+    Registration: ["server enrol", "server rename", "server move", "server remove", "agent forget"],
 };
 
 interface Props {
