@@ -263,7 +263,7 @@ static void test_procedures_are_installed_once(void **state)
     begin(VERB_CLOSE); /* The longest probe. */
     assert_int_equal(step(failed(answer(), 1305)), VERB_SEND);
     assert_int_equal(step(failed(&(struct db_result){0}, 1242)), VERB_END);
-    assert_non_null(strstr(run.outcome.error, "deadline passed"));
+    assert_non_null(strstr(run.outcome.error, "after its deadline"));
 }
 
 static void test_relay_log_is_never_dropped(void **state)
