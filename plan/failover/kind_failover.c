@@ -103,7 +103,8 @@ static bool add_returned(const struct work *w, struct text *t)
 {
     uint8_t master = w->cluster->master;
     bool is_master_serving = work_reads(w, master) && evidence_is_serving(w->cluster, facts_of(w, master));
-    if (w->update != NULL) is_master_serving = follow_has_master(w); /* An operator's request has no diagnosis. */
+    /* An operator's request has no diagnosis. */
+    if (w->update != NULL) is_master_serving = follow_has_master(w) && !w->update->diagnosis.acts;
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
         if (!returning_is_back(w, i)) continue;
         struct returning r;

@@ -80,10 +80,12 @@ static const char *judge_forget(const struct work *w, uint8_t server)
 {
     const struct host_view *host = w->in->hosts[server];
     if (host != NULL && host->is_connected) return "its agent is connected: stop and disable regent-agent there first";
-    if (fsm_job_runs(&w->cluster->servers[server].job)) return "its agent has a job: see regent agent list";
+    if (fsm_job_runs(&w->cluster->servers[server].job)) {
+        return "its agent has a job: wait for its end, or regent server cancel";
+    }
     /* Only the master's agent can report that the address is given up. */
     if (server == w->cluster->master && w->cluster->has_vip) {
-        return "its agent is to hold the virtual IP: first remove `vip` from all agents, and restart them";
+        return "its agent is to hold the virtual IP: switch over first, or remove `vip` from all agents";
     }
     return NULL;
 }

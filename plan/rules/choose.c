@@ -141,8 +141,9 @@ static const char *delay_problem(const struct work *w, uint8_t server, bool is_n
     const struct view_facts *f = facts_of(w, server);
     const struct view_channel *ch = first_channel(f);
     if (ch == NULL || ch->delay_s == 0) return NULL;
-    /* The other texts advise a step that would not be enough. A plan that has begun was judged then. */
-    if (w->cluster->servers[server].promote == PROMOTION_NEVER && (w->plan == NULL || !is_named)) {
+    /* The other texts advise a step that would not be enough. The exceptions are those of choose_rule_problem(). */
+    bool is_exempt = is_named && (w->plan != NULL || choose_was_promoted(w, server));
+    if (w->cluster->servers[server].promote == PROMOTION_NEVER && !is_exempt) {
         return "it is a delayed replica, and has promote: never in the cluster file";
     }
     if (ch->io == VIEW_IO_YES) {

@@ -39,6 +39,15 @@ static bool may_rest_on_fence(const struct report_cluster *c)
     return primary != NULL && primary->site.stage == SITE_CATCHING_UP;
 }
 
+/* Without its agent the lease of a master ends, which blocks the ports of a mysqld that runs. */
+static bool may_be_blocked_by_lease(const struct report_cluster *c, uint8_t server)
+{
+    const struct fsm_server *s = &c->cluster->servers[server];
+    if (c->cluster->fence.lease_ms == 0 || s->agent != AGENT_KNOWN || c->input == NULL) return false;
+    if (server != c->cluster->master && !fsm_server_is_replaced(s)) return false;
+    return c->input->hosts[server] == NULL || !c->input->hosts[server]->is_connected;
+}
+
 void problem_advise_start(const struct report_cluster *c, uint8_t server, const char *then, struct problem *p)
 {
     const struct view_observation *o = observed_best(c->view, server);
@@ -58,8 +67,7 @@ void problem_advise_start(const struct report_cluster *c, uint8_t server, const 
                      EVENT_FIELD(off, "device"));
     } else if (!has_ended || (has_agent && c->input->hosts[server]->report.is_running)) {
         problem_next(p, "Check the host of %s, its mysqld and the network to it.", name);
-    } else if (!has_agent && c->cluster->fence.lease_ms != 0 && c->cluster->servers[server].agent == AGENT_KNOWN) {
-        /* A lease that has ended blocks the ports of a mysqld that runs. */
+    } else if (may_be_blocked_by_lease(c, server)) {
         problem_next(p, "Start regent-agent on the host of %s. Its mysqld may still run, blocked by its lease.", name);
     } else if (traits_of(c->cluster)->has_sql_nodes) {
         problem_next(p, "Start mysqld on %s.", name);
