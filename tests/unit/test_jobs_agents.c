@@ -21,8 +21,9 @@ static void the_virtual_ip_is_recorded_for_the_next_leader(void **state)
     assert_false(w->update->propose);
     assert_int_equal(fsm_command_needs(&(struct fsm_command){.kind = CMD_JOB, .u.job.act = JOB_ACT_VIP}), 3);
     w->state->version = FSM_VERSION_VIP;
-    run(1000); /* The agents are recorded too. */
+    run(WORLD_TICK_MS);
     assert_true(world_cluster(w)->has_vip);
+    run(1000); /* The agents are recorded after it. */
 
     world_input(w, &in, outcomes); /* It has no agents. */
     in.led_ms = HOST_SEARCH_MS;
