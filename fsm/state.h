@@ -174,7 +174,7 @@ struct fsm_server {
     uint32_t leaving;               /* FSM_LEAVE_*; 0: it stays. Since version 2. */
     enum fsm_thread stopped;        /* What an operator has stopped (fsm/stopped.c). Since version 3. */
     enum fsm_roll_step roll_step;   /* In the last rolling restart. Since version 3. */
-    enum fsm_agent agent;           /* So a new leader misses an agent that has died. Since version 3. */
+    enum fsm_agent agent;           /* Lets a new leader notice a dead agent. Since version 3. */
     char uuid[FSM_UUID_SIZE];       /* MySQL's server_uuid, once its cluster has a channel. Since version 2. */
 #define SETTING(type, member, ...) typeof(type) member;
 #include "fsm/server_settings.h"

@@ -1,4 +1,4 @@
-/* A replica that still has the source which a change of master has left it with: old_source.h. PURE. */
+/* A replica that a change of master has left on the wrong source: old_source.h. PURE. */
 #include "plan/due/old_source.h"
 
 #include "fsm/kind.h"
@@ -7,7 +7,7 @@
 #include "plan/evidence.h"
 #include "plan/rules/filter.h"
 
-/* --- who has set its source --- */
+/* --- how it got its present source --- */
 
 /* True when a finished plan after 'move' has given it a source. */
 static bool was_placed_after(const struct work *w, uint8_t server, const struct fsm_plan *move)

@@ -377,7 +377,7 @@ static void note_vip(struct work *w)
     (void)jobs_propose(w, c->master, is_reported ? JOB_ACT_VIP : JOB_ACT_NO_VIP);
 }
 
-/* A leader hears only the agents that run, so it would not miss one that has died under an earlier leader. */
+/* A leader hears only the agents that run, so it would not notice one that has died under an earlier leader. */
 static void note_agents(struct work *w)
 {
     if (w->in->state->version < FSM_VERSION_AGENTS || w->plan != NULL) return;

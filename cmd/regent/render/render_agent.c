@@ -171,7 +171,7 @@ void render_backups(const struct style *s, json_t *agents)
     table_add_optional(table, "PROVEN", rows, "proven");
     table_print(s, table, 0);
     if (json_array_size(rows) == 0) {
-        /* A store that cannot be read may well have some. Its lines below tell. */
+        /* A store may have backups, and only be unreadable now. The lines below say so. */
         const char *next = json_array_size(stores) == 0 ? ": `regent backup take CLUSTER`" : "";
         fprintf(s->out, "No agent reports a backup%s.\n", next);
     }

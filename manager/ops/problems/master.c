@@ -298,7 +298,7 @@ static bool has_no_master(const struct report_cluster *c, struct problem *p, str
                           "automatically: bring it back, or regent failover %s", p->subject, cluster->name);
         find_down(c, p);
         if (observed_best(c->view, cluster->master)->outcome != VIEW_TIMED_OUT) return true;
-        /* So it looks, too, when the hosts are overloaded, or the managers are cut off from all servers. */
+        /* Overloaded hosts look the same, and so does a network fault between the managers and all servers. */
         TEXT_FORMAT(p->what, "The master %s answers no manager in time, and no replica can confirm that it is down. It "
                              "may still take writes.", p->subject);
         return true;

@@ -257,7 +257,7 @@ static void find_maintenance(const struct report_cluster *c, uint8_t server, str
         problem_next(p, "Wait until it is ready.");
         return;
     }
-    /* Only a start checks what the program of a restart that was given up has left, and upgrades the tables. */
+    /* After a cancelled restart, only `server start` checks the host and upgrades the tables. */
     bool is_left_by_restart = roll_owns_window(&c->cluster->servers[server]) && observed_has_agent(c, server);
     if (is_left_by_restart) problem_next(p, "Start it when its host is in order.");
     else problem_next(p, "End the maintenance when the work is done.");
