@@ -349,7 +349,7 @@ struct fsm_cmd_plan_begin {
     uint64_t removals; /* Likewise: after a removal the places below would mean other servers. Since version 2. */
     uint8_t from;
     uint8_t to;    /* FAILOVER, ENROL: proposed master. CLOSE: unused. FOLLOW: the master. */
-    uint8_t acker; /* Proposed acker of the reign to come. FOLLOW: 'from' as a member of A, or NONE. */
+    uint8_t acker; /* Proposed acker of the reign to come. FOLLOW, ADMIT: 'from' as a member of A, or NONE. */
     fsm_set partners; /* This and k: as in struct fsm_plan. Since version 2. */
     uint8_t k;
     bool accept_loss;

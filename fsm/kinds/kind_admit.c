@@ -11,6 +11,12 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
         return FSM_REFUSE(a, FSM_INVALID, "admit: %s is not a new server of %s", fsm_server_name(cluster, c->from),
                           cluster->name);
     }
+    const struct fsm_reign *reign = fsm_reign_current(cluster);
+    bool may_be_acker = c->acker == c->from && reign != NULL && reign->k == 0;
+    if (c->acker != FSM_SERVER_NONE && !may_be_acker) {
+        return FSM_REFUSE(a, FSM_UNSAFE, "admit: %s may acknowledge only while no other server of %s does",
+                          fsm_server_name(cluster, c->from), cluster->name);
+    }
     return fsm_job_check_release(a, &cluster->servers[c->from]);
 }
 
@@ -41,6 +47,9 @@ static void enact_prepare(const struct fsm_step_context *s)
     FSM_TEXT_SET(server->identity, s->c->identity[s->plan->from]);
     server->server_id = s->c->server_id[s->plan->from];
     if (server->state == SERVER_NEW) server->state = SERVER_MEMBER;
+    /* A6: a member outside A is taken to have its flag off, also while it cannot be read. */
+    struct fsm_reign *reign = fsm_reign_find(s->cluster, s->cluster->epoch);
+    if (reign != NULL) reign->ackers |= fsm_set_one(s->plan->acker);
     memset(&server->fork, 0, sizeof(server->fork)); /* An operator may have made its copy. */
     /* With the option file of an earlier master it has skipped that one's transactions, for their server_id. */
     bool is_by_hand = server->doubt.state == fsm_doubt_state_none; /* An agent's copy is in doubt already. */
@@ -51,7 +60,7 @@ static const struct fsm_kind_step steps[] = {{STEP_PREPARE, NULL, check_prepare,
 
 const struct fsm_kind fsm_kind_admit = {
     .version = 2,
-    .servers = FSM_PLAN_FROM | FSM_PLAN_TO,
+    .servers = FSM_PLAN_FROM | FSM_PLAN_TO | FSM_PLAN_ACKER,
     .steps = steps,
     .steps_n = ARRAY_LEN(steps),
     .precondition = FSM_NEEDS_MASTER,

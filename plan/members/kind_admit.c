@@ -5,6 +5,7 @@
  * server that is not ready is looked at with each round and is written to by nothing, `regent status` says what is
  * missing; ENROL finds more that is missing (a privilege, a line of the option file): the plan fails with that reason
  * and is repeated after five minutes, or when an operator declares the server again. */
+#include "fsm/version.h"
 #include "lib/base/mark.h"
 #include "model/advice.h"
 #include "plan/due/admit.h"
@@ -50,6 +51,15 @@ static bool catches_up(const struct work *w, uint8_t server, const struct view_f
            admit_first(w, ADMIT_OF_CHANNEL, server, w->cluster->master) != NULL;
 }
 
+/* A reign without an acker gets none while a new server acknowledges (A6). So that server comes in as a member of A,
+ * and plan PROTECT makes it the acker or switches its flag off. */
+static bool may_come_as_acker(const struct work *w)
+{
+    const struct fsm_reign *reign = fsm_reign_current(w->cluster);
+    if (w->in->state->version < FSM_VERSION_ADMIT_ACKER || w->cluster->durability == DURABILITY_ASYNC) return false;
+    return reign != NULL && reign->k == 0;
+}
+
 /* Why it is not ready; NULL: it is. */
 static const char *find_problem(const struct work *w, uint8_t server)
 {
@@ -63,7 +73,7 @@ static const char *find_problem(const struct work *w, uint8_t server)
                "(docs/reference/servers.md "
                "has the statements, for a delayed replica)";
     }
-    if (problem == NULL && proof_may_acknowledge(w, f, w->cluster->master)) {
+    if (problem == NULL && proof_may_acknowledge(w, f, w->cluster->master) && !may_come_as_acker(w)) {
         return ADVICE_END_ACKS(f, "it would acknowledge beside the semi-sync replica: ", "");
     }
     return problem;
@@ -102,7 +112,8 @@ static bool begin(struct work *w)
         if (!is_waiting(w, i) || returning_is_held(w->in, i)) continue;
         if (find_problem(w, i) != NULL || is_pausing(w, i)) continue;
         MARK(admit_begins);
-        (void)work_begin(w, PLAN_ADMIT, i, w->cluster->master, "new-server");
+        struct fsm_cmd_plan_begin *b = work_begin(w, PLAN_ADMIT, i, w->cluster->master, "new-server");
+        if (proof_may_acknowledge(w, facts_of(w, i), w->cluster->master)) b->acker = i;
         WORK_WHY(w, "%s replicates from %s and is configured as required: it goes into service", work_name(w, i),
                  work_name(w, w->cluster->master));
         return true;

@@ -96,6 +96,66 @@ static void it_must_not_acknowledge(void **state)
     assert_int_equal(db3()->state, SERVER_NEW);
 }
 
+static void the_group_refuses_a_new_server_as_second_acker(void **state)
+{
+    (void)state;
+    begin(3);
+    struct fsm_command c = {.kind = CMD_PLAN_BEGIN, .time = {w->now * 1000}};
+    c.u.plan_begin = (struct fsm_cmd_plan_begin){
+        .kind = PLAN_ADMIT, .epoch = world_cluster(w)->epoch, .from = DB3, .to = DB1, .acker = DB3};
+    (void)TEXT_COPY(c.u.plan_begin.cluster, world_cluster(w)->name);
+    assert_int_equal(world_propose(w, &c), FSM_UNSAFE);
+    w->refused_n = 0;
+    w->broken[0] = '\0';
+}
+
+static void cut_off(uint8_t server, bool is_cut)
+{
+    for (unsigned m = 0; m < WORLD_MANAGERS; m++) {
+        w->servers[server].cut[m] = is_cut;
+        w->servers[server].cut_at[m] = w->now;
+    }
+}
+
+/* db2 acknowledges already, so no other replica can until db2 is a member (A6). */
+static void enrol_without_backup(void)
+{
+    w = world_new(NULL);
+    world_declare(w, 3, DURABILITY_PREFER_LOSSLESS);
+    w->state->version = 3;
+    w->state->version_since = w->state->index;
+    cut_off(DB2, true);
+    world_run(w, 7000);
+    assert_true(world_cluster(w)->epoch != 0 && world_cluster(w)->servers[DB2].state == SERVER_NEW);
+    assert_true(w->servers[DB2].replica_flag);
+    cut_off(DB2, false);
+}
+
+static void a_backup_that_missed_the_enrolment_protects_the_master_when_it_is_back(void **state)
+{
+    (void)state;
+    enrol_without_backup();
+    world_run(w, 60000);
+    assert_int_equal(world_cluster(w)->servers[DB2].state, SERVER_MEMBER);
+    assert_true(fsm_reign_current(world_cluster(w))->lossless);
+    assert_int_equal(w->servers[DB2].replica_flag + w->servers[DB3].replica_flag, 1);
+}
+
+/* It may connect to the master again at any moment, with its flag on. */
+static void no_reign_is_proven_without_it_once_it_is_a_member(void **state)
+{
+    (void)state;
+    enrol_without_backup();
+    for (unsigned i = 0; i < 6000 && world_cluster(w)->servers[DB2].state == SERVER_NEW; i++) world_tick(w);
+    assert_int_equal(world_cluster(w)->servers[DB2].state, SERVER_MEMBER);
+    cut_off(DB2, true);
+    w->servers[DB2].receiving = false;
+    world_run(w, 60000);
+    const struct fsm_reign *reign = fsm_reign_current(world_cluster(w));
+    assert_true(fsm_set_has(reign->ackers, DB2));
+    assert_false(reign->lossless);
+}
+
 /* ENROL may refuse it for days; each try is a plan, and pushes an older one out of the history. */
 static void a_refused_server_is_tried_again_later(void **state)
 {
@@ -243,6 +303,9 @@ int main(void)
         TEST(managers_of_the_first_release_do_not_know_the_plan),
         TEST(it_waits_until_it_is_ready),
         TEST(it_must_not_acknowledge),
+        TEST(the_group_refuses_a_new_server_as_second_acker),
+        TEST(a_backup_that_missed_the_enrolment_protects_the_master_when_it_is_back),
+        TEST(no_reign_is_proven_without_it_once_it_is_a_member),
         TEST(a_refused_server_is_tried_again_later),
         TEST(an_operator_lets_a_server_in_that_was_never_enrolled),
         TEST(quarantine_of_a_server_that_was_not_ready_ends_by_itself),
