@@ -13,7 +13,8 @@
  *   as long as the server is frozen (db_greeting.c).
  * - Statements hang: while a statement waits for a lock or a full disk, its server does not notice that the client has
  *   disconnected, so each new session would hang there, too. After 'hung_max' hung sessions in a row no new one is
- *   made until the last one has ended; requests end with DB_TIMED_OUT meanwhile.
+ *   made; requests end with DB_TIMED_OUT until the last one answers. That one is then used again: a server that is
+ *   only overloaded would spend on logins the time that it needs to answer.
  * - The server closes an idle session: 'on_hangup' is called once, within a loop turn (the socket is watched).
  * - No thread can be started: the request ends with DB_CANCELED and an error number, since that says nothing about the
  *   server. The same when there is no file descriptor; the number is then DB_NO_FILES.

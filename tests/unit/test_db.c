@@ -212,7 +212,8 @@ static void hung_statements(void **state)
     ask(other, "UNLOCK TABLES; DROP TABLE mysql.hung", 5000, &b);
     WAIT_FOR(a.done_n == 1);
     assert_int_equal(a.status, DB_OK);
-    assert_true(a.connected); /* In a session of its own. */
+    assert_string_equal(a.first[0], "1"); /* Not the late count. */
+    assert_false(a.connected);            /* The last session was only slow. */
 }
 
 static void deadline_zero_keeps_watching(void **state)
