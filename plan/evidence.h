@@ -38,6 +38,10 @@ bool evidence_stores_log(const struct view *view, uint8_t manager);
 const struct view_observation *evidence_self(const struct view *view, uint8_t server);
 /* True when the leader's newest attempt at 'server' brought facts. */
 bool evidence_reached(const struct fsm_cluster *cluster, const struct view *view, uint8_t server);
+/* True when 'facts' of the master may count the old connection of an acker beside its new one, as MySQL does for up to
+ * two seconds. */
+bool evidence_may_count_twice(const struct fsm_cluster *cluster, const struct view *view, uint8_t master,
+                              const struct view_facts *facts);
 /* True when this manager's round trips show that the two servers are in different regions. */
 bool evidence_are_apart(const struct view *view, uint8_t a, uint8_t b);
 

@@ -23,6 +23,7 @@ static bool has_stranger(const struct report_cluster *c, const struct view_facts
     const struct fsm_reign *reign = fsm_reign_current(c->cluster);
     if (c->cluster->durability == DURABILITY_ASYNC || reign == NULL) return false;
     if (reign->lossless) return false; /* plan/rules/proof.c tells a stranger from an acker that is counted twice. */
+    if (evidence_may_count_twice(c->cluster, c->view, c->cluster->master, master)) return false;
     fsm_set declared = reign->ackers;
     for (uint8_t i = 0; i < c->cluster->servers_n; i++) {
         if (find_connection(c, i) != NULL && evidence_self(c->view, i)->facts.replica_on) declared |= FSM_BIT(i);

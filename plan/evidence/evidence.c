@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/text.h"
+#include "model/traits.h"
 
 enum { FRESH_SLACK_MS = 200, APART_MS = 10 };
 
@@ -67,6 +68,15 @@ const struct view_observation *evidence_self(const struct view *view, uint8_t se
 bool evidence_reached(const struct fsm_cluster *cluster, const struct view *view, uint8_t server)
 {
     return server < cluster->servers_n && evidence_ok(cluster, evidence_self(view, server));
+}
+
+bool evidence_may_count_twice(const struct fsm_cluster *cluster, const struct view *view, uint8_t master,
+                              const struct view_facts *facts)
+{
+    enum { LEAVING_MS = 2500 };
+    const struct view_observation *own = evidence_self(view, master);
+    if (!traits_of(cluster)->counts_acker_twice || !own->facts.set || own->ok_age_ms >= LEAVING_MS) return false;
+    return own->facts.source_clients != facts->source_clients || own->facts.mysql.clients_ms < LEAVING_MS;
 }
 
 bool evidence_are_apart(const struct view *view, uint8_t a, uint8_t b)

@@ -25,7 +25,6 @@
 
 enum {
     WITNESSES_N = 2,           /* Managers that must have seen the change. */
-    LEAVING_MS = 2500,
     TIMEOUT_MIN_MS = 86400000, /* A semi-sync time-out below a day does not count as "wait for ever". */
 };
 
@@ -317,14 +316,6 @@ bool proof_has_caught_up(const struct work *w, uint8_t master, fsm_set ackers, i
 
 /* --- withdrawing --- */
 
-/* MySQL counts the old connection of an acker beside its new one, for up to two seconds. */
-static bool may_count_twice(const struct work *w, const struct fsm_reign *reign, const struct view_facts *f)
-{
-    const struct view_observation *own = evidence_self(w->in->view, reign->master);
-    if (!traits_of(w->cluster)->counts_acker_twice || !own->facts.set || own->ok_age_ms >= LEAVING_MS) return false;
-    return own->facts.source_clients != f->source_clients || own->facts.mysql.clients_ms < LEAVING_MS;
-}
-
 /* How the master's 'facts' contradict the proof; NULL: they do not. */
 static const char *master_trouble(const struct work *w, const struct fsm_reign *reign, const struct view_facts *f)
 {
@@ -346,7 +337,8 @@ static const char *master_trouble(const struct work *w, const struct fsm_reign *
         MARK(proof_no_tx_moved);
         return "it committed without an acknowledgement: semi-sync was off, or timed out, for a while";
     }
-    if (f->source_clients > fsm_set_count(reign->ackers) && !may_count_twice(w, reign, f) &&
+    bool may_count_twice = evidence_may_count_twice(w->cluster, w->in->view, reign->master, f);
+    if (f->source_clients > fsm_set_count(reign->ackers) && !may_count_twice &&
         !MUTANT(ignore_strangers)) {
         MARK(proof_too_many_clients);
         return "more semi-sync replicas are connected than Regent has set up: find the extra one in SHOW PROCESSLIST";

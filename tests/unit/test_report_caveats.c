@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "manager/ops/seen.h"
 #include "mysql/probe.h"
 #include "tests/unit/handmade.h"
 
@@ -94,6 +95,23 @@ static void member_that_acknowledges_is_no_stranger(void **state)
     assert_null(strstr(said, "outside"));
 }
 
+/* As just after the enrolment, which restarts the receiver of the backup master. */
+static void acker_that_mysql_counts_twice_is_no_stranger(void **state)
+{
+    (void)state;
+    attach_stranger();
+    h->state.clusters[0].flavour = FLAVOUR_MYSQL;
+    struct view_facts *master = &h->view.managers[h->view.self].servers[0].facts;
+    struct seen seen;
+    char buffer[REPORT_TEXT_SIZE];
+    struct text text = TEXT_ON(buffer);
+    seen_fill(&h->world, &h->state.clusters[0], &seen);
+    master->mysql.clients_ms = 2000;
+    assert_false(report_stranger(&seen.report, &text));
+    master->mysql.clients_ms = 3000;
+    assert_true(report_stranger(&seen.report, &text));
+}
+
 static void each_missing_grant_has_its_line(void **state)
 {
     (void)state;
@@ -133,6 +151,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(stranger_is_told_apart_by_host_or_account, setup, teardown),
         cmocka_unit_test_setup_teardown(unseen_stranger_is_reported_with_the_grant, setup, teardown),
         cmocka_unit_test_setup_teardown(member_that_acknowledges_is_no_stranger, setup, teardown),
+        cmocka_unit_test_setup_teardown(acker_that_mysql_counts_twice_is_no_stranger, setup, teardown),
         cmocka_unit_test_setup_teardown(each_missing_grant_has_its_line, setup, teardown),
         cmocka_unit_test_setup_teardown(offline_master_takes_no_writes, setup, teardown),
     };
