@@ -28,7 +28,7 @@ struct failover_request {
 
 static enum fsm_code refuse(struct text *dry, enum fsm_code code)
 {
-    text_addf(dry, "\n" DRY_REFUSED "%s\n", fsm_code_text(code));
+    text_addf(dry, "\n" DRY_REFUSED "%s\n", code == FSM_UNSAFE ? "by a safety rule" : fsm_code_text(code));
     return code;
 }
 
