@@ -442,6 +442,7 @@ enum fsm_code fsm_apply_job(struct fsm_apply *a)
     }
     if (c->act == JOB_ACT_KNOW || c->act == JOB_ACT_FORGET) {
         x.cluster->servers[x.server].agent = c->act == JOB_ACT_KNOW ? AGENT_KNOWN : AGENT_FORGOTTEN;
+        if (c->act == JOB_ACT_FORGET) FSM_RECORD(a, x.cluster, agent_forgotten, x.cluster->servers[x.server].name);
         return FSM_OK;
     }
     if (c->act != JOB_ACT_ADVANCE && c->act != JOB_ACT_END) return FSM_REFUSE(a, FSM_INVALID, "no such change");

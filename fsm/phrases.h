@@ -387,6 +387,7 @@ PHRASE(job_failed, "job.failed", "{job:job} of {server} failed", job, server)
 PHRASE(job_cancelled, "job.aborted", "{job:job} of {server} is cancelled", job, server)
 PHRASE(unit_found, "unit.confirmed",
        "the agent of {server} has found KillSignal=SIGKILL and Restart=no in its unit", server)
+PHRASE(agent_forgotten, "agent.forgotten", "{server} is managed without an agent from now on", server)
 PHRASE(units_confirmed, "units.confirmed",
        "an operator confirms KillSignal=SIGKILL and Restart=no in the units of {servers}", servers)
 PHRASE(lease_held, "lease.held", "the lease of {master} is enforced by its host: {length_ms} ms", master, length_ms)

@@ -349,6 +349,7 @@ def test_new_leader_misses_a_dead_agent_until_it_is_forgotten(scene):
     wait_for("the new leader warns of it too", 60, warns)
     assert "without an agent" in regent(stage, "agent", "forget", "shop", "db2")
     assert not warns()
+    assert "db2 is managed without an agent from now on" in regent(stage, "events")
 
     agents["db2"].start()
     agents.wait_connected()
