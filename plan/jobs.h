@@ -26,6 +26,8 @@ fsm_set jobs_find_site_copies(const struct plan_input *input);
 
 /* True when the failed job of 'server' is tried again. */
 bool jobs_retries(const struct fsm_server *server);
+/* True when this agent is not connected, or has not reported for some seconds. */
+bool jobs_is_silent(const struct host_view *host);
 /* True when the agent of 'server' reports, and can take jobs. */
 bool jobs_has_agent(const struct plan_input *input, uint8_t server);
 /* True when that agent is starting its mysqld, or will do so without an operator. */
@@ -34,6 +36,7 @@ bool jobs_starts_server(const struct plan_input *input, uint8_t server);
 /* What an operator should know about an agent and its host. Each text may be empty. */
 struct jobs_problems {
     char host[3 * FSM_TEXT_SIZE]; /* One a line. */
+    bool is_silent;               /* The agent does not report, which 'host' says. */
     char disk[FSM_TEXT_SIZE];
     char rebuild[2 * FSM_TEXT_SIZE]; /* Why one that is needed does not run. */
     bool needs_command;              /* It runs when an operator asks for it. */

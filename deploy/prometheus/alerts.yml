@@ -102,7 +102,8 @@ groups:
           runbook: "docs/operate/runbook.md#channel-is-broken"
       - alert: RegentOtherAlarm
         expr: >-
-          max by (job, cluster, cause) (regent_alarm{cause=~"channel_data|degraded|verify|password|hook|manager"}) == 1
+          max by (job, cluster, cause)
+          (regent_alarm{cause=~"agent|agent_certificate|channel_data|degraded|verify|password|hook|manager"}) == 1
         for: 2m
         labels: {severity: warning}
         annotations:

@@ -24,6 +24,7 @@
     X(BACKUP, "backup", "warning", "cluster", BACKUP_MISSING)                                                         \
     X(PROOF, "backup_proof", "warning", "cluster", PROOF_FAILED)                                                      \
     X(PASSWORD, "password", "warning", "cluster", PASSWORD)                                                           \
+    X(AGENT, "agent", "warning", "server", AGENT_DOWN)                                                                \
     X(AGENT_CERTIFICATE, "agent_certificate", "warning", "server", AGENT_CERTIFICATE)                                 \
     X(MANAGER, "manager", "warning", "manager", MANAGER_FAULT)                                                        \
     X(CERTIFICATE, "certificate", "warning", "manager", CERTIFICATE)                                                  \

@@ -11,6 +11,7 @@
 #include "manager/alarms/record.h"
 #include "manager/group/upgrade.h"
 #include "manager/ops/seen.h"
+#include "plan/jobs.h"
 
 enum {
     PERIOD_MS = 1000,
@@ -209,6 +210,16 @@ static bool awaits_owner(const struct alarm *alarm, const struct answer_world *w
     return server != FSM_SERVER_NONE && cluster->servers[server].agent == AGENT_KNOWN && input->hosts[server] == NULL;
 }
 
+/* Its cause is not reported by a new leader at first, nor while the server is down too. The agent is not back then. */
+static bool is_agent_still_silent(const struct alarm *alarm, const struct plan_input *input)
+{
+    if (alarm->cause != ALARM_AGENT || input == NULL) return false;
+    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
+    uint8_t server = fsm_server_find(cluster, alarm->name);
+    if (server == FSM_SERVER_NONE || !causes_expect_agent(&cluster->servers[server])) return false;
+    return input->hosts[server] == NULL || jobs_is_silent(input->hosts[server]);
+}
+
 /* The search of the group also ends the alarms of clusters that were removed. */
 static void search(struct alarms *a, unsigned slot)
 {
@@ -234,6 +245,7 @@ static void search(struct alarms *a, unsigned slot)
         if (fsm_cluster_find(w.state, name) != cluster) continue;
         bool is_unknown = !is_complete || (cluster != NULL && awaits_agent(&e->alarm, seen.report.input));
         is_unknown |= awaits_owner(&e->alarm, &w, cluster != NULL ? seen.report.input : NULL);
+        is_unknown |= cluster != NULL && is_agent_still_silent(&e->alarm, seen.report.input);
         /* The site that has taken over has its own alarm. */
         if (e->alarm.cause == ALARM_NO_WRITES && cluster != NULL && fsm_site_is_standby(cluster)) is_unknown = false;
         update(a, e, e->is_found || (is_unknown && e->is_open), &w);

@@ -77,6 +77,20 @@ static bool may_have_working_agent(const struct report_cluster *c)
     return false;
 }
 
+bool causes_expect_agent(const struct fsm_server *s)
+{
+    if (s->agent != AGENT_KNOWN) return false; /* Else no `regent agent forget` could end the alarm. */
+    return !s->maintenance && !fsm_window_runs(&s->window) && s->leaving == 0;
+}
+
+/* A lost host has the alarm of its server. */
+static bool is_only_agent_down(const struct report_cluster *c, const char *name)
+{
+    uint8_t server = fsm_server_find(c->cluster, name);
+    MUST(server != FSM_SERVER_NONE);
+    return causes_expect_agent(&c->cluster->servers[server]) && evidence_reached(c->cluster, c->view, server);
+}
+
 static bool raises_alarm(const struct search *s, const struct problem *p)
 {
     enum alarm_cause cause = cause_of[p->code];
@@ -90,6 +104,7 @@ static bool raises_alarm(const struct search *s, const struct problem *p)
     if (p->code == PROBLEM_RESTART_HALTED || p->code == PROBLEM_RESTART_STUCK) return true;
     if (!s->takes_writes) return cause == ALARM_NO_WRITES || p->code == PROBLEM_NOT_REGISTERED;
     if (is_blind(s->c)) return p->code == PROBLEM_MASTER_SUSPECT;
+    if (cause == ALARM_AGENT) return is_only_agent_down(s->c, p->subject);
     return (cause != ALARM_AT_RISK && cause != ALARM_DEGRADED) || !is_work_of_operator(s->c->cluster, p->code);
 }
 
@@ -109,7 +124,8 @@ static void on_problem(void *arg, const struct problem *p)
         if (s->degraded.problem == PROBLEM_none) s->degraded = alarm;
         return;
     }
-    bool may_degrade = !alarm_is_of_cluster(alarm.cause) && alarm.cause != ALARM_AGENT_CERTIFICATE;
+    bool is_of_agent = alarm.cause == ALARM_AGENT || alarm.cause == ALARM_AGENT_CERTIFICATE;
+    bool may_degrade = !alarm_is_of_cluster(alarm.cause) && !is_of_agent;
     s->is_explained |= alarm.cause == ALARM_AT_RISK || may_degrade;
     s->causes->found(s->causes->arg, &alarm);
 }

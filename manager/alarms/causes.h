@@ -16,6 +16,9 @@ struct causes {
 /* False while the state of a cluster tells of no fault: an operator works on it, or moves its master. */
 bool causes_are_judged(const struct report_cluster *cluster);
 
+/* True when the silence of this server's agent is a fault. */
+bool causes_expect_agent(const struct fsm_server *server);
+
 static inline bool causes_stop_writes(enum report_state state)
 {
     return state != REPORT_OK && state != REPORT_DEGRADED && state != REPORT_PAUSED;

@@ -62,10 +62,15 @@ const char *jobs_agent_problem(const struct work *w, uint8_t server)
     return "its agent has found a mysqld of another flavour: install the cluster's, or correct mysqld.program";
 }
 
+bool jobs_is_silent(const struct host_view *host)
+{
+    return !host->is_connected || host->age_ms > SILENT_MS;
+}
+
 const struct host_report *jobs_agent(const struct work *w, uint8_t server)
 {
     const struct host_view *host = server < w->cluster->servers_n ? w->in->hosts[server] : NULL;
-    if (host == NULL || !host->is_connected || host->age_ms > SILENT_MS) return NULL;
+    if (host == NULL || jobs_is_silent(host)) return NULL;
     return jobs_agent_problem(w, server) == NULL ? &host->report : NULL;
 }
 

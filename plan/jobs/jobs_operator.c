@@ -199,13 +199,15 @@ void jobs_find_problems(const struct plan_input *input, uint8_t server, struct p
     const struct host_view *host = input->hosts[server];
     const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
     bool is_missed = cluster->servers[server].agent == AGENT_KNOWN && input->led_ms > HOST_SEARCH_MS;
-    if (host == NULL && is_missed) report_silence(cluster, server, NULL, t);
+    out->is_silent = host == NULL && is_missed;
+    if (out->is_silent) report_silence(cluster, server, NULL, t);
     if (host == NULL) return;
     const struct work w = jobs_work(input, scratch);
-    if (jobs_agent_problem(&w, server) != NULL) {
-        text_addf(t, "%s\n", jobs_agent_problem(&w, server));
-    } else if (jobs_agent(&w, server) == NULL) {
+    if (jobs_is_silent(host)) {
+        out->is_silent = true;
         report_silence(cluster, server, host, t);
+    } else if (jobs_agent_problem(&w, server) != NULL) {
+        text_addf(t, "%s\n", jobs_agent_problem(&w, server));
     } else if (host->report.package_problem[0] != '\0') {
         text_addf(t, "%s\n", host->report.package_problem);
         report_gauges(host, out, t);

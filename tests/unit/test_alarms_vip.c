@@ -1,4 +1,4 @@
-/* Alarms while Regent knows too little: of the virtual IP, which only agents report, and of certificates.
+/* Alarms while Regent knows too little: of the virtual IP, which only agents report, of agents and of certificates.
  * manager/alarms/alarms.c is compiled into this test. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -113,6 +113,39 @@ static void expired_certificate_stays_open_without_its_owner(void **state)
     free(h);
 }
 
+static void silent_agent_raises_an_alarm_until_it_reports_or_is_forgotten(void **state)
+{
+    static struct config config;
+    static struct host_view agent = {.is_connected = true};
+    struct handmade *h = handmade_new();
+    struct alarms *a = alarms_new(&config, NULL, &(struct serve_hooks){h, fill_world, NULL});
+    (void)state;
+    h->state.clusters[0].servers[0].agent = AGENT_KNOWN;
+    heard = &agent;
+    led_ms = HOST_SEARCH_MS + 1;
+    assert_false(has_after_search(a, ALARM_AGENT));
+    agent.age_ms = 60000;
+    assert_true(has_after_search(a, ALARM_AGENT));
+    heard = NULL; /* A new leader. */
+    led_ms = 0;
+    assert_true(has_after_search(a, ALARM_AGENT));
+    heard = &agent;
+    agent.age_ms = 0;
+    assert_false(has_after_search(a, ALARM_AGENT));
+
+    heard = NULL;
+    led_ms = HOST_SEARCH_MS + 1;
+    assert_true(has_after_search(a, ALARM_AGENT));
+    h->state.clusters[0].servers[0].agent = AGENT_FORGOTTEN;
+    assert_false(has_after_search(a, ALARM_AGENT));
+    h->state.clusters[0].servers[0].agent = AGENT_KNOWN;
+    assert_true(has_after_search(a, ALARM_AGENT));
+    h->state.clusters[0].servers[0].maintenance = true;
+    assert_false(has_after_search(a, ALARM_AGENT));
+    alarms_free(a);
+    free(h);
+}
+
 static void it_ends_when_another_site_has_taken_over(void **state)
 {
     static struct config config;
@@ -139,6 +172,7 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(leader_that_hears_no_agent_does_not_end_it),
                                        cmocka_unit_test(agent_that_cannot_take_the_address_raises_it),
                                        cmocka_unit_test(expired_certificate_stays_open_without_its_owner),
+                                       cmocka_unit_test(silent_agent_raises_an_alarm_until_it_reports_or_is_forgotten),
                                        cmocka_unit_test(it_ends_when_another_site_has_taken_over)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

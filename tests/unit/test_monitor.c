@@ -142,6 +142,24 @@ static void lag_disk_and_certificate_are_causes(void **state)
     free(h);
 }
 
+static void lost_host_raises_no_second_alarm_for_its_agent(void **state)
+{
+    struct handmade *h = handmade_new();
+    struct host_view host = {.age_ms = 60000};
+    (void)state;
+    assert_string_equal(find_causes(h, &host), ""); /* As in a watched cluster, which records no agents. */
+    h->state.clusters[0].servers[2].agent = AGENT_KNOWN;
+    assert_string_equal(find_causes(h, &host), "agent db3;");
+    h->state.clusters[0].servers[2].window.phase = WINDOW_ON;
+    h->state.clusters[0].servers[2].maintenance = true;
+    assert_string_equal(find_causes(h, &host), "");
+    h->state.clusters[0].servers[2].window = (struct fsm_window){0};
+    h->state.clusters[0].servers[2].maintenance = false;
+    handmade_fails(h, 2, VIEW_TIMED_OUT);
+    assert_string_equal(find_causes(h, &host), "server db3;");
+    free(h);
+}
+
 static void maintenance_hides_only_what_it_explains(void **state)
 {
     struct handmade *h = handmade_new();
@@ -167,6 +185,7 @@ int main(void)
         cmocka_unit_test(day_is_kept_and_no_more),
         cmocka_unit_test(alarm_is_read_back_from_its_event),
         cmocka_unit_test(lag_disk_and_certificate_are_causes),
+        cmocka_unit_test(lost_host_raises_no_second_alarm_for_its_agent),
         cmocka_unit_test(maintenance_hides_only_what_it_explains),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -54,12 +54,12 @@ static void add_writer(struct listing *l, uint8_t server, struct problem *p)
     list(l, &own);
 }
 
-static void list_lines(struct listing *l, const char *subject, char *lines)
+static void list_lines(struct listing *l, const char *subject, enum problem_code code, char *lines)
 {
     for (const char *line; (line = strsep(&lines, "\n")) != NULL;) {
         struct problem p;
         problem_clear(&p, subject);
-        if (line[0] != '\0') problem_quote(&p, PROBLEM_AGENT, line);
+        if (line[0] != '\0') problem_quote(&p, code, line);
         list(l, &p);
     }
 }
@@ -93,7 +93,7 @@ static void list_with_agent(struct listing *l, uint8_t server, struct problem *p
         }
     }
     list(l, p);
-    list_lines(l, p->subject, agent.host);
+    list_lines(l, p->subject, agent.is_silent ? PROBLEM_AGENT_DOWN : PROBLEM_AGENT, agent.host);
 }
 
 /* 'told': the subject of a problem that is listed already. */

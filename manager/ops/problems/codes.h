@@ -74,6 +74,7 @@ PROBLEM(DIFFERS, "data_differs", WARNING, SERVER, "data-differs", "data differs"
 PROBLEM(WRITTEN_TO, "written_to", WARNING, SERVER, "server-needs-attention", "a client wrote on a replica")
 PROBLEM(ATTENTION, "attention", WARNING, SERVER, "server-needs-attention", "server needs attention")
 PROBLEM(AGENT, "agent", WARNING, NONE, "server-needs-attention", "agent needs attention")
+PROBLEM(AGENT_DOWN, "agent_down", WARNING, AGENT, "server-needs-attention", "agent does not report")
 PROBLEM(AGENT_CERTIFICATE, "agent_certificate", WARNING, AGENT_CERTIFICATE, "certificate-expires",
         "certificate of an agent expires")
 PROBLEM(OPTIONS, "options_differ", WARNING, NONE, "server-needs-attention", "options are not as declared")
