@@ -8,10 +8,9 @@
 #include "lib/clock.h"
 #include "lib/log.h"
 #include "manager/alarms/causes.h"
+#include "manager/alarms/hidden.h"
 #include "manager/alarms/record.h"
-#include "manager/group/upgrade.h"
 #include "manager/ops/seen.h"
-#include "plan/jobs.h"
 
 enum {
     PERIOD_MS = 1000,
@@ -186,40 +185,6 @@ static bool has_budget_alarm(const struct alarms *a, const struct fsm_cluster *c
     return i < a->all_n && a->all[i]->is_open;
 }
 
-/* Only agents report where the virtual IP is, so a new leader that hears none cannot tell that it is back. */
-static bool awaits_agent(const struct alarm *alarm, const struct plan_input *input)
-{
-    if (alarm->problem != PROBLEM_NO_VIP) return false;
-    for (uint8_t i = 0; input != NULL && i < FSM_SERVERS_MAX; i++) {
-        if (input->hosts[i] != NULL) return false;
-    }
-    return true;
-}
-
-/* The end of a certificate is known only from a connection, which an expired one no longer gets. */
-static bool awaits_owner(const struct alarm *alarm, const struct answer_world *w, const struct plan_input *input)
-{
-    if (alarm->cause == ALARM_CERTIFICATE) {
-        const struct fsm_member *m = fsm_member_named(w->state, alarm->name);
-        if (m == NULL || m->want == MEMBER_GONE) return false;
-        return upgrade_find_hello(w->node->hellos, w->node->hellos_n, m->id) == NULL;
-    }
-    if (alarm->cause != ALARM_AGENT_CERTIFICATE || input == NULL) return false;
-    const struct fsm_cluster *cluster = &w->state->clusters[input->cluster];
-    uint8_t server = fsm_server_find(cluster, alarm->name);
-    return server != FSM_SERVER_NONE && cluster->servers[server].agent == AGENT_KNOWN && input->hosts[server] == NULL;
-}
-
-/* Its cause is not reported by a new leader at first, nor while the server is down too. The agent is not back then. */
-static bool is_agent_still_silent(const struct alarm *alarm, const struct plan_input *input)
-{
-    if (alarm->cause != ALARM_AGENT || input == NULL) return false;
-    const struct fsm_cluster *cluster = &input->state->clusters[input->cluster];
-    uint8_t server = fsm_server_find(cluster, alarm->name);
-    if (server == FSM_SERVER_NONE || !causes_expect_agent(&cluster->servers[server])) return false;
-    return input->hosts[server] == NULL || jobs_is_silent(input->hosts[server]);
-}
-
 /* The search of the group also ends the alarms of clusters that were removed. */
 static void search(struct alarms *a, unsigned slot)
 {
@@ -243,9 +208,9 @@ static void search(struct alarms *a, unsigned slot)
         const char *name = e->alarm.cluster;
         if (cluster != NULL && !text_equal(cluster->name, name)) continue; /* Spares the search of all clusters. */
         if (fsm_cluster_find(w.state, name) != cluster) continue;
-        bool is_unknown = !is_complete || (cluster != NULL && awaits_agent(&e->alarm, seen.report.input));
-        is_unknown |= awaits_owner(&e->alarm, &w, cluster != NULL ? seen.report.input : NULL);
-        is_unknown |= cluster != NULL && is_agent_still_silent(&e->alarm, seen.report.input);
+        bool is_hidden = cluster != NULL ? hidden_in_cluster(&e->alarm, &seen.report, a->config->alarm_lag_ms)
+                                         : hidden_in_group(&e->alarm, &w);
+        bool is_unknown = !is_complete || is_hidden;
         /* The site that has taken over has its own alarm. */
         if (e->alarm.cause == ALARM_NO_WRITES && cluster != NULL && fsm_site_is_standby(cluster)) is_unknown = false;
         update(a, e, e->is_found || (is_unknown && e->is_open), &w);

@@ -124,8 +124,8 @@ static void on_problem(void *arg, const struct problem *p)
         if (s->degraded.problem == PROBLEM_none) s->degraded = alarm;
         return;
     }
-    bool is_of_agent = alarm.cause == ALARM_AGENT || alarm.cause == ALARM_AGENT_CERTIFICATE;
-    bool may_degrade = !alarm_is_of_cluster(alarm.cause) && !is_of_agent;
+    bool is_of_host = alarm.cause == ALARM_AGENT || alarm.cause == ALARM_AGENT_CERTIFICATE || alarm.cause == ALARM_DISK;
+    bool may_degrade = !alarm_is_of_cluster(alarm.cause) && !is_of_host;
     s->is_explained |= alarm.cause == ALARM_AT_RISK || may_degrade;
     s->causes->found(s->causes->arg, &alarm);
 }

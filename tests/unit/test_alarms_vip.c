@@ -1,4 +1,4 @@
-/* Alarms while Regent knows too little: of the virtual IP, which only agents report, of agents and of certificates.
+/* Alarms whose cause may last unseen (manager/alarms/hidden.c), first of all that for a missing virtual IP.
  * manager/alarms/alarms.c is compiled into this test. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -80,6 +80,63 @@ static void agent_that_cannot_take_the_address_raises_it(void **state)
     assert_true(is_open_after_search(a));
     agent.report.vip_left_ms = 2000;
     assert_false(is_open_after_search(a));
+    alarms_free(a);
+    free(h);
+}
+
+static void new_leader_does_not_end_it_while_it_waits_for_the_agents(void **state)
+{
+    static struct config config;
+    static struct host_view agent = {.is_connected = true, .report.has_vip = true};
+    struct handmade *h = handmade_new();
+    struct alarms *a = alarms_new(&config, NULL, &(struct serve_hooks){h, fill_world, NULL});
+    (void)state;
+    heard = &agent;
+    led_ms = HOST_SEARCH_MS + 1;
+    assert_true(is_open_after_search(a));
+    led_ms = 0;
+    assert_true(is_open_after_search(a));
+    agent.report.vip_left_ms = 2000;
+    assert_false(is_open_after_search(a));
+    alarms_free(a);
+    free(h);
+}
+
+static void store_that_cannot_be_read_ends_none_of_its_alarms(void **state)
+{
+    static struct config config;
+    static struct host_view agent = {.is_connected = true, .report.version = "10.11.19-MariaDB"};
+    struct handmade *h = handmade_new();
+    struct alarms *a = alarms_new(&config, NULL, &(struct serve_hooks){h, fill_world, NULL});
+    struct host_archive *archive = &agent.report.archive;
+    (void)state;
+    (void)TEXT_COPY(h->state.clusters[0].backup_store, "/mnt/backups");
+    h->state.clusters[0].backup_every_s = 86400;
+    agent.report.can_use_store = true;
+    heard = &agent;
+    *archive = (struct host_archive){.is_read = true, .to.us = HANDMADE_TIME, .damage = "a segment is missing"};
+    assert_true(has_after_search(a, ALARM_STORE) && has_after_search(a, ALARM_BACKUP));
+    *archive = (struct host_archive){.problem = "Input/output error"};
+    assert_true(has_after_search(a, ALARM_STORE) && has_after_search(a, ALARM_BACKUP));
+    *archive = (struct host_archive){.is_read = true, .to.us = HANDMADE_TIME, .backed_up.us = HANDMADE_TIME};
+    assert_false(has_after_search(a, ALARM_STORE) || has_after_search(a, ALARM_BACKUP));
+    alarms_free(a);
+    free(h);
+}
+
+static void long_transaction_does_not_end_the_alarm_for_lag(void **state)
+{
+    static struct config config = {.alarm_lag_ms = 300000};
+    struct handmade *h = handmade_new();
+    struct alarms *a = alarms_new(&config, NULL, &(struct serve_hooks){h, fill_world, NULL});
+    (void)state;
+    heard = NULL;
+    HANDMADE_FACTS(h, 3, f->channels[0].lag_ms = 3600000);
+    assert_true(has_after_search(a, ALARM_LAG));
+    HANDMADE_FACTS(h, 3, f->held_up_ms = 60000);
+    assert_true(has_after_search(a, ALARM_SERVER) && has_after_search(a, ALARM_LAG));
+    HANDMADE_FACTS(h, 3, f->channels[0].lag_ms = 0);
+    assert_false(has_after_search(a, ALARM_LAG));
     alarms_free(a);
     free(h);
 }
@@ -171,6 +228,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(leader_that_hears_no_agent_does_not_end_it),
                                        cmocka_unit_test(agent_that_cannot_take_the_address_raises_it),
+                                       cmocka_unit_test(new_leader_does_not_end_it_while_it_waits_for_the_agents),
+                                       cmocka_unit_test(store_that_cannot_be_read_ends_none_of_its_alarms),
+                                       cmocka_unit_test(long_transaction_does_not_end_the_alarm_for_lag),
                                        cmocka_unit_test(expired_certificate_stays_open_without_its_owner),
                                        cmocka_unit_test(silent_agent_raises_an_alarm_until_it_reports_or_is_forgotten),
                                        cmocka_unit_test(it_ends_when_another_site_has_taken_over)};

@@ -142,6 +142,19 @@ static void lag_disk_and_certificate_are_causes(void **state)
     free(h);
 }
 
+static void low_disk_does_not_explain_a_stuck_restart(void **state)
+{
+    struct handmade *h = handmade_new();
+    struct host_view host = {.is_connected = true, .report.gauges = {.free_bytes = 1, .disk_bytes = 1000}};
+    struct fsm_cluster *c = &h->state.clusters[0];
+    (void)state;
+    c->roll.state = PLAN_STATE_RUNNING;
+    c->roll.changed.us = HANDMADE_TIME - 1800 * INT64_C(1000000);
+    c->servers[3].roll_step = ROLL_RETURN;
+    assert_string_equal(find_causes(h, &host), "disk db3;degraded ;");
+    free(h);
+}
+
 static void lost_host_raises_no_second_alarm_for_its_agent(void **state)
 {
     struct handmade *h = handmade_new();
@@ -185,6 +198,7 @@ int main(void)
         cmocka_unit_test(day_is_kept_and_no_more),
         cmocka_unit_test(alarm_is_read_back_from_its_event),
         cmocka_unit_test(lag_disk_and_certificate_are_causes),
+        cmocka_unit_test(low_disk_does_not_explain_a_stuck_restart),
         cmocka_unit_test(lost_host_raises_no_second_alarm_for_its_agent),
         cmocka_unit_test(maintenance_hides_only_what_it_explains),
     };
