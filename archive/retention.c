@@ -243,8 +243,9 @@ int archive_expire(struct archive *a, struct wall now, uint64_t keep_s, struct e
     rv = chain_open(&r.chain, a, catalogue_newest(a), e);
     if (rv != 0) return rv;
     if (r.chain.beyond.code == -EBADMSG) return (*e = r.chain.beyond).code;
-    r.now.us = MIN(now.us, r.chain.end.until.us); /* An archive that has stopped does not age. */
-    r.since.us = r.now.us - (int64_t)MIN(keep_s, UINT32_MAX) * SECOND_US;
+    r.now = now; /* The rest of an upload ages also while the archive has stopped: it may be what fills the store. */
+    int64_t end_us = MIN(now.us, r.chain.end.until.us); /* An archive that has stopped does not age. */
+    r.since.us = end_us - (int64_t)MIN(keep_s, UINT32_MAX) * SECOND_US;
     r.pins = calloc(a->catalogue.backups_n + 1, sizeof(const struct archive_backup *));
     if (r.pins == NULL) return err_set(e, -ENOMEM, "out of memory");
     pin_backups(&r);

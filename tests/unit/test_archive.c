@@ -554,7 +554,7 @@ TEST(the_rest_of_an_upload_is_deleted)
     SH("ln -s ibdata1 ../../data/link");
     FAILS(back_up_at("d", "0-1-2", NULL), -ENOTSUP, "link is no regular file");
     HAS_BACKUPS("a c");
-    OK(archive_note_idle(a, AT(cluster.now_s += 3 * 86400), &e));
+    cluster.now_s += 3 * 86400; /* The archive has stopped, as in a full store. */
     OK(expire(1));
     HAS_BACKUPS("a");
     SH("! ls catalogue | grep unfinished");
