@@ -159,15 +159,21 @@ static void note_damage(struct run *x, const struct err *e)
 /* Another backup leads to the same data. Only a proof is about one backup. 'data': NULL in a dry run. */
 static int fetch(struct run *x, const char *data, struct err *e)
 {
+    struct err unreadable = {0};
+    bool was_final = x->task->result->is_final;
     for (;;) {
         int rv = data != NULL ? stored_fetch(x->task, x->archive, x->route.backup, data, e)
                               : archive_check_backup(x->archive, x->route.backup, e);
-        if (rv != -EBADMSG || x->task->order->kind == JOB_PROVE) return rv;
+        bool is_damaged = rv == -EBADMSG || rv == -EIO; /* A bad sector, or any damage on an encrypted remote. */
+        if (!is_damaged || x->task->order->kind == JOB_PROVE) return rv;
         if (x->damage.code == 0) note_damage(x, e);
+        if (rv == -EIO) unreadable = *e;
         if (data != NULL && tree_remove(data, e) != 0) return e->code;
         if (choose(x, rank_of(x->route.backup), e) != 0) break;
     }
-    *e = x->damage;
+    /* The store may only have been out of reach, so the job can be tried again. */
+    if (unreadable.code != 0) x->task->result->is_final = was_final;
+    *e = unreadable.code != 0 ? unreadable : x->damage;
     return e->code;
 }
 

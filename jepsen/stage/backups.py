@@ -7,6 +7,7 @@ import re
 import shutil
 import signal
 import socket
+import subprocess
 import threading
 import time
 from typing import Any, Callable, Iterator
@@ -66,6 +67,19 @@ class BackupStage(Stage):
                 return probe.connect_ex(("127.0.0.1", port)) == 0
 
         wait_for("rclone listens", PATIENCE_S, listens)
+
+    def encrypt_by_rclone(self) -> None:
+        """Before start(): the store becomes a remote of the type crypt. The names of its files end in .bin."""
+        rclone = installed("rclone")
+        if rclone is None:
+            raise Failure("rclone is missing: make deps")
+        password = subprocess.run([rclone, "obscure", "secret"], capture_output=True, text=True, check=True).stdout
+        config = self.scene.write("rclone.conf", f"[vault]\ntype = crypt\nremote = {self.store_dir}\n"
+                                                 f"filename_encryption = off\npassword = {password}")
+        self.store, self.store_dir = "vault:backups", f"{self.store_dir}/backups"
+        os.mkdir(self.store_dir)
+        for server in self.cluster.servers:
+            server.env = {**(server.env or {}), "RCLONE_CONFIG": config}  # Its agent gets that too.
 
     def start(self, durability: str = "prefer-lossless", **backups: str) -> None:
         """Servers, managers and agents; then declare(). It waits for no backup."""

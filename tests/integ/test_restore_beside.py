@@ -143,3 +143,25 @@ def test_damage_is_named_and_leaves_nothing_behind(stage: BackupStage) -> None:
     flip_last_byte(segment)
     assert os.path.basename(segment) in refusal(stage, *RESTORE)
     assert work_files(stage) == []
+
+
+@pytest.mark.only_in_full
+def test_a_backup_that_cannot_be_read_is_skipped_too(scene: Scene) -> None:
+    """On an encrypted remote a damaged file gives an error, as a bad sector does, and no wrong checksum."""
+    stage = BackupStage(scene)
+    stage.encrypt_by_rclone()
+    stage.start(every="0s", prove="0s")
+    stage.master().sql("CREATE TABLE shop.t (id INT PRIMARY KEY)", "INSERT INTO shop.t VALUES (1)")
+    stage.group.wait_cluster(lambda c: c["backups"]["archived_to"], "the archive begins", PATIENCE_S)
+    for name in ("first", "second"):
+        stage.run("backup", "take", "shop", "--name", name)
+    stage.master().sql("INSERT INTO shop.t VALUES (2)")
+    stage.wait_archived()
+    flip_last_byte(f"{stage.store_dir}/shop/backups/second/data/ibdata1.bin")
+    job = stage.ask(*RESTORE)
+    assert "from the backup first (a newer one was skipped: " in job["text"]
+    with pymysql.connect(user="root", unix_socket=job["socket"]) as session:
+        assert column(session, "SELECT id FROM shop.t ORDER BY id") == [1, 2]
+    stage.run(*RESTORE, "--remove")
+    flip_last_byte(f"{stage.store_dir}/shop/backups/first/data/ibdata1.bin")
+    assert "rclone copy vault:backups/shop/backups/first" in refusal(stage, *RESTORE)
