@@ -53,7 +53,6 @@ static uint32_t begin_needs(const struct fsm_cmd_plan_begin *begin)
 {
     const struct fsm_kind *kind = fsm_kind_find(begin->kind);
 
-    if (begin->kind == PLAN_ADMIT && begin->acker != FSM_SERVER_NONE) return FSM_VERSION_ADMIT_ACKER;
     return kind != NULL ? kind->version : FSM_VERSION_FIRST;
 }
 

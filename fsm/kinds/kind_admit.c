@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "fsm/kinds/kind_parts.h"
+#include "fsm/version.h"
 
 static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluster)
 {
@@ -12,7 +13,8 @@ static enum fsm_code check(struct fsm_apply *a, const struct fsm_cluster *cluste
                           cluster->name);
     }
     const struct fsm_reign *reign = fsm_reign_current(cluster);
-    bool may_be_acker = c->acker == c->from && reign != NULL && reign->k == 0;
+    bool lacks_acker = reign != NULL && reign->k == 0;
+    bool may_be_acker = c->acker == c->from && lacks_acker && a->state->version >= FSM_VERSION_ADMIT_ACKER;
     if (c->acker != FSM_SERVER_NONE && !may_be_acker) {
         return FSM_REFUSE(a, FSM_UNSAFE, "admit: %s may acknowledge only while no other server of %s does",
                           fsm_server_name(cluster, c->from), cluster->name);
