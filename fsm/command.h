@@ -382,6 +382,7 @@ struct fsm_cmd_plan_step {
     char identity[FSM_SERVERS_MAX][FSM_NAME_SIZE]; /* End of PREPARE; empty: not enrolled. */
     uint32_t server_id[FSM_SERVERS_MAX];           /* End of PREPARE. */
     fsm_set boots_open;                            /* End of PREPARE of an enrolment. Since version 2. */
+    fsm_set flagged; /* Likewise: enrolled replicas that may acknowledge. Since version 3. */
     uint64_t started_s[FSM_SERVERS_MAX]; /* Incarnations. End of REVOKE: of those found. End of VERIFY, of ESTABLISH: of
                                             the new reign's master and ackers; without those of its master and of
                                             plan->acker it is not lossless. OPEN back to ESTABLISH: of the new

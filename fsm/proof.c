@@ -103,6 +103,7 @@ enum fsm_code fsm_apply_reign_proof(struct fsm_apply *a)
     if (c->lossless) {
         /* The proof has seen that none of them acknowledges. */
         cluster->servers[reign->master].stray_ackers &= ~fsm_doubted_replicas(a->state, cluster);
+        reign->flagged = 0;
         FSM_RECORD(a, cluster, proven, PHRASE_NUMBER(reign->epoch), fsm_server_name(cluster, reign->master), c->since);
         fsm_say_why(a, c->reason);
     } else if (was_lossless) {

@@ -47,8 +47,10 @@ fsm_set fsm_doubted_replicas(const struct fsm_state *state, const struct fsm_clu
 {
     const struct fsm_reign *reign = fsm_reign_current(cluster);
 
-    if (state->generation == 0 || state->version < FSM_VERSION_RECOVERY || reign == NULL) return 0;
-    return cluster->servers[reign->master].stray_ackers & ~reign->ackers;
+    if (reign == NULL) return 0;
+    bool is_recovered = state->generation > 0 && state->version >= FSM_VERSION_RECOVERY;
+    fsm_set strays = is_recovered ? cluster->servers[reign->master].stray_ackers : 0;
+    return (strays | reign->flagged) & ~reign->ackers;
 }
 
 static enum fsm_code check(struct fsm_apply *a)

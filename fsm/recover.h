@@ -8,8 +8,8 @@
  * have finished without the survivor. After very many failed failovers it is true without a recovery, too. */
 bool fsm_may_have_missed_move(const struct fsm_cluster *cluster, uint64_t fence_epoch);
 
-/* The replicas outside A that the lost managers may have made ackers of the current master (A6). The next proof of the
- * reign ends that doubt. */
+/* The replicas outside A that may acknowledge for the current master (A6): the lost managers may have made them
+ * ackers, or they had their flag on at the enrolment. The next proof of the reign ends that doubt. */
 fsm_set fsm_doubted_replicas(const struct fsm_state *state, const struct fsm_cluster *cluster);
 
 #endif

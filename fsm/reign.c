@@ -121,6 +121,7 @@ void fsm_reign_list(struct fsm_cluster *cluster, const struct fsm_reign *reign)
     }
     if (slot != NULL) {
         absorb(&merged, slot, 0);
+        merged.flagged |= slot->flagged; /* An enrolment is repeated, and may not read them again. */
         if (!merged.lossless && slot->k < merged.k) merged.k = slot->k; /* The weaker proof. */
     } else {
         MUST(cluster->reigns_n < FSM_REIGNS_MAX);

@@ -41,6 +41,7 @@ static void renumber_reign(struct fsm_reign *reign, uint8_t gone)
     MUST(reign->master != gone && !fsm_set_has(reign->ackers, gone));
     reign->master = place_without(reign->master, gone);
     reign->ackers = set_without(reign->ackers, gone);
+    reign->flagged = set_without(reign->flagged, gone);
     CLOSE_GAP(reign->started_s, gone);
 }
 

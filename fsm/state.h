@@ -222,6 +222,8 @@ struct fsm_reign {
     /* A switchover has listed it to attach its acker in advance, and its master has written nothing. It is removed
      * when that acker follows the current master again. Since version 2. */
     bool is_prepared;
+    /* Servers outside A that had their flag on at the enrolment, and were not seen stopped since. Since version 3. */
+    fsm_set flagged;
 };
 
 /* A step's findings on one server; filled by the command that ends the step. */

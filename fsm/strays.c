@@ -12,7 +12,10 @@ void fsm_strays_note(struct fsm_cluster *cluster, const struct fsm_plan *plan)
     fsm_set stopped = plan->revoked | fsm_set_one(plan->to);
 
     for (uint8_t i = 0; i < plan->ended_reigns_n; i++) {
-        cluster->servers[plan->ended_reigns[i].master].stray_ackers |= plan->ended_reigns[i].ackers;
+        const struct fsm_reign *ended = &plan->ended_reigns[i];
+        cluster->servers[ended->master].stray_ackers |= ended->ackers;
+        /* No plan switches those flags off in an async cluster, so they would be strays for ever. */
+        if (cluster->durability != DURABILITY_ASYNC) cluster->servers[ended->master].stray_ackers |= ended->flagged;
     }
     for (uint8_t i = 0; i < cluster->servers_n; i++) {
         if (plan->found[i].set) stopped |= FSM_BIT(i);
@@ -31,6 +34,7 @@ fsm_set fsm_stray_ackers(const struct fsm_cluster *cluster)
 void fsm_strays_forget(struct fsm_cluster *cluster, fsm_set stopped)
 {
     for (uint8_t i = 0; i < cluster->servers_n; i++) cluster->servers[i].stray_ackers &= ~stopped;
+    for (uint8_t i = 0; i < cluster->reigns_n; i++) cluster->reigns[i].flagged &= ~stopped;
 }
 
 void fsm_strays_list(struct fsm_cluster *cluster, const struct fsm_plan *plan)

@@ -40,6 +40,7 @@ static const char *check_reigns(const struct fsm_cluster *cluster, const struct 
     for (const struct fsm_reign *reign = reigns; reign < reigns + n; reign++) {
         HOLDS(reign->master < cluster->servers_n, "a reign has a master");
         HOLDS((reign->ackers & ~fsm_set_all(cluster)) == 0, "ackers are servers");
+        HOLDS((reign->flagged & ~fsm_set_all(cluster)) == 0, "flagged replicas are servers");
         HOLDS(IS_TEXT(reign->since), "a reign's text ends");
     }
     return NULL;

@@ -47,6 +47,7 @@ enum {
     FSM_VERSION_VIP = 3,        /* fsm_cluster.has_vip */
     FSM_VERSION_AGENTS = 3,     /* fsm_server.agent */
     FSM_VERSION_ADMIT_ACKER = 3, /* A new server that acknowledges joins A (fsm/kinds/kind_admit.c). */
+    FSM_VERSION_FLAGGED = 3,     /* fsm_reign.flagged */
     FSM_VERSION_OUTDATED_COPY = 3, /* fsm_fork_outdate_copies() */
     FSM_VERSION_REJOIN_SOURCE = 3, /* A former master may rejoin through a replica (fsm/kinds/kind_rejoin.c). */
     FSM_VERSION_KEPT_PLANS = 3, /* fsm/keep.c */

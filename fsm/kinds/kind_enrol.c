@@ -90,11 +90,17 @@ static void enact_prepare(const struct fsm_step_context *s)
     s->cluster->master = plan->to;
     s->cluster->backup = plan->acker;
     fsm_reign_begin(s, plan->acker);
+    /* A6: from here on they have an identity, which otherwise says that the flag is off. */
+    struct fsm_reign *reign = fsm_reign_find(s->cluster, plan->epoch);
+    MUST(reign != NULL);
+    reign->flagged |= s->c->flagged & fsm_set_all(s->cluster) & ~(reign->ackers | FSM_BIT(plan->to));
 }
 
 static void enact_verify(const struct fsm_step_context *s)
 {
     fsm_reign_prove(s);
+    struct fsm_reign *reign = fsm_step_reign(s);
+    if (reign->lossless) reign->flagged = 0; /* The proof has seen that none of them acknowledges. */
     s->cluster->epoch = s->plan->epoch;
     if (s->cluster->history.id == 0) fsm_history_begin(s->a, s->cluster);
     fsm_roles_set(s->cluster);

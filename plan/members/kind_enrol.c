@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "fsm/restore.h"
+#include "fsm/version.h"
 #include "lib/base/mark.h"
 #include "plan/due/admit.h"
 #include "plan/evidence.h"
@@ -211,7 +212,10 @@ static void end_prepare(struct work *w, fsm_set missing, const char *reason)
     }
     struct fsm_cmd_plan_step *step = work_advance(w, STEP_VERIFY);
     for (uint8_t i = 0; i < w->cluster->servers_n; i++) {
-        if (!fsm_set_has(missing, i)) enrolled_note(w, i, step);
+        if (fsm_set_has(missing, i)) continue;
+        enrolled_note(w, i, step);
+        bool is_flagged = i != w->plan->to && proof_may_acknowledge(w, facts_of(w, i), w->plan->to);
+        if (is_flagged && w->in->state->version >= FSM_VERSION_FLAGGED) step->flagged |= FSM_BIT(i);
     }
     if (missing == 0) return;
     MARK(enrol_sets_aside);
@@ -295,11 +299,23 @@ static bool fail_closed_master(struct work *w)
     return true;
 }
 
+/* A6: it may connect to the master at any moment, and acknowledge. */
+static const char *flagged_problem(const struct work *w)
+{
+    for (const struct fsm_reign *r = w->cluster->reigns; r < w->cluster->reigns + w->cluster->reigns_n; r++) {
+        if (r->master != w->plan->to) continue;
+        if (proof_find_unread(w->cluster, w->in->view, r->flagged & ~r->ackers) == FSM_SERVER_NONE) continue;
+        return "a replica that had semi-sync switched on cannot be read, and might acknowledge: bring it back";
+    }
+    return NULL;
+}
+
 static void verify_step(struct work *w)
 {
     if (fail_closed_master(w)) return;
     bool is_lossless = needs_proof(w);
     const char *problem = lossless_problem(w, w->plan->to, w->plan->acker);
+    if (problem == NULL) problem = flagged_problem(w);
     struct proof proof;
     bool is_proven = problem == NULL && proof_find(w, w->plan->to, fsm_plan_ackers(w->plan), 0, &proof);
     const char *missing = problem != NULL ? problem : "the backup master was not seen to have received all";

@@ -156,6 +156,51 @@ static void no_reign_is_proven_without_it_once_it_is_a_member(void **state)
     assert_false(reign->lossless);
 }
 
+/* Many clusters have the flag on at every replica. The master drops the connection of one that is cut off, and then
+ * counts one acker, although that replica may come back with its flag. */
+static void no_reign_is_proven_while_a_replica_is_away_that_was_enrolled_with_its_flag_on(void **state)
+{
+    (void)state;
+    w = world_new(NULL);
+    world_declare(w, 3, DURABILITY_PREFER_LOSSLESS);
+    w->state->version = 3;
+    w->state->version_since = w->state->index;
+    w->servers[DB3].replica_flag = true;
+    for (unsigned i = 0; i < 6000 && db3()->state == SERVER_NEW; i++) world_tick(w);
+    assert_int_equal(db3()->state, SERVER_MEMBER);
+    cut_off(DB3, true);
+    w->servers[DB3].receiving = false;
+    for (unsigned i = 0; i < 6000; i++) {
+        world_tick(w);
+        assert_false(world_cluster(w)->reigns[0].lossless);
+    }
+
+    cut_off(DB3, false);
+    w->servers[DB3].receiving = true;
+    world_run(w, 60000);
+    assert_false(w->servers[DB3].replica_flag);
+    assert_true(fsm_reign_current(world_cluster(w))->lossless);
+    assert_int_equal(fsm_reign_current(world_cluster(w))->flagged, 0);
+}
+
+/* It still asks for that master, which may be promoted again. */
+static void such_a_replica_becomes_a_stray_acker_when_the_master_is_replaced(void **state)
+{
+    enum { DB4 = 3 };
+    (void)state;
+    w = world_begin(4, DURABILITY_PREFER_LOSSLESS);
+    w->state->version = 3;
+    w->state->version_since = w->state->index;
+    world_cluster(w)->reigns[0].flagged = FSM_BIT(DB4);
+    cut_off(DB4, true);
+    w->servers[DB4].receiving = false;
+    w->servers[DB1].alive = false;
+    w->servers[DB1].down_at = w->now;
+    world_run(w, 20000);
+    assert_int_equal(world_cluster(w)->master, DB2);
+    assert_int_equal(world_cluster(w)->servers[DB1].stray_ackers, FSM_BIT(DB4));
+}
+
 /* ENROL may refuse it for days; each try is a plan, and pushes an older one out of the history. */
 static void a_refused_server_is_tried_again_later(void **state)
 {
@@ -306,6 +351,8 @@ int main(void)
         TEST(the_group_refuses_a_new_server_as_second_acker),
         TEST(a_backup_that_missed_the_enrolment_protects_the_master_when_it_is_back),
         TEST(no_reign_is_proven_without_it_once_it_is_a_member),
+        TEST(no_reign_is_proven_while_a_replica_is_away_that_was_enrolled_with_its_flag_on),
+        TEST(such_a_replica_becomes_a_stray_acker_when_the_master_is_replaced),
         TEST(a_refused_server_is_tried_again_later),
         TEST(an_operator_lets_a_server_in_that_was_never_enrolled),
         TEST(quarantine_of_a_server_that_was_not_ready_ends_by_itself),

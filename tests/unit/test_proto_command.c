@@ -64,6 +64,7 @@ static void fill_step(struct fsm_cmd_plan_step *c)
     c->no_tx = 12;
     c->set_aside = 0x8001;
     c->boots_open = 0x4002;
+    c->flagged = 0x2004;
     FILL(c->reason);
     FILL(c->evidence);
 }

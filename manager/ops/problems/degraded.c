@@ -52,8 +52,10 @@ static bool find_doubted_replica(const struct problem_search *s, const struct re
     struct problem p;
     if (unread == FSM_SERVER_NONE) return false;
     problem_clear(&p, name_of(c->cluster, unread));
-    problem_is(&p, PROBLEM_UNPROTECTED, "%s cannot be read, and the lost managers may have made it a semi-sync "
-                                        "replica: a failover now may lose writes.", p.subject);
+    bool is_flagged = fsm_set_has(fsm_reign_current(c->cluster)->flagged, unread);
+    problem_is(&p, PROBLEM_UNPROTECTED, "%s cannot be read, and %s: a failover now may lose writes.", p.subject,
+               is_flagged ? "it had semi-sync switched on when the cluster was added"
+                          : "the lost managers may have made it a semi-sync replica");
     problem_doing(&p, "Regent counts writes as protected again when it has read that server.");
     problem_next(&p, "Bring it back. If it will never run again, remove it with --gone.");
     s->found(s->arg, &p);
