@@ -256,7 +256,7 @@ static bool must_wait_for_hung(struct db_conn *conn)
 
 /* Must be called with the mutex held, and advance() after that. Abandons the outstanding job. 'must_drop': ends the
  * session, too, also when it is only now being made. 'must_end': does not wait for the session's statement; else
- * the session is kept, and its late answer thrown away. */
+ * the session is kept, and its late answer discarded. */
 static void give_up(struct db_conn *conn, bool must_drop, bool must_end)
 {
     db_job_free(conn->next);
