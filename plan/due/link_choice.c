@@ -89,17 +89,21 @@ static bool is_in_service(const struct work *f, uint8_t server)
 }
 
 /* R2, MariaDB: the tail of an old master has the number of an unfinished failover's test write. If a reader got it,
- * the next failover would have to keep both, and no candidate could. No client has received OK for that tail. */
+ * the next failover would have to keep both, and no candidate could. In a proven reign no client has received OK for
+ * that tail. In any other the failover has given it up, and it is sent only if that master is opened again. */
 static bool withholds_tail(const struct work *f, const struct view_facts *master)
 {
     const struct fsm_cluster *c = f->cluster;
     const struct fsm_reign *reign = fsm_reign_current(c);
     if (!traits_of(c)->has_gtid_domains || fsm_site_is_in_set(c)) return false; /* G5: a standby is forked instead. */
-    if (reign == NULL || !reign->lossless) return false; /* Its commits need no acker. */
-    if (master->source_clients > 0 && master->wait_sessions == 0) return false; /* It works again. */
+    if (reign == NULL) return false;
+    if (!reign->lossless && !master->read_only) return false; /* Its commits need no acker. */
+    if (reign->lossless && master->source_clients > 0 && master->wait_sessions == 0) return false; /* It works again. */
     FOR_EACH_PLAN(f, p) {
         if (p->kind != PLAN_FAILOVER || p->epoch <= c->epoch || p->from == p->to) continue;
-        if ((p->step != STEP_ESTABLISH && p->step != STEP_OPEN) || !proof_is_still_fenced(f, p)) continue;
+        if (p->step != STEP_ESTABLISH && p->step != STEP_OPEN) continue;
+        if (reign->lossless && !proof_is_still_fenced(f, p)) continue;
+        if (!reign->lossless) MARK(link_awaits_failover_of_closed_master);
         MARK(link_awaits_next_failover);
         return true;
     }
